@@ -36,6 +36,8 @@
 //! The other modules implement the program, and are left out of this documentation. The repository's
 //! `docs/internals/architecture.md` describes them.
 
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests simulate plain scenarios"))]
+
 #[doc(hidden)]
 pub mod cli;
 #[doc(hidden)]

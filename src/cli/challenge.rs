@@ -4,7 +4,8 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use retryscope_core::internal::challenge::HEADINGS;
+use retryscope_core::internal::challenge::{ChallengeSpec, HEADINGS};
+use retryscope_core::internal::spec::HasSpec as _;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::challenge::{ChallengeCommand, ChallengeOptions, open};
@@ -15,7 +16,6 @@ use super::{challenge_progress, input};
 use crate::challenge::{Challenge, Kind, STARTER, facts};
 use crate::model::number::counted;
 use crate::model::{Fault, Scenario, Strategy};
-use crate::sim::simulate;
 use crate::tui::app::App;
 use crate::tui::challenges::{Challenges, Progress};
 use crate::tui::lesson::LessonState;
@@ -70,7 +70,7 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
         }
     }
     let progress = path.as_deref().map_or(Ok(Progress::default()), challenge_progress::load)?;
-    let mut challenges = Challenges::new(own, progress);
+    let mut challenges = retryscope_screen::internal::challenges(own, progress);
     challenges.is_kept = !options.no_save;
     if !on_a_terminal() {
         return print(&list(&challenges, !options.files.is_empty())).map(|()| 0);
@@ -99,13 +99,14 @@ pub(super) fn around(scenario: &Scenario, look: Appearance) -> Result<App, Failu
     Ok(App::new(scenario, LessonState::built_in(), look).map_err(|error| error.to_string())?)
 }
 
-fn read_all(files: &[PathBuf]) -> Result<Vec<Challenge>, Failure> {
-    let all = input::all(files, input::challenge)?;
-    let is_again = |n: &usize| all[..*n].iter().any(|other| other.name == all[*n].name);
+fn read_all(files: &[PathBuf]) -> Result<Vec<ChallengeSpec>, Failure> {
+    let all = input::all(files, input::challenge_spec)?;
+    let name_of = |n: usize| &all[n].challenge().name;
+    let is_again = |n: &usize| (0..*n).any(|earlier| name_of(earlier) == name_of(*n));
     // Progress is saved by name, so names must be unique.
     (0..all.len()).find(is_again).map_or(Ok(()), |n| {
         let file = input::shown(&files[n]);
-        let name = &all[n].name;
+        let name = name_of(n);
         Err(format!("{file}: name: found \"{name}\" again, allowed: a unique name for each challenge"))
     })?;
     Ok(all)
@@ -115,7 +116,7 @@ fn check(files: &[PathBuf]) -> Result<u8, Failure> {
     let mut failed = false;
     for (file, challenge) in files.iter().zip(read_all(files)?) {
         let file = input::shown(file);
-        for warning in challenge.warnings() {
+        for warning in challenge.challenge().warnings() {
             warn(&format!("{file}: {warning}"));
         }
         match solution(&challenge) {
@@ -130,9 +131,9 @@ fn check(files: &[PathBuf]) -> Result<u8, Failure> {
 }
 
 /// Describes the best solution, or why the challenge is impossible or already solved.
-fn solution(challenge: &Challenge) -> Result<String, String> {
+fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
     let start = challenge.start();
-    match challenge.kind {
+    match challenge.challenge().kind {
         Kind::Break => match challenge.par_of_faults() {
             Some(0) => Err("it breaks without any fault, so there is nothing to inject".to_owned()),
             Some(1) => Ok("1 fault breaks it".to_owned()),
@@ -140,8 +141,8 @@ fn solution(challenge: &Challenge) -> Result<String, String> {
             None => Ok(challenge.judge_all(&start).told),
         },
         Kind::Read => {
-            let target = simulate(&challenge.scenario).map_err(|error| error.to_string())?;
-            if simulate(&start).is_ok_and(|run| facts(&run) == facts(&target)) {
+            let target = challenge.spec().simulate().map_err(|error| error.to_string())?;
+            if start.simulate().is_ok_and(|run| facts(&run) == facts(&target)) {
                 return Err("the fault does not change the outcome, so there is nothing to find".to_owned());
             }
             Ok("it can be diagnosed".to_owned())

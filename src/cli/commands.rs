@@ -1,9 +1,11 @@
 //! The non-interactive commands: each reads its input, simulates, and passes the result to [`report`].
 
+use std::fmt::Display;
 use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
 use retryscope_core::internal::caveat;
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_outside::internal::{
     CheckOptions, check_advice, check_file, summary_json, write_check_json, write_run_json,
 };
@@ -16,10 +18,11 @@ use super::progress;
 use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which};
 use crate::model::json::{self, quote};
 use crate::model::task::Name;
-use crate::model::{Scenario, Text, gallery, key};
+use crate::model::{Scenario, Strategy, Text, gallery, key};
 use crate::report;
 use crate::report::check::CheckResult;
-use crate::sim::{key_reuse_under, simulate};
+use crate::sim::key_reuse_under;
+use crate::trace::Trace;
 
 /// The longest summary in JSON. That of all presets under all faults is below 1 MiB.
 const SUMMARY_BYTES_MAX: usize = 64 << 20;
@@ -27,29 +30,54 @@ const SUMMARY_BYTES_MAX: usize = 64 << 20;
 /// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
 /// `own` are added, and its other settings apply to all runs.
 pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Result<String, Failure> {
-    let mut strategies = sets.strategies();
-    let mut faults = sets.faults();
-    let mut runs = Vec::new();
-    if !strategies.contains(&own.strategy) {
-        strategies.push(own.strategy.clone());
-    }
-    if !faults.contains(&own.fault) {
-        faults.push(own.fault.clone());
-    }
+    summary_around(sets, &RunSpec::of(own), format)
+}
+
+/// The runs of a summary, row by row.
+fn summary_runs(sets: &SetOptions, own: &RunSpec) -> Result<Vec<Trace>, String> {
     // The file's name, description and expectations only apply to its own run.
-    let base = Scenario { name: Text::new(""), about: None, expect: None, ..own };
+    let base = own.with(|parts| {
+        parts.plain.name = Text::new("");
+        parts.plain.about = None;
+        parts.plain.expect = None;
+    });
+    // A released file keeps the released presets.
+    let column = |strategy: &Strategy| match base.as_scenario() {
+        Some(_) => base.with(|parts| parts.plain.strategy = strategy.clone()),
+        None => base.with_column(strategy),
+    };
+    let mut columns: Vec<RunSpec> = sets.strategies().iter().map(column).collect();
+    if !columns.iter().any(|column| column.policy() == base.policy()) {
+        columns.push(base);
+    }
+    let mut faults = sets.faults();
+    if !faults.contains(&own.plain().fault) {
+        faults.push(own.plain().fault.clone());
+    }
+
+    let mut runs = Vec::new();
     for fault in &faults {
-        for strategy in &strategies {
-            let scenario = Scenario { strategy: strategy.clone(), fault: fault.clone(), ..base.clone() };
-            runs.push(simulate(&scenario).map_err(|error| format!("{} under {}: {error}", strategy.name, fault.name))?);
+        for column in &columns {
+            let spec = column.under(fault.clone());
+            let failed = |error: &dyn Display| format!("{} under {}: {error}", spec.plain().strategy.name, fault.name);
+            if !spec.circumstances().is_empty() {
+                spec.check().map_err(|errors| failed(&errors))?;
+            }
+            runs.push(spec.simulate().map_err(|error| failed(&error))?);
         }
     }
+    Ok(runs)
+}
+
+/// Like [`summary`], around any run.
+pub(super) fn summary_around(sets: &SetOptions, own: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
+    let runs = summary_runs(sets, own)?;
     for run in &runs {
         if let Some(late) = caveat::late_request(run) {
             warn(&format!("{}: {}", run.title(), late.sentences().join(" ")));
         }
     }
-    let key_reuse = key_reuse_under(&base.contract);
+    let key_reuse = key_reuse_under(&own.nearest().contract);
     Ok(match format {
         SummaryFormat::Text => report::summary::text(&runs, &key_reuse),
         SummaryFormat::Json => summary_json(&runs, &key_reuse, SUMMARY_BYTES_MAX).ok_or_else(|| {
@@ -124,7 +152,7 @@ pub fn scenario_new(email: bool) -> String {
 pub fn cases(format: Format) -> Result<String, Failure> {
     let mut cases = Vec::new();
     for (name, scenario) in gallery::cases() {
-        cases.push((name, simulate(&scenario).map_err(|error| format!("{name}: {error}"))?));
+        cases.push((name, RunSpec::of(scenario).simulate().map_err(|error| format!("{name}: {error}"))?));
     }
     Ok(match format {
         Format::Text => report::cases::text(&cases),

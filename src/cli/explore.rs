@@ -5,6 +5,7 @@ use std::str::FromStr;
 use std::sync::atomic::Ordering;
 
 use clap::Args;
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
 use super::interrupt::INTERRUPTED;
 use super::out::Out;
@@ -12,10 +13,10 @@ use super::output::{Failure, print, warn};
 use super::values::{CiFormat, named, policy};
 use super::{input, interrupt, progress};
 use crate::model::fault::OutageResponse;
-use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
+use crate::model::{Contract, Fault, SimDuration, Strategy, Text};
 use crate::report;
 use crate::search::bounds::{OUTAGES, outage_name};
-use crate::search::explore::{Exploration, is_affordable};
+use crate::search::explore::Exploration;
 use crate::search::table;
 use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
@@ -117,13 +118,12 @@ pub(super) fn outcomes_help() -> String {
 
 impl ExploreArgs {
     /// The policies to search, each with its file.
-    fn policies(&self) -> Result<Vec<(Option<&Path>, Scenario)>, String> {
+    fn policies(&self) -> Result<Vec<(Option<&Path>, RunSpec)>, String> {
         if self.out.is_some() && self.files.len() > 1 {
             return Err(format!("--out needs a single scenario file, but {} were given", self.files.len()));
         }
         let files = self.files.iter().chain(&self.scenario);
-        let read: Vec<_> =
-            files.map(|file| Ok((Some(&**file), input::scenario(file)?))).collect::<Result<_, String>>()?;
+        let read: Vec<_> = files.map(|file| Ok((Some(&**file), input::spec(file)?))).collect::<Result<_, String>>()?;
         if !read.is_empty() {
             return Ok(read);
         }
@@ -158,27 +158,27 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     }
     // Validate all inputs and the output path before the search starts.
     let latest = args.delays.iter().max().copied().unwrap_or_default();
-    let policies = args.policies()?.into_iter().map(|(file, scenario)| (file, scenario.with_horizon_for(latest)));
+    let policies = args.policies()?.into_iter().map(|(file, spec)| (file, spec.with_horizon_for(latest)));
     let policies: Vec<_> = policies.collect();
     let bounds = args.bounds();
     if !args.force {
-        for (file, scenario) in &policies {
-            check_size(scenario, &bounds).map_err(|error| input::of(*file, &error))?;
+        for (file, spec) in &policies {
+            check_size(spec, &bounds).map_err(|error| input::of(*file, &error))?;
         }
     }
     let out = args.out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
     // A policy that never succeeds would pass, so warn about it.
-    for (file, scenario) in &policies {
-        scenario.warnings().iter().for_each(|warning| warn(&input::of(*file, warning)));
+    for (file, spec) in &policies {
+        spec.warnings().iter().for_each(|warning| warn(&input::of(*file, warning)));
     }
     let forbid = if args.forbid.is_empty() { Forbid::USUAL.to_vec() } else { args.forbid.clone() };
     let stop = interrupt::flag()?;
     let stopped = || stop.load(Ordering::Relaxed);
     let mut all = Vec::new();
-    for (file, scenario) in &policies {
+    for (file, spec) in &policies {
         let file = file.map(input::shown);
         let search = progress::shown(file.as_deref().unwrap_or("explore"), |progress| {
-            let mut search = Exploration::new(scenario, bounds.clone(), forbid.clone());
+            let mut search = spec.exploration(bounds.clone(), forbid.clone());
             while !stopped() && search.advance(CHUNKS, stopped) {
                 progress.say(search.progress());
             }
@@ -191,9 +191,9 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
         }
     }
     let mut text = render(&all, args.format, policies.len() > 1);
-    let smallest = all.iter().find_map(|(_, search)| Some(search.failure()?.scenario));
+    let smallest = all.iter().find_map(|(_, search)| search.failure());
     if let Some(((out, file), smallest)) = out.zip(args.out.as_deref()).zip(smallest) {
-        out.write(&report::json::pretty(&smallest))?;
+        out.write(&report::json::pretty(smallest.spec()))?;
         if args.format == CiFormat::Text {
             let shown = input::shown(file);
             text = format!("{text}Written to {shown}. Open it with: retryscope {shown}\n");
@@ -236,12 +236,12 @@ fn print_table(format: CiFormat) -> Result<u8, Failure> {
         .map(|()| 0)
 }
 
-fn check_size(scenario: &Scenario, bounds: &Bounds) -> Result<(), String> {
-    if is_affordable(scenario, bounds) {
+fn check_size(spec: &RunSpec, bounds: &Bounds) -> Result<(), String> {
+    if spec.is_affordable(bounds) {
         return Ok(());
     }
     let mut fewer = (0..bounds.faults).rev();
-    let fewer = fewer.find(|faults| is_affordable(scenario, &Bounds { faults: *faults, ..bounds.clone() }));
+    let fewer = fewer.find(|faults| spec.is_affordable(&Bounds { faults: *faults, ..bounds.clone() }));
     let lower = fewer.map_or_else(String::new, |faults| format!("--faults {faults}, "));
     Err(format!(
         "this search may need more than {} plans. Narrow it with {lower}--delays 90s, or fewer --calls, --outcomes, \

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
+use retryscope_core::internal::spec::RunSpec;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::export::{Export, Format, export, keep, keep_advice, keep_scenario};
@@ -14,7 +15,6 @@ use super::{input, progress};
 use crate::export::screen::Screen;
 use crate::export::{cast, mermaid, otlp, page, perfetto, svg, table};
 use crate::model::{Time, gallery};
-use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::tui::picture::Picture;
 use crate::tui::theme::{Appearance, Theme};
@@ -106,6 +106,12 @@ pub(super) enum ExportFormat {
     Jsonl,
 }
 
+impl ExportFormat {
+    const fn shows_screen(self) -> bool {
+        matches!(self, Self::Html | Self::Svg | Self::Cast | Self::Txt | Self::Ansi)
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size(u16, u16);
 
@@ -168,7 +174,8 @@ impl ExportArgs {
 
     fn selected_run(&self) -> Result<Trace, String> {
         match self.case.and_then(|number| gallery::cases().nth(usize::from(number) - 1)) {
-            Some((_, case)) => simulate(&case).map_err(|error| error.to_string()),
+            Some((_, case)) => RunSpec::of(case).simulate().map_err(|error| error.to_string()),
+            None if self.format.shows_screen() => self.which.run_on_screen(),
             None => self.which.run(),
         }
     }

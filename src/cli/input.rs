@@ -7,6 +7,8 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
+use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_platform::encoding::{InvalidUtf16, to_utf8};
 use serde::Deserializer as _;
 use serde::de::{IgnoredAny, MapAccess, SeqAccess, Visitor};
@@ -19,7 +21,6 @@ use crate::model::json::{self, BYTES_MAX};
 use crate::model::text::reason;
 use crate::model::{Scenario, Text};
 use crate::report::fields;
-use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::trace::record::Reader;
 use crate::tui::lesson::LessonState;
@@ -122,13 +123,30 @@ impl<'de> Visitor<'de> for &mut Names {
     }
 }
 
+/// Reads a scenario file for a command that cannot simulate a harness's record, its hash or a circumstance.
 pub fn scenario(file: &Path) -> Result<Scenario, String> {
-    scenario_in(file, &text(file)?)
+    let spec = spec(file)?;
+    spec.as_scenario().cloned().ok_or_else(|| {
+        let (field, remedy) = match spec.circumstances() {
+            [] => ("a pinned or hashed key", "use the key \"per-intent\""),
+            _ => ("`whatIf`", "remove it, and use no pinned or hashed key"),
+        };
+        format!(
+            "{}: this command cannot use {field}, because it does not run the file's harness and model. Test the file \
+             with `run`, `check` or `explore`, or {remedy}",
+            shown(file)
+        )
+    })
+}
+
+/// Reads a scenario file.
+pub(super) fn spec(file: &Path) -> Result<RunSpec, String> {
+    spec_in(file, &text(file)?)
 }
 
 /// Parses the text of a scenario file.
-pub(super) fn scenario_in(file: &Path, text: &str) -> Result<Scenario, String> {
-    Scenario::from_json(text).map_err(|errors| {
+pub(super) fn spec_in(file: &Path, text: &str) -> Result<RunSpec, String> {
+    RunSpec::from_json(text).map_err(|errors| {
         // Add the allowed values, or a misplaced field's correct position, from the schema.
         let explain = |mut error: json::Error| {
             if let Some(allowed) = fields::allowed(&error.path) {
@@ -154,7 +172,7 @@ pub fn run(file: &Path) -> Result<Trace, String> {
 }
 
 fn run_text(file: &Path, text: &str) -> Result<Trace, String> {
-    simulate(&scenario_in(file, text)?).map_err(|error| format!("{}: {error}", shown(file)))
+    spec_in(file, text)?.simulate().map_err(|error| format!("{}: {error}", shown(file)))
 }
 
 pub fn record(file: &Path) -> Result<Trace, String> {
@@ -240,6 +258,11 @@ fn talk(file: &Path) -> Result<Talk, String> {
     Talk::from_json(&text(file)?).map_err(|errors| in_a(Kind::Lesson, file, errors))
 }
 
+pub(super) fn challenge_spec(file: &Path) -> Result<ChallengeSpec, String> {
+    ChallengeSpec::from_json(&text(file)?).map_err(|errors| in_a(Kind::Challenge, file, errors))
+}
+
+/// Reads a challenge file that has no pinned or hashed key, and no `whatIf`.
 pub fn challenge(file: &Path) -> Result<Challenge, String> {
     Challenge::from_json(&text(file)?).map_err(|errors| in_a(Kind::Challenge, file, errors))
 }

@@ -73,7 +73,7 @@ fn task(file: &Path, text: &str) -> Result<Task, String> {
     match read {
         Ok(WithTask { task: Some(task) }) => Ok(task),
         // A whole scenario has the default task. Anything else gets the errors of a scenario file.
-        Ok(WithTask { task: None }) => input::scenario_in(file, text).map(|scenario| scenario.task),
+        Ok(WithTask { task: None }) => input::spec_in(file, text).map(|spec| spec.plain().task.clone()),
         Err(errors) => Err(input::in_a(Kind::Scenario, file, errors)),
     }
 }

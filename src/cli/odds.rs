@@ -4,17 +4,17 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
 use clap::Args;
+use retryscope_core::internal::spec::RunSpec;
 
 use super::interrupt::INTERRUPTED;
 use super::output::{Failure, print};
 use super::values::{Format, named, policy};
 use super::{input, interrupt, progress};
-use crate::model::{Contract, Fault, Scenario, Strategy};
+use crate::model::{Contract, Fault, Strategy};
 use crate::report;
 use crate::report::odds::Row;
 use crate::search::Chances;
-use crate::search::odds::{USUAL_CUT, odds_in_time};
-use crate::search::sample::sample;
+use crate::search::odds::USUAL_CUT;
 
 #[derive(Debug, Args)]
 pub(super) struct OddsArgs {
@@ -50,7 +50,7 @@ pub(super) struct OddsArgs {
 }
 
 pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
-    let scenarios = args.scenarios()?;
+    let specs = args.specs()?;
     let chances = match &args.odds {
         None => Chances::default(),
         Some(file) => {
@@ -64,12 +64,12 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
     let file = shown.as_deref();
     let rows = progress::shown(file.unwrap_or("odds"), |progress| {
         let mut rows = Vec::new();
-        for scenario in scenarios.iter().take_while(|_| !stop.load(Ordering::Relaxed)) {
-            progress.say((rows.len(), scenarios.len()));
-            let strategy = &scenario.strategy;
+        for spec in specs.iter().take_while(|_| !stop.load(Ordering::Relaxed)) {
+            progress.say((rows.len(), specs.len()));
+            let strategy = &spec.nearest().strategy;
             if let Some(runs) = args.samples {
-                rows.push(Row::sampled(strategy, sample(scenario, &chances, runs, args.seed, &stop)));
-            } else if let Some(odds) = odds_in_time(scenario, &chances, USUAL_CUT, &stop) {
+                rows.push(Row::sampled(strategy, spec.sample(&chances, runs, args.seed, &stop)));
+            } else if let Some(odds) = spec.odds_in_time(&chances, USUAL_CUT, &stop) {
                 let odds = odds.map_err(|error| input::of(args.file(), &format!("{}: {error}", strategy.name)))?;
                 rows.push(Row::exact(strategy, odds));
             }
@@ -79,7 +79,7 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
     let partial = stop.load(Ordering::Relaxed);
     let odds = report::odds::OddsReport {
         file,
-        contract: &scenarios[0].contract.name,
+        contract: &specs[0].nearest().contract.name,
         chances: &chances,
         assumed: args.odds.is_none(),
         rows: &rows,
@@ -97,9 +97,9 @@ impl OddsArgs {
         self.file.as_deref().or(self.scenario.as_deref())
     }
 
-    fn scenarios(&self) -> Result<Vec<Scenario>, String> {
+    fn specs(&self) -> Result<Vec<RunSpec>, String> {
         if let Some(file) = self.file() {
-            return Ok(vec![input::scenario(file)?]);
+            return Ok(vec![input::spec(file)?]);
         }
         let strategies = if self.strategy.is_empty() { Strategy::presets().to_vec() } else { self.strategy.clone() };
         let each = strategies.into_iter();

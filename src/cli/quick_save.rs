@@ -3,11 +3,12 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use retryscope_core::internal::spec::RunSpec;
+
 use super::input;
 use crate::advise::Advice;
 use crate::export::{file_stem, page};
 use crate::lab::save;
-use crate::model::Scenario;
 use crate::report;
 use crate::trace::Trace;
 
@@ -23,8 +24,8 @@ pub(super) fn run(run: &Trace, ascii: bool) -> Result<String, String> {
 }
 
 /// Saves a scenario file.
-pub(super) fn scenario(scenario: &Scenario) -> Result<String, String> {
-    let path = write_new(&file_stem(scenario), "json", &report::json::pretty(scenario))
+pub(super) fn scenario(spec: &RunSpec) -> Result<String, String> {
+    let path = write_new(&file_stem(spec.nearest()), "json", &report::json::pretty(spec))
         .map_err(|reason| format!("This scenario was not saved: {reason}."))?;
     Ok(format!("Saved as a scenario: {}", with_directory(&path)))
 }

@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_screen::internal::with_watched_spec;
 
 use super::challenge::{self, ChallengeArgs};
 #[expect(deprecated, reason = "keeps the released paths")]
@@ -13,7 +15,7 @@ use super::output::{Failure, print};
 use super::terminal::{appearance, exporting, on_a_terminal, run, run_walkthrough};
 use super::values::{Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{commands, input, room};
-use crate::model::{Scenario, Time};
+use crate::model::Time;
 use crate::tui::app::App;
 use crate::tui::grid::Sets;
 use crate::tui::keys::Action;
@@ -99,8 +101,9 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
     let lesson = input::lesson_state(args.lesson(), args.short)?;
     let mut own = None;
     let mut app = if args.asks_for_a_run() {
-        let run = which.run()?;
-        own = Some(run.scenario().clone());
+        let run = which.run_on_screen()?;
+        // The printed summary of presets has no record.
+        own = Some(if file.is_some() { run.spec().clone() } else { RunSpec::of(run.spec().plain().clone()) });
         App::showing(run, lesson, appearance(&args.display))
     } else {
         App::with_lesson(lesson, appearance(&args.display)).map_err(|error| error.to_string())?
@@ -121,16 +124,16 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
         if let Some((_, Kind::Record)) = file {
             return commands::run(which, Format::Text);
         }
-        let own = own.map_or_else(|| args.sets.around(None, None), Ok)?;
-        return print(&commands::summary(&args.sets, own, SummaryFormat::Text)?).map(|()| 0);
+        let own = own.map_or_else(|| args.sets.around(None, None).map(RunSpec::of), Ok)?;
+        return print(&commands::summary_around(&args.sets, &own, SummaryFormat::Text)?).map(|()| 0);
     }
     // The talk still works if the notes cannot be shared.
     let runtime = exporting(app).with_presenter(NotesFolder::of_this_user().and_then(Presenter::register).ok());
     let runtime = match file {
         Some((file, Kind::Scenario)) if file.as_os_str() != "-" => {
             // The user has just saved this file, so errors need not name it.
-            let read = |file: &Path| Scenario::from_json(&input::text(file)?).map_err(|errors| errors.to_string());
-            runtime.with_watched_file(file, read)
+            let read = |file: &Path| RunSpec::from_json(&input::text(file)?).map_err(|errors| errors.to_string());
+            with_watched_spec(runtime, file, read)
         }
         _ => runtime,
     };

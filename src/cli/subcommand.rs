@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use retryscope_core::internal::spec::RunSpec;
 
+use super::input;
 use super::output::{Failure, print, with_lf};
 use super::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, named};
 use super::{
@@ -159,8 +161,11 @@ impl Command {
         let printed = |text: String| print(&text).map(|()| 0);
         match self {
             Self::Summary { sets, file, contract, scenario, format } => {
-                let base = sets.around(contract, file.or(scenario).as_deref())?;
-                printed(commands::summary(&sets, base, format)?)
+                let base = match file.or(scenario) {
+                    Some(file) => input::spec(&file)?,
+                    None => RunSpec::of(sets.around(contract, None)?),
+                };
+                printed(commands::summary_around(&sets, &base, format)?)
             }
             Self::Run { which, format } => commands::run(&which, format),
             Self::Check { files, strict, format } => commands::check(&files, strict, format),

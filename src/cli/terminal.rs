@@ -29,7 +29,7 @@ pub(super) fn exporting(mut app: App) -> Runtime {
         (SaveRequest::Advice, _) => {
             app.advising().and_then(AdviceState::advice_to_save).map_or(Ok(String::new()), quick_save::advice)
         }
-        (SaveRequest::Scenario, Some(edit)) => quick_save::scenario(edit.scenario()),
+        (SaveRequest::Scenario, Some(edit)) => quick_save::scenario(screen::edited_spec(edit)),
         (SaveRequest::Page | SaveRequest::Scenario, _) => quick_save::run(app.trace(), app.look.ascii),
     })
 }

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
+use retryscope_core::internal::spec::RunSpec;
 
 use super::input::{self, Kind};
 use crate::model::by_name::Preset;
 use crate::model::{Contract, Fault, Scenario, Strategy};
-use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::tui::theme::Theme;
 
@@ -95,25 +95,36 @@ impl Which {
         match self.file() {
             Some((file, Kind::Record)) => input::record(file),
             Some((file, _)) => input::run(file),
-            None => {
-                let scenario = policy(self.strategy.clone(), self.fault.clone(), self.contract.as_ref())?;
-                simulate(&scenario).map_err(|error| error.to_string())
-            }
+            None => self.presets()?.simulate().map_err(|error| error.to_string()),
         }
+    }
+
+    /// The selected run as a screen shows it: `--strategy pinned-intent-key` is the summary's fourth column, which has
+    /// a record.
+    pub(super) fn run_on_screen(&self) -> Result<Trace, String> {
+        if self.file().is_some() {
+            return self.run();
+        }
+        let presets = self.presets()?;
+        presets.with_column(&presets.plain().strategy).simulate().map_err(|error| error.to_string())
+    }
+
+    fn presets(&self) -> Result<RunSpec, String> {
+        policy(self.strategy.clone(), self.fault.clone(), self.contract.as_ref())
     }
 }
 
-/// Builds a scenario from presets. The defaults are verify-then-retry and late-commit.
+/// Builds a run from presets. The defaults are verify-then-retry and late-commit.
 pub(super) fn policy(
     strategy: Option<Strategy>,
     fault: Option<Fault>,
     contract: Option<&Contract>,
-) -> Result<Scenario, String> {
+) -> Result<RunSpec, String> {
     let strategy = strategy.or_else(|| Strategy::preset("verify-then-retry")).expect("a preset");
     let fault = fault.or_else(|| Fault::preset("late-commit")).expect("a preset");
     let scenario = Scenario { contract: contract.cloned().unwrap_or_default(), ..Scenario::new(strategy, fault) };
     scenario.check().map_err(|errors| errors.to_string())?;
-    Ok(scenario)
+    Ok(RunSpec::of(scenario))
 }
 
 impl SetOptions {

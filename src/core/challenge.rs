@@ -11,13 +11,18 @@
 pub(crate) mod built_in;
 mod deprecated;
 mod judge;
+pub(crate) mod spec;
 
 use serde::{Deserialize, Serialize};
 
 use crate::lesson::limits::{Limit, text_error};
 use crate::model::json::{self, Error, Errors};
 use crate::model::number::WholeNumber;
-use crate::model::{Fault, FaultPlan, Scenario, Text};
+use crate::model::spec::RunSpec;
+use crate::model::{Scenario, Text};
+use crate::search::Bounds;
+use crate::trace::Trace;
+use spec::ChallengeSpec;
 
 #[expect(deprecated, reason = "released path")]
 pub use deprecated::Judged;
@@ -87,9 +92,13 @@ impl Challenge {
         built_in::ALL.clone()
     }
 
-    /// Parses and validates a challenge file.
+    /// Parses and validates a challenge file. This type cannot hold `whatIf`, or the keys `pinned` and `hashed`, so it
+    /// refuses them.
     pub fn from_json(text: &str) -> Result<Self, Errors> {
-        json::checked(text, Self::check)
+        json::checked(text, |challenge: &Self| {
+            challenge.check()?;
+            challenge.scenario.check().map_err(|errors| errors.under("scenario"))
+        })
     }
 
     /// Style advice for the author. It never stops a challenge from opening.
@@ -104,6 +113,7 @@ impl Challenge {
         warnings
     }
 
+    /// Checks everything but the scenario itself.
     fn check(&self) -> Result<(), Errors> {
         for (path, text) in [("name", &self.name), ("ask", &self.ask)] {
             if let Some(message) = text_error(text) {
@@ -123,17 +133,46 @@ impl Challenge {
                 format!("found {}, allowed: at least {placed}, the number of faults in the scenario", self.faults);
             return Err(Error::at_path("faults", message).into());
         }
-        self.scenario.check().map_err(|errors| errors.under("scenario"))
+        Ok(())
     }
 
     /// The scenario that the player starts with.
     pub fn start(&self) -> Scenario {
-        let fault = match self.kind {
-            Kind::Mend => self.scenario.fault.clone(),
-            Kind::Break | Kind::Read => Fault { name: Text::new("yours"), plan: FaultPlan::default() },
-        };
-        let start = Scenario { fault, name: self.name.clone(), about: None, expect: None, ..self.scenario.clone() };
-        if built_in::offers_rewording(self) { start } else { built_in::reworded(self, &start) }
+        self.to_spec().start().nearest().clone()
+    }
+
+    /// The bounds of the search that grades a policy or a claim.
+    pub fn search_bounds(&self) -> Bounds {
+        self.to_spec().search_bounds()
+    }
+
+    /// Grades the current run of a `break` or `read` challenge. `None` if it does not meet the goal.
+    pub fn judge_run(&self, trace: &Trace) -> Option<Grade> {
+        self.to_spec().judge_run(trace)
+    }
+
+    /// The run that a `read` challenge asks for. `None` if it has too many events.
+    pub fn truth(&self) -> Option<Trace> {
+        self.to_spec().truth()
+    }
+
+    /// The fewest faults that solve the challenge. `None` if no plan within the bounds does.
+    pub fn par_of_faults(&self) -> Option<u32> {
+        self.to_spec().par_of_faults()
+    }
+
+    /// Searches every plan to grade a fixed policy, or the claim that nothing breaks a strategy.
+    pub fn judge_all(&self, scenario: &Scenario) -> Grade {
+        self.to_spec().judge_all(&RunSpec::of(scenario.clone()))
+    }
+
+    /// The best score among the standard policy variants. `None` if none of them is correct.
+    pub fn par(&self) -> Option<Score> {
+        self.to_spec().par()
+    }
+
+    fn to_spec(&self) -> ChallengeSpec {
+        ChallengeSpec::of(self.clone())
     }
 
     /// Which part of the scenario may be changed, as a JSON pointer.

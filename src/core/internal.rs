@@ -16,10 +16,11 @@ pub mod challenge {
     pub use crate::challenge::built_in::{
         HEADINGS, is_fix_without_keys, offers_rewording, reworded, rewording, untested,
     };
+    pub use crate::challenge::spec::ChallengeSpec;
 }
 
 pub mod circumstance {
-    pub use crate::what_if::*;
+    pub use crate::model::circumstance::{Circumstance, CircumstanceKind, Rewording};
 }
 
 pub mod lesson {
@@ -48,4 +49,19 @@ pub mod outcome {
 pub mod recipe {
     pub use crate::lesson::outline::outline;
     pub use crate::recipe::{COMMAND, NEXT_STEP, STEPS, SUMMARY};
+}
+
+pub mod spec {
+    pub use crate::model::spec::released::{found_in, is_hashed, rewording_in};
+    #[cfg(feature = "schema")]
+    pub use crate::model::spec::schema::schema_of_file;
+    pub use crate::model::spec::{HasSpec, KeySource, Parts, Pin, Policy, RunSpec};
+}
+
+pub mod steps {
+    pub use crate::trace::steps::*;
+}
+
+pub mod what_if {
+    pub use crate::what_if::{Change, Obstacle, Question};
 }

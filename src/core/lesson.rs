@@ -15,6 +15,7 @@ pub mod limits;
 mod moment;
 pub(crate) mod outline;
 pub(crate) mod presentation;
+mod released;
 pub(crate) mod retelling;
 pub(crate) mod staging;
 mod style;
@@ -117,6 +118,7 @@ pub struct ResolvedBeat {
     /// The index of its chapter.
     pub chapter: usize,
     pub title: Text,
+    /// The run, or the nearest to it if the file has `whatIf` or the key `pinned` or `hashed`.
     pub scenario: Scenario,
     pub screen: View,
     pub at: Time,

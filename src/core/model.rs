@@ -6,6 +6,7 @@
 
 mod args;
 pub mod by_name;
+pub(crate) mod circumstance;
 pub mod contract;
 pub(crate) mod currency;
 mod deprecated;
@@ -20,6 +21,7 @@ pub mod number;
 pub mod participants;
 pub mod scenario;
 pub mod schema;
+pub(crate) mod spec;
 pub mod strategy;
 pub mod task;
 pub mod text;

@@ -36,6 +36,7 @@ pub mod map;
 pub mod odds;
 pub mod safety;
 pub mod sample;
+mod spec;
 pub mod study;
 pub mod table;
 mod walk;

@@ -10,7 +10,10 @@ pub mod details;
 mod harness;
 pub mod live;
 mod network;
+mod pinning;
 mod queue;
+pub(crate) mod record;
+mod rules;
 mod service;
 mod store;
 
@@ -21,9 +24,11 @@ pub use store::{KeyReuse, key_reuse_under};
 use std::sync::Arc;
 
 use crate::model::number::thousands;
+use crate::model::participants::rules::Rules;
 use crate::model::participants::{AgentSpec, ArgsClasses};
+use crate::model::spec::RunSpec;
 use crate::model::{AgentId, ArgsId, FaultPlan, Participants, Scenario, SimDuration, TaskId, Time};
-use crate::trace::{Event, EventKind, Recorder, Tally, Trace};
+use crate::trace::{Event, EventKind, OutcomeKind, Recorder, Tally, Trace};
 use agent::Agent;
 use queue::{LookupQuery, PendingCall, Queue};
 use store::Store;
@@ -68,7 +73,34 @@ impl std::error::Error for TooManyEvents {}
 ///
 /// [`TooManyEvents`] if the run exceeds [`EVENTS_MAX`] events.
 pub fn simulate(scenario: &Scenario) -> Result<Trace, TooManyEvents> {
-    Simulator::default().trace(&Arc::new(scenario.clone()))
+    RunSpec::of(scenario.clone()).simulate()
+}
+
+impl RunSpec {
+    /// Runs the spec to its end, as [`simulate`] does for a released scenario.
+    pub fn simulate(&self) -> Result<Trace, TooManyEvents> {
+        self.trace_with(&mut Simulator::default())
+    }
+
+    /// Like [`RunSpec::simulate`], with buffers that are reused.
+    #[inline]
+    pub fn trace_with(&self, simulator: &mut Simulator) -> Result<Trace, TooManyEvents> {
+        let scenario = self.nearest();
+        let mut trace = Trace::of_spec(self.clone());
+        simulator.run_under(&self.participants(), &scenario.fault.plan, scenario.seed, &mut trace)?;
+        if self.as_scenario().is_none() {
+            trace.set_steps(std::mem::take(&mut simulator.shared.steps));
+        }
+        Ok(trace)
+    }
+
+    /// The counts of the run and its worst outcome, which is faster than building a trace.
+    pub fn outcome_with(&self, simulator: &mut Simulator) -> Result<(Tally, OutcomeKind), TooManyEvents> {
+        let scenario = self.nearest();
+        let participants = self.participants();
+        let tally = simulator.count_under(&participants, &scenario.fault.plan, scenario.seed)?;
+        Ok((tally, tally.worst(&participants)))
+    }
 }
 
 /// Reusable buffers for simulation. Once they have grown, later runs do not allocate them again.
@@ -84,6 +116,8 @@ pub struct Simulator {
     /// The clients' shared cache of successes.
     memo: Vec<(TaskId, ArgsId)>,
     drawn: Vec<DrawnPause>,
+    /// Used only by a run with rules.
+    shared: rules::Shared,
 }
 
 /// A jittered backoff delay and its possible range.
@@ -104,6 +138,7 @@ impl Simulator {
     /// Runs a scenario and passes each event to `recorder` in time order. On [`TooManyEvents`], the recorder has
     /// received all events up to the end of the step that exceeded the limit.
     #[inline]
+    #[expect(clippy::disallowed_methods, reason = "a released entry point")]
     pub fn run(&mut self, scenario: &Scenario, recorder: &mut impl Recorder) -> Result<(), TooManyEvents> {
         self.run_under(&Participants::new(scenario), &scenario.fault.plan, scenario.seed, recorder)
     }
@@ -127,6 +162,7 @@ impl Simulator {
     }
 
     /// Like [`simulate`], without copying the scenario.
+    #[expect(clippy::disallowed_methods, reason = "a released entry point")]
     pub fn trace(&mut self, scenario: &Arc<Scenario>) -> Result<Trace, TooManyEvents> {
         let mut trace = Trace::new(Arc::clone(scenario));
         self.run(scenario, &mut trace)?;
@@ -134,6 +170,7 @@ impl Simulator {
     }
 
     /// Runs a scenario and keeps only the counts, which is faster than building a trace.
+    #[expect(clippy::disallowed_methods, reason = "a released entry point")]
     pub fn count(&mut self, scenario: &Scenario) -> Result<Tally, TooManyEvents> {
         self.count_under(&Participants::new(scenario), &scenario.fault.plan, scenario.seed)
     }
@@ -151,10 +188,12 @@ impl Simulator {
     }
 }
 
-/// One run in progress. Its methods are in `harness`, `network` and `service`.
+/// One run in progress. Its methods are in `harness`, `rules`, `pinning`, `network` and `service`.
 struct Run<'a, R> {
     scenario: &'a Scenario,
     participants: &'a Participants<'a>,
+    /// `None` for a released scenario.
+    rules: Option<&'a Rules<'a>>,
     classes: &'a ArgsClasses,
     faults: &'a FaultPlan,
     seed: u64,
@@ -189,6 +228,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         Self {
             scenario: participants.scenario,
             participants,
+            rules: participants.rules(),
             classes,
             faults,
             seed: u64::from(seed),
@@ -207,6 +247,9 @@ impl<'a, R: Recorder> Run<'a, R> {
     }
 
     fn finish(mut self) -> Result<(), TooManyEvents> {
+        if self.rules.is_some() {
+            self.state.shared.reset(1 + self.participants.others().len());
+        }
         self.record_prior_charges();
         if !self.participants.others().is_empty() {
             self.state.agents.extend(self.participants.agents().map(Agent::new));

@@ -15,12 +15,14 @@ pub mod judgement;
 pub(crate) mod key_miss;
 mod label;
 mod log;
+#[expect(missing_docs, reason = "not part of the API")]
 pub(crate) mod names;
 pub mod observed;
 pub mod outcome;
 pub mod record;
 pub mod snapshot;
 mod state;
+pub(crate) mod steps;
 pub mod story;
 pub mod timeline;
 mod warnings;
@@ -44,13 +46,13 @@ pub use world::Belief;
 use std::sync::{Arc, OnceLock};
 
 use crate::model::fault::RequestDelivery;
-use crate::model::participants::{self, NamedArgs};
+use crate::model::participants::NamedArgs;
+use crate::model::spec::{HasSpec, KeySource, RunSpec};
 use crate::model::task::Args;
-use crate::model::{
-    AgentId, ArgsId, Effect, Fault, Participants, Scenario, SimDuration, Strategy, Task, TaskId, Text, Time,
-};
+use crate::model::{AgentId, ArgsId, Effect, Fault, Scenario, SimDuration, Strategy, Task, TaskId, Text, Time};
 pub use log::work;
 use log::{Log, count_work};
+use steps::HarnessStep;
 use timeline::Timeline;
 use world::Charge;
 
@@ -60,9 +62,10 @@ use world::Charge;
 /// if it does not belong to this trace.
 #[derive(Clone, Debug)]
 pub struct Trace {
-    scenario: Arc<Scenario>,
+    spec: RunSpec,
     keys: Vec<Text>,
     log: Log,
+    steps: Vec<HarnessStep>,
     /// Present if the run was observed on real systems rather than simulated.
     observed: Option<Arc<Observed>>,
     names: OnceLock<Names>,
@@ -77,9 +80,25 @@ struct Names {
 
 impl PartialEq for Trace {
     fn eq(&self, other: &Self) -> bool {
-        (&self.scenario, &self.keys, &self.observed) == (&other.scenario, &other.keys, &other.observed)
+        (self.scenario(), &self.keys, &self.observed) == (other.scenario(), &other.keys, &other.observed)
             && self.log == other.log
     }
+}
+
+impl HasSpec for Trace {
+    fn spec(&self) -> &RunSpec {
+        &self.spec
+    }
+}
+
+/// The hashed key of every set of arguments, if any agent needs one.
+#[cold]
+fn hashes(spec: &RunSpec) -> Vec<Text> {
+    let mut agents = (0..=spec.nearest().others.len()).zip(0..=u8::MAX).map(|(_, index)| AgentId(index));
+    if agents.all(|agent| *spec.key_of(agent) != KeySource::Hashed) {
+        return Vec::new();
+    }
+    spec.arguments().iter().map(|args| Text::new(&args.hash())).collect()
 }
 
 /// An observed message is on time if it takes at most twice the latency plus this margin.
@@ -88,16 +107,26 @@ const JITTER: SimDuration = SimDuration::ms(50);
 impl Trace {
     /// An empty trace. Add events through [`Recorder`].
     pub fn new(scenario: Arc<Scenario>) -> Self {
-        let keys = Vec::new();
-        let names = OnceLock::new();
-        let timeline = OnceLock::new();
-        let log = Log::of_attempts(scenario.strategy.max_attempts.get() as usize);
-        Self { scenario, keys, log, observed: None, names, timeline }
+        Self::of_spec(RunSpec::of(scenario))
     }
 
-    /// The scenario of this run.
+    #[inline]
+    pub(crate) fn of_spec(spec: RunSpec) -> Self {
+        let keys = if spec.as_scenario().is_none() { hashes(&spec) } else { Vec::new() };
+        let names = OnceLock::new();
+        let timeline = OnceLock::new();
+        let log = Log::of_attempts(spec.nearest().strategy.max_attempts.get() as usize);
+        Self { spec, keys, log, steps: Vec::new(), observed: None, names, timeline }
+    }
+
+    pub(crate) fn set_steps(&mut self, steps: Vec<HarnessStep>) {
+        self.steps = steps;
+    }
+
+    /// The scenario of this run. If its file has `whatIf`, or the key `pinned` or `hashed`, these are only the nearest
+    /// settings, and simulating them again can give another run.
     pub fn scenario(&self) -> &Scenario {
-        &self.scenario
+        self.spec.nearest()
     }
 
     /// The limits of the evidence for an observed run. `None` for a simulated run.
@@ -135,7 +164,7 @@ impl Trace {
 
     /// The scenario's [warnings](Scenario::warnings). Empty if its settings were only inferred from observations.
     pub fn warnings(&self) -> Vec<String> {
-        if self.knows_contract() { self.scenario.warnings() } else { Vec::new() }
+        if self.knows_contract() { self.spec.warnings() } else { Vec::new() }
     }
 
     /// Whether this is an observed run without a report. The client may have reported somewhere else.
@@ -187,7 +216,7 @@ impl Trace {
 
     /// Whether a message arrives with the normal latency. Observed runs get some tolerance.
     pub fn is_on_time(&self, message: &Message) -> bool {
-        let usual = self.scenario.network.latency;
+        let usual = self.scenario().network.latency;
         let took = message.arrives_at().map(|at| at - message.sent_at);
         took.is_some_and(|took| took == usual || (self.observed().is_some() && took <= usual + usual + JITTER))
     }
@@ -195,7 +224,7 @@ impl Trace {
     /// The request's lease, if the fault plan delivers it through a queue.
     pub fn lease_of(&self, request: &Message) -> Option<SimDuration> {
         let Payload::Request { call, .. } = request.payload else { return None };
-        match self.scenario.fault.plan.call(call)?.request {
+        match self.scenario().fault.plan.call(call)?.request {
             RequestDelivery::Leased { lease, .. } => Some(lease),
             _ => None,
         }
@@ -240,7 +269,7 @@ impl Trace {
     fn timeline(&self) -> &Timeline {
         self.timeline.get_or_init(|| {
             let mut timeline = Timeline::new(&self.names().tasks, self.knows_ledger());
-            timeline.catch_up(&self.log, &self.scenario.contract, self.scenario.network.latency);
+            timeline.catch_up(&self.log, &self.scenario().contract, self.scenario().network.latency);
             Box::new(timeline)
         })
     }
@@ -303,8 +332,8 @@ impl Trace {
 
     fn names(&self) -> &Names {
         self.names.get_or_init(|| Names {
-            args: participants::arguments(&self.scenario),
-            tasks: Participants::new(&self.scenario).agents().map(|agent| agent.task).collect(),
+            args: self.spec.arguments(),
+            tasks: self.spec.participants().agents().map(|agent| agent.task).collect(),
         })
     }
 
@@ -329,7 +358,7 @@ impl Trace {
 
     /// The ids of all agents.
     pub fn agents(&self) -> impl ExactSizeIterator<Item = AgentId> {
-        let agents = (1 + self.scenario.others.len()).min(Scenario::AGENTS_MAX);
+        let agents = (1 + self.scenario().others.len()).min(Scenario::AGENTS_MAX);
         (0..u8::try_from(agents).unwrap_or(u8::MAX)).map(AgentId)
     }
 
@@ -340,7 +369,7 @@ impl Trace {
 
     /// An agent's task.
     pub fn task_of(&self, agent: AgentId) -> &Task {
-        self.scenario.agent_settings(agent.index()).0
+        self.scenario().agent_settings(agent.index()).0
     }
 
     /// Whether a real client was charged for more tasks than the scenario lists.
@@ -358,7 +387,7 @@ impl Trace {
 
     /// The first agent's strategy name, or the source of an observed run.
     pub fn client_name(&self) -> String {
-        self.observed().map_or_else(|| self.scenario.strategy.title(), |observed| observed.source.to_string())
+        self.observed().map_or_else(|| self.scenario().strategy.title(), |observed| observed.source.to_string())
     }
 
     /// The tool and arguments of an agent's task or, in an observed run, of its first request.
@@ -372,7 +401,7 @@ impl Trace {
 
     /// An agent's retry strategy.
     pub fn strategy_of(&self, agent: AgentId) -> &Strategy {
-        self.scenario.agent_settings(agent.index()).1
+        self.scenario().agent_settings(agent.index()).1
     }
 
     /// The arguments with this id.
@@ -382,7 +411,7 @@ impl Trace {
 
     /// The arguments of a charge. Those of a pre-existing charge come from the contract.
     pub fn args_of(&self, charge: &Charge) -> &Args {
-        match self.scenario.contract.ledger.get(charge.id.index()) {
+        match self.scenario().contract.ledger.get(charge.id.index()) {
             Some(prior) if charge.task.is_none() => &prior.0,
             _ => self.args(charge.args),
         }
@@ -395,12 +424,12 @@ impl Trace {
 
     /// Replaces the scenario's fault without changing any event.
     pub fn set_fault(&mut self, fault: Fault) {
-        Arc::make_mut(&mut self.scenario).fault = fault;
+        self.spec.change_scenario(|scenario| scenario.fault = fault);
     }
 
     /// Replaces the scenario's strategy, for example with one inferred from observations.
     pub fn set_strategy(&mut self, strategy: Strategy) {
-        Arc::make_mut(&mut self.scenario).strategy = strategy;
+        self.spec.change_scenario(|scenario| scenario.strategy = strategy);
     }
 
     /// The idempotency keys sent by real clients, indexed by [`KeyId`].
@@ -411,7 +440,7 @@ impl Trace {
     /// Registers a real client's arguments under the next id.
     pub fn learn_args(&mut self, args: Args) -> ArgsId {
         let id = ArgsId(self.args_known());
-        let task = (self.scenario.task.id.clone(), self.scenario.task.tool.clone());
+        let task = (self.scenario().task.id.clone(), self.scenario().task.tool.clone());
         if let Some(names) = self.names.get_mut() {
             names.args.push(NamedArgs::new(args, task));
         }
@@ -437,8 +466,8 @@ impl Trace {
         for event in &other.log.events[self.log.events.len()..] {
             self.record(*event);
         }
-        if self.scenario.fault != other.scenario.fault {
-            self.set_fault(other.scenario.fault.clone());
+        if self.scenario().fault != other.scenario().fault {
+            self.set_fault(other.scenario().fault.clone());
         }
     }
 }
@@ -448,7 +477,7 @@ impl Recorder for Trace {
     fn record(&mut self, event: Event) {
         self.log.push(event);
         if let Some(timeline) = self.timeline.get_mut() {
-            timeline.catch_up(&self.log, &self.scenario.contract, self.scenario.network.latency);
+            timeline.catch_up(&self.log, &self.spec.nearest().contract, self.spec.nearest().network.latency);
         }
     }
 }

@@ -3,6 +3,7 @@
 //! A message with normal latency is one arrow, drawn at its arrival. A lost, late or duplicated message passes through
 //! the network participant, so that other events can appear between its departure and arrival.
 
+use retryscope_core::internal::steps;
 use retryscope_core::internal::{caveat, names};
 
 use crate::model::Time;
@@ -84,8 +85,14 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
         EventKind::Held { request, .. } => {
             note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
+        EventKind::Remembered if steps::unsent_call(trace, event.agent, at).is_some() => {
+            note("A", "answers from its record".to_owned())
+        }
         EventKind::Remembered => note("A", "uses a cached success".to_owned()),
         EventKind::Resending { attempt, .. } => note("A", format!("the HTTP library retries attempt {attempt}")),
+        EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, at) => {
+            note("A", "a later step fails, so the agent repeats its turn".to_owned())
+        }
         EventKind::HarnessCrashed { .. } => note("A", "the agent crashes".to_owned()),
         EventKind::HarnessResumed { .. } => note("A", "the agent resumes".to_owned()),
         EventKind::TimedOut { attempt } => note("A", format!("attempt {attempt} times out")),

@@ -1,10 +1,16 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::internal::spec::RunSpec;
+
 use crate::tui::ballot::Phones;
-use crate::tui::runtime::Runtime;
+use crate::tui::challenges::{Challenges, Progress};
+use crate::tui::edit::Edit;
+use crate::tui::runtime::{FileReader, Runtime};
 use crate::tui::{self, Program};
 
 /// Whether the terminal's background may change the theme that a program starts with.
@@ -40,4 +46,19 @@ pub fn offers_next_steps(lesson: &crate::tui::lesson::LessonState) -> bool {
 /// What a lesson's advanced chapters are called together, such as `Questions from the audience`.
 pub fn advanced_heading(lesson: &crate::tui::lesson::LessonState) -> &'static str {
     lesson.advanced_heading()
+}
+
+/// Like [`Runtime::with_watched_file`], for a file that may have more than a released scenario.
+pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Result<RunSpec, String>) -> Runtime {
+    runtime.with_file_reader(file, FileReader::Spec(read))
+}
+
+/// Like [`Challenges::new`], for files that may have more than a released scenario.
+pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
+    Challenges::of_specs(own, progress)
+}
+
+/// The run that the editor holds.
+pub fn edited_spec(edit: &Edit) -> &RunSpec {
+    edit.spec()
 }

@@ -19,7 +19,6 @@ pub mod findings;
 mod fix_it;
 pub mod grid;
 mod input;
-mod key_kind;
 mod keymap;
 pub mod keys;
 pub mod lesson;

@@ -418,7 +418,7 @@ fn an_invalid_file_gets_a_one_line_error() {
         (
             "keyless.json",
             br#"{"strategy": {"verify": "none"}, "fault": "none"}"#.to_vec(),
-            "strategy.key: missing field, allowed: none | per-attempt | per-intent | per-run | after-first (line 1, column 14)",
+            "strategy.key: missing field, allowed: none | per-attempt | per-intent | per-run | after-first | hashed | pinned (line 1, column 14)",
         ),
         (
             "misplaced.json",
@@ -1040,7 +1040,7 @@ fn every_field_has_a_line() {
     let all = stdout_of(["fields"]);
     for line in [
         "strategy.key: Which idempotency key an attempt carries. Values: none | per-attempt | per-intent | per-run | \
-         after-first. Required.",
+         after-first | hashed | pinned. Required.",
         "strategy.onExhausted: The status to report when no attempts are left. Values: fail | escalate | completed. \
          Default: fail.",
         "horizon: How long messages can still arrive after the last report. Work in progress at that point still \

@@ -12,6 +12,7 @@ mod lesson;
 mod lesson_file;
 mod live;
 mod odds;
+mod pinned;
 mod properties;
 mod quiz;
 mod records;

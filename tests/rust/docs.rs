@@ -11,6 +11,7 @@ use std::sync::Mutex;
 
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Fault, Scenario, Strategy, gallery};
+use retryscope_core::internal::spec::RunSpec;
 
 use crate::support;
 
@@ -93,15 +94,18 @@ fn the_reference_shows_the_run_screen() {
 /// Each example parses, runs and has the outcome that it expects.
 #[test]
 fn documented_scenarios_are_valid() {
-    for (name, count) in [("docs/guides/explore.md", 1), ("docs/reference/scenarios.md", 5)] {
+    for (name, count) in [("docs/guides/explore.md", 1), ("docs/reference/scenarios.md", 6)] {
         let text = read(name);
         let blocks: Vec<&str> = text.split("```json\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
         assert_eq!(blocks.len(), count, "{name}");
         for block in blocks {
-            let scenario: Scenario =
-                retryscope::model::json::from_str(block).unwrap_or_else(|e| panic!("{e}\n{block}"));
-            let run = retryscope::sim::simulate(&scenario).expect("a short run");
-            assert!(scenario.expect.is_none() || run.unmet_expectations().is_empty(), "{:?}", run.unmet_expectations());
+            let spec = RunSpec::from_json(block).unwrap_or_else(|e| panic!("{e}\n{block}"));
+            let run = spec.simulate().expect("a short run");
+            assert!(
+                spec.plain().expect.is_none() || run.unmet_expectations().is_empty(),
+                "{:?}",
+                run.unmet_expectations()
+            );
         }
     }
 }

@@ -26,5 +26,6 @@ mod summary;
 mod verdicts;
 mod vocabulary;
 mod what_if;
+mod whole_spec;
 mod why;
 mod work;

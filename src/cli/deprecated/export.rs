@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
+use retryscope_core::internal::spec::RunSpec;
 
 use crate::advise::Advice;
 use crate::cli::export::{ExportArgs, ExportFormat, Size};
@@ -121,7 +122,7 @@ pub fn keep(run: &Trace, ascii: bool) -> Result<String, String> {
 
 #[deprecated = "use `report::json::pretty` and write the result"]
 pub fn keep_scenario(scenario: &Scenario) -> Result<String, String> {
-    quick_save::scenario(scenario)
+    quick_save::scenario(&RunSpec::of(scenario.clone()))
 }
 
 #[deprecated = "use `report::advise::markdown` and write the result"]

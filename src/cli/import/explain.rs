@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
 
+use retryscope_core::internal::spec::RunSpec;
+
 use crate::cli::input;
 use crate::import::ImportedRun;
 use crate::model::Time;
 use crate::model::number::counted;
 use crate::model::scenario::{Charges, Expect};
 use crate::report;
-use crate::sim::simulate;
 use crate::trace::{EventKind, OutcomeKind, Payload, Trace, Verdict};
 
 pub(super) struct Explanation {
@@ -21,7 +22,11 @@ pub(super) struct Explanation {
 
 impl Explanation {
     pub(super) fn new(mut run: ImportedRun) -> Self {
-        let simulated = if run.task_trace.knows_ledger() { simulate(&run.proposal.scenario).ok() } else { None };
+        let simulated = if run.task_trace.knows_ledger() {
+            RunSpec::of(run.proposal.scenario.clone()).simulate().ok()
+        } else {
+            None
+        };
         run.proposal.scenario.expect = simulated.as_ref().and_then(|simulated| expectation(&run.task_trace, simulated));
         Self { run, simulated }
     }

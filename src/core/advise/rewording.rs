@@ -3,9 +3,9 @@
 use serde_json::Map;
 
 use crate::model::number::WholeNumber;
+use crate::model::spec::RunSpec;
 use crate::model::strategy::{Drift, KeyPolicy};
 use crate::model::{AgentId, Fault, Scenario, Strategy};
-use crate::sim::simulate;
 use crate::trace::{EventKind, OutcomeKind, Trace};
 
 /// The faults that provoke a retry. A policy with a lookup only retries under the second.
@@ -34,9 +34,9 @@ impl RewordedRetry {
         }
         FAULTS.into_iter().filter_map(Fault::preset).find_map(|fault| {
             let scenario = Scenario { fault, ..scenario.clone() };
-            let resent = simulate(&scenario).ok().filter(has_retry)?;
+            let resent = RunSpec::of(scenario.clone()).simulate().ok().filter(has_retry)?;
             let strategy = Strategy { drift: Some(drift()), ..scenario.strategy.clone() };
-            let reworded = simulate(&Scenario { strategy, ..scenario }).ok()?;
+            let reworded = RunSpec::of(Scenario { strategy, ..scenario }).simulate().ok()?;
             Some(Self { resent, reworded })
         })
     }

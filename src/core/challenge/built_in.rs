@@ -8,12 +8,15 @@
 
 use std::sync::LazyLock;
 
+use super::spec::ChallengeSpec;
 use super::{Challenge, Kind};
 use crate::lesson::retelling::retell;
+use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::fault::{MessageDelivery, RequestDelivery};
 use crate::model::gallery::files;
-use crate::model::{FaultPlan, Scenario, Task};
-use crate::what_if::{self as circumstance, Circumstance, Rewording, hashed_key, is_hashed};
+use crate::model::spec::RunSpec;
+use crate::model::spec::released::is_hashed;
+use crate::model::{FaultPlan, Task};
 
 const FILES: [(&str, &str); 17] = files! { "challenges":
     "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-hashed-key"
@@ -78,9 +81,10 @@ pub fn offers_rewording(challenge: &Challenge) -> bool {
     challenge.kind == Kind::Break && rewording(challenge).is_some()
 }
 
-/// The player's scenario under the challenge's rewording, if it has one.
-pub fn reworded(challenge: &Challenge, scenario: &Scenario) -> Scenario {
-    circumstance::apply(scenario, rewording(challenge).map(Circumstance::Rewording).as_slice())
+/// The player's run under the challenge's rewording, if it has one.
+pub fn reworded(challenge: &Challenge, spec: &RunSpec) -> RunSpec {
+    let Some(rewording) = rewording(challenge) else { return spec.clone() };
+    spec.with(|parts| parts.add(Circumstance::Rewording(rewording)))
 }
 
 /// Whether the solution is to send once, because the service takes no keys.
@@ -89,13 +93,10 @@ pub fn is_fix_without_keys(challenge: &Challenge) -> bool {
 }
 
 /// The hazards that the grading of a fix leaves out, as a list in a sentence.
-pub fn untested(challenge: &Challenge, fix: &Scenario) -> String {
-    let mut tested = fix.clone();
-    // A pinned key has met the rewording too, although its scenario does not show it.
-    if rewording(challenge).is_some() {
-        tested.strategy.drift = hashed_key().drift;
-    }
-    let hazards = challenge.search_bounds().untested(&tested);
+pub fn untested(challenge: &ChallengeSpec, fix: &RunSpec) -> String {
+    let bounds = challenge.search_bounds();
+    let challenge = challenge.challenge();
+    let hazards = reworded(challenge, fix).untested(&bounds);
     if is_fix_without_keys(challenge) { format!("redelivery, {hazards}") } else { hazards }
 }
 

@@ -4,14 +4,14 @@ mod marks;
 mod question;
 mod staging;
 
-use serde_json::Value;
-
 use super::form::{Beat, ChapterOutline, Future, Outline, ScreenName};
 use super::limits::{self, Limit};
 use super::moment::Moment;
-use super::{BeatStaging, Chapter, Finding, Lesson, ResolvedBeat, Talk, Versus, paragraph, style, template};
+use super::presentation::versus_run;
+use super::{BeatStaging, Chapter, Finding, Lesson, ResolvedBeat, Talk, Versus, paragraph, released, style, template};
+use crate::model::spec::RunSpec;
+use crate::model::spec::file::SpecFile;
 use crate::model::{Fault, Scenario, Strategy, Task, Text, Time, json};
-use crate::sim::simulate;
 use crate::trace::Trace;
 
 const CHAPTERS_MAX: usize = 100;
@@ -19,7 +19,8 @@ const CHAPTERS_MAX: usize = 100;
 const BEATS_MAX: usize = 500;
 const SENTENCES_MAX: usize = 2;
 
-/// Parses and validates a lesson. [`Talk::from_json`] also returns how its pages are presented.
+/// Parses and validates a lesson. [`Talk::from_json`] also returns how its pages are presented, and is the
+/// only one that keeps `whatIf` and the keys `pinned` and `hashed`.
 ///
 /// # Errors
 ///
@@ -32,10 +33,11 @@ pub(super) fn talk(text: &str) -> Result<Talk, json::Errors> {
     let text = template::expanded(text)?;
     let document = json::Document::parse(&text)?;
     let outline: Outline = document.read()?;
-    let Resolver { beats, staging, errors, .. } = resolve(&outline, &document);
+    let Resolver { beats, mut staging, errors, .. } = resolve(&outline, &document);
     if !errors.is_empty() {
         return Err(document.placed(errors.into()));
     }
+    released::add_records(&mut staging);
     let Outline { title, about, chapters, .. } = outline;
     let is_advanced: Vec<bool> = chapters.iter().map(|chapter| chapter.advanced).collect();
     let chapter = |ChapterOutline { title, extra, beats, .. }| Chapter { title, extra, beats };
@@ -91,7 +93,7 @@ fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
         }
         for n in 0..*beats {
             let path = format!("chapters[{chapter}].beats[{n}]");
-            match read_beat(document, &path, &lesson.task) {
+            match document.read_at(&path) {
                 Ok(beat) => resolver.beat(&path, chapter, outline, beat),
                 // Later beats that inherit this run cannot be resolved either.
                 Err(errors) => {
@@ -104,26 +106,12 @@ fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
     resolver
 }
 
-/// Reads a beat, and gives `task` to its runs that name none.
-fn read_beat(document: &json::Document<'_>, path: &str, task: &Task) -> Result<Beat, json::Errors> {
-    let mut beat: Beat = document.read_at(path)?;
-    let reveal_run = beat.question.as_mut().and_then(|question| question.reveal.run.as_mut());
-    for (field, run) in [("run", beat.run.as_mut()), ("question.reveal.run", reveal_run)] {
-        if let Some(run) = run
-            && document.read_at::<Value>(&format!("{path}.{field}.task"))?.is_null()
-        {
-            run.task = task.clone();
-        }
-    }
-    Ok(beat)
-}
-
 #[derive(Default)]
 struct Resolver {
     /// The lesson's task.
     task: Task,
-    /// Each distinct scenario so far, with its trace unless it has too many events.
-    runs: Vec<(Scenario, Option<Trace>)>,
+    /// Each distinct run so far, with its trace unless it has too many events.
+    runs: Vec<(RunSpec, Option<Trace>)>,
     current: InheritedRun,
     beats: Vec<ResolvedBeat>,
     staging: Vec<BeatStaging>,
@@ -179,7 +167,7 @@ impl Resolver {
     }
 
     fn beat(&mut self, path: &str, chapter: usize, outline: &ChapterOutline, beat: Beat) {
-        let staging = self.staging(path, outline, &beat);
+        let mut staging = self.staging(path, outline, &beat);
         match &beat.say {
             _ if beat.screen == ScreenName::Text => {}
             Some(say) => self.check_narration(path, say),
@@ -196,20 +184,21 @@ impl Resolver {
                 self.error(format!("{path}.future"), message);
             }
         }
-        let Some(run) = self.current_run(path, beat.run, beat.screen) else { return };
+        let Some(run) = self.current_run(path, beat.run.as_ref(), beat.screen) else { return };
         self.check_marks(path, &beat.mark, beat.screen, run);
         self.check_versus_run(path, beat.versus.as_ref(), run);
         let at = self.instant(format!("{path}.at"), beat.at, run);
-        let question = beat.question.map(|question| self.reveal(path, question, run, at));
+        let question = beat.question.map(|question| self.reveal(path, question, run, at, &mut staging));
         let Some(at) = at else { return };
         if question == Some(None) {
             return;
         }
+        staging.run = Some(self.runs[run].0.clone());
         self.staging.push(staging);
         self.beats.push(ResolvedBeat {
             chapter,
             title: outline.title.clone(),
-            scenario: self.runs[run].0.clone(),
+            scenario: self.runs[run].0.approximation(),
             screen: beat.screen.view(),
             at,
             hidden: beat.future == Future::Hidden,
@@ -220,32 +209,42 @@ impl Resolver {
         });
     }
 
-    /// The index of a scenario in `runs`. Simulates it on first use.
-    fn run_index(&mut self, path: &str, scenario: &Scenario) -> usize {
-        let known = self.runs.iter().position(|(known, _)| known == scenario);
+    /// The index in `runs` of a run that the file states. One that names no task gets the lesson's.
+    fn stated_run(&mut self, path: &str, file: &SpecFile) -> usize {
+        let (spec, checked) = file.resolve(&self.task);
+        self.run_index(path, spec, checked)
+    }
+
+    /// The index of a run in `runs`. On its first use, it is simulated, and the errors of its check are reported.
+    fn run_index(&mut self, path: &str, spec: RunSpec, checked: Result<(), json::Errors>) -> usize {
+        let known = self.runs.iter().position(|(known, _)| *known == spec);
+        if let Err(errors) = checked
+            && (known.is_none() || spec.check().is_ok())
+        {
+            self.errors.extend(errors.under(&format!("{path}.run")));
+        }
         known.unwrap_or_else(|| {
-            if let Err(errors) = scenario.check() {
-                self.errors.extend(errors.under(&format!("{path}.run")));
-            }
-            let trace = simulate(scenario);
+            let trace = spec.simulate();
             if let Err(error) = &trace {
                 self.error(format!("{path}.run"), error.to_string());
             }
-            self.runs.push((scenario.clone(), trace.ok()));
+            self.runs.push((spec, trace.ok()));
             self.runs.len() - 1
         })
     }
 
     fn check_versus_run(&mut self, path: &str, versus: Option<&Versus>, own: usize) {
         if let Some(versus) = versus {
-            self.run_index(&format!("{path}.versus"), &versus.scenario(&self.runs[own].0));
+            let spec = versus_run(versus, &self.runs[own].0);
+            let checked = spec.check();
+            self.run_index(&format!("{path}.versus"), spec, checked);
         }
     }
 
     /// The index of the beat's own or inherited run, if that is valid.
-    fn current_run(&mut self, path: &str, own: Option<Scenario>, screen: ScreenName) -> Option<usize> {
-        if let Some(scenario) = own {
-            self.current = InheritedRun::Run(self.run_index(path, &scenario));
+    fn current_run(&mut self, path: &str, own: Option<&SpecFile>, screen: ScreenName) -> Option<usize> {
+        if let Some(file) = own {
+            self.current = InheritedRun::Run(self.stated_run(path, file));
         }
         match self.current {
             InheritedRun::Run(run) => Some(run),
@@ -254,7 +253,8 @@ impl Resolver {
             InheritedRun::Unnamed if screen.is_slide() => {
                 let [strategy, ..] = Strategy::presets();
                 let [fault, ..] = Fault::presets();
-                Some(self.run_index(path, &Scenario { task: self.task.clone(), ..Scenario::new(strategy, fault) }))
+                let healthy = Scenario { task: self.task.clone(), ..Scenario::new(strategy, fault) };
+                Some(self.run_index(path, RunSpec::of(healthy), Ok(())))
             }
             InheritedRun::Unnamed => {
                 self.error(path, "found no run, allowed: a run in the first beat; later beats inherit it");

@@ -7,7 +7,8 @@ use super::moment::Moment;
 use super::staging::Bar;
 use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, Versus, View, count};
 use crate::model::by_name::present;
-use crate::model::{Scenario, SimDuration, Task, Text};
+use crate::model::spec::file::SpecFile;
+use crate::model::{SimDuration, Task, Text};
 
 /// A lesson without its beats, which are read one by one so that all errors are reported at once.
 #[derive(Deserialize)]
@@ -45,7 +46,7 @@ pub(super) struct ChapterOutline {
 pub(super) struct Beat {
     /// `None` inherits the run of the previous beat.
     #[serde(default, deserialize_with = "present")]
-    pub(super) run: Option<Scenario>,
+    pub(super) run: Option<SpecFile>,
     #[serde(default)]
     pub(super) screen: ScreenName,
     #[serde(default)]
@@ -138,7 +139,7 @@ pub(super) struct Question {
 pub(super) struct Reveal {
     /// `None` continues the beat's run.
     #[serde(default, deserialize_with = "present")]
-    pub(super) run: Option<Scenario>,
+    pub(super) run: Option<SpecFile>,
     /// The clock position of the answer. In the beat's own run it must not precede the question.
     #[serde(default = "at_the_end")]
     pub(super) at: Moment,

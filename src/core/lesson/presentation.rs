@@ -1,7 +1,8 @@
 //! Reads the parts of a page that its released types keep private.
 
 use super::staging::{Bar, Step};
-use crate::lesson::{BeatStaging, Code, Listing, Staging};
+use crate::lesson::{BeatStaging, Code, Listing, Staging, Versus};
+use crate::model::spec::RunSpec;
 use crate::model::wording::Wordings;
 use crate::model::{SimDuration, Task, Text};
 
@@ -16,6 +17,21 @@ pub fn steps(code: &Code) -> &[Step] {
 /// The bar chart of a text slide. Empty if it has none.
 pub fn bars(page: &Staging) -> &[Bar] {
     &page.bars
+}
+
+/// The run of a beat. `None` if the staging did not come from a file.
+pub const fn run(beat: &BeatStaging) -> Option<&RunSpec> {
+    beat.run.as_ref()
+}
+
+/// The run of a beat's answer page, if it has its own.
+pub const fn answer_run(beat: &BeatStaging) -> Option<&RunSpec> {
+    beat.answer_run.as_ref()
+}
+
+/// The second run of a page, given its own.
+pub fn versus_run(versus: &Versus, own: &RunSpec) -> RunSpec {
+    own.under(versus.fault.clone())
 }
 
 /// The presenter note of a beat's answer page, if it has its own.

@@ -4,6 +4,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::Pane;
 use crate::model::by_name::present;
+use crate::model::spec::RunSpec;
 use crate::model::{Fault, Scenario, SimDuration, Text, json};
 
 /// The presentation of one page. The default is the run screen with nothing emphasised.
@@ -16,8 +17,8 @@ pub struct Staging {
     pub focus: Vec<Pane>,
     /// The columns whose contents are replaced by a question mark.
     pub hide: Vec<Pane>,
-    /// The model's words for each attempt, which the Agent column shows above the harness's request. With two or more,
-    /// it also shows the record that a pinned key saves.
+    /// The model's words for each attempt, which the Agent column shows above the harness's request. They replace the
+    /// words that the run itself has.
     pub model: Vec<Text>,
     /// A second run, shown below the page's own.
     pub versus: Option<Versus>,
@@ -69,6 +70,10 @@ pub struct BeatStaging {
     pub page: Staging,
     /// The answer to its question.
     pub answer: Staging,
+    /// The beat's run, of which [`ResolvedBeat::scenario`](super::ResolvedBeat::scenario) is only an approximation.
+    pub(crate) run: Option<RunSpec>,
+    /// The same for the answer, if it has its own run.
+    pub(crate) answer_run: Option<RunSpec>,
     /// The presenter note of the answer, if it has its own.
     pub(crate) answer_note: Option<Text>,
     /// The time planned for the beat's whole chapter.
@@ -83,7 +88,7 @@ pub struct BeatStaging {
 #[non_exhaustive]
 pub struct Versus {
     /// The fault of the second run.
-    fault: Fault,
+    pub(crate) fault: Fault,
     /// The titles of the page's own run and of the second one.
     pub titles: [Text; 2],
 }

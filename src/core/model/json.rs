@@ -57,11 +57,18 @@ pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Errors> {
 
 /// Like [`from_str`], then validates with `check` and adds positions to its errors.
 pub fn checked<T: DeserializeOwned>(text: &str, check: impl Fn(&T) -> Result<(), Errors>) -> Result<T, Errors> {
+    converted(text, |value: T| check(&value).map(|()| value))
+}
+
+/// Like [`checked`], for a check that also converts the value.
+pub(crate) fn converted<F: DeserializeOwned, T>(
+    text: &str,
+    convert: impl FnOnce(F) -> Result<T, Errors>,
+) -> Result<T, Errors> {
     let document = Document::parse(text)?;
-    let value = document.read()?;
     // Finding a position reads the whole text.
     let first = |errors: Errors| errors.into_iter().take(document::ERRORS_MAX).collect::<Vec<_>>();
-    check(&value).map_err(|errors| document.placed(first(errors).into())).map(|()| value)
+    convert(document.read()?).map_err(|errors| document.placed(first(errors).into()))
 }
 
 /// Formats a value as JSON, but a string without its quotes.

@@ -4,6 +4,7 @@ pub use super::deprecated::Kind;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
+#[expect(missing_docs, reason = "not part of the API")]
 pub(crate) mod words;
 
 /// The outcome for one agent: the ledger's verdict combined with the reported status. An honest unknown is correct.

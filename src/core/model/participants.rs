@@ -2,15 +2,19 @@
 //!
 //! They are assigned once before a run, so that the simulator compares integers instead of strings.
 
+pub(crate) mod rules;
+
 use std::sync::OnceLock;
 
 use serde::{Deserialize, Serialize};
 
 use super::number::place;
+use super::spec::RunSpec;
 use super::strategy::Strategy;
 use super::task::{Args, Name, Task};
 use super::time::Time;
 use super::{Scenario, key};
+use rules::Rules;
 
 /// An agent's index in the scenario, from 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -66,6 +70,8 @@ struct Extended<'a> {
     classes: ArgsClasses,
     /// For each pre-existing charge, the [`ArgsClass::look_alike`] class that it matches.
     priors: Vec<Option<u32>>,
+    /// `None` for a released scenario.
+    rules: Option<Rules<'a>>,
 }
 
 /// One agent's settings, with defaults resolved.
@@ -146,8 +152,13 @@ impl<'a> Participants<'a> {
     /// Prepares a scenario. Ignores agents beyond [`Scenario::AGENTS_MAX`], which [`Scenario::check`] rejects.
     #[inline]
     pub fn new(scenario: &'a Scenario) -> Self {
+        Self::without_rules(scenario)
+    }
+
+    #[inline]
+    fn without_rules(scenario: &'a Scenario) -> Self {
         if !scenario.others.is_empty() || scenario.strategy.drift.is_some() || !scenario.contract.ledger.is_empty() {
-            return Self::numbered(scenario);
+            return Self::numbered(scenario, IdTable::of(scenario), None);
         }
         let first_agent = AgentSpec {
             strategy: &scenario.strategy,
@@ -160,8 +171,8 @@ impl<'a> Participants<'a> {
     }
 
     #[cold]
-    fn numbered(scenario: &'a Scenario) -> Self {
-        let IdTable { tasks, args, mut agents } = IdTable::of(scenario);
+    fn numbered(scenario: &'a Scenario, table: IdTable<'a>, rules: Option<Rules<'a>>) -> Self {
+        let IdTable { tasks, args, mut agents } = table;
         let first_agent = agents.remove(0);
         let class = |(task, own): &(TaskId, Args)| {
             let task = tasks[task.index()];
@@ -180,7 +191,12 @@ impl<'a> Participants<'a> {
             args.iter().position(like).map(number)
         };
         let priors = scenario.contract.ledger.iter().map(like).collect();
-        Self { scenario, first_agent, more: Some(Box::new(Extended { others: agents, classes, priors })) }
+        Self { scenario, first_agent, more: Some(Box::new(Extended { others: agents, classes, priors, rules })) }
+    }
+
+    #[inline]
+    pub(crate) fn rules(&self) -> Option<&Rules<'a>> {
+        self.more.as_ref()?.rules.as_ref()
     }
 
     /// All agents, in scenario order.
@@ -217,6 +233,27 @@ impl<'a> Participants<'a> {
     }
 }
 
+impl RunSpec {
+    /// Prepares the spec for many runs. Everything that takes the result obeys the spec's rules.
+    #[inline]
+    pub fn participants(&self) -> Participants<'_> {
+        let scenario = self.nearest();
+        let Some(parts) = self.parts() else { return Participants::without_rules(scenario) };
+        let mut table = IdTable::of(scenario);
+        let rules = Rules::new(parts, &mut table);
+        Participants::numbered(scenario, table, Some(rules))
+    }
+
+    /// Every set of arguments that a call can have, indexed by [`ArgsId`].
+    pub(crate) fn arguments(&self) -> Vec<NamedArgs> {
+        let mut table = IdTable::of(self.nearest());
+        if let Some(parts) = self.parts() {
+            Rules::new(parts, &mut table);
+        }
+        table.into_named_args()
+    }
+}
+
 /// Tasks, arguments and agents, each indexed by id.
 pub(super) struct IdTable<'a> {
     tasks: Vec<&'a Task>,
@@ -229,16 +266,30 @@ impl<'a> IdTable<'a> {
         let mut all = Self { tasks: Vec::new(), args: Vec::new(), agents: Vec::new() };
         for (task, strategy, starts_at) in scenario.all_agent_settings().take(Scenario::AGENTS_MAX) {
             let task_id = TaskId(number(place(&mut all.tasks, |known| known.id == task.id, || task)));
-            let mut numbered = |of: Args| {
-                let known = |(task, known): &(TaskId, Args)| *task == task_id && *known == of;
-                ArgsId(number(place(&mut all.args, known, || (task_id, of.clone()))))
-            };
-            let args = numbered(task.args.clone());
+            let args = all.number_args(task_id, task.args.clone());
             let patched = strategy.drift.as_ref().and_then(|drift| task.args.patched(&drift.args).ok());
-            let drifted = patched.map_or(args, &mut numbered);
+            let drifted = patched.map_or(args, |patched| all.number_args(task_id, patched));
             all.agents.push(AgentSpec { strategy, starts_at: Time::ZERO + starts_at, task: task_id, args, drifted });
         }
         all
+    }
+
+    /// The id of a task's arguments, which is new if they are.
+    fn number_args(&mut self, task: TaskId, args: Args) -> ArgsId {
+        let entry = (task, args);
+        let known = self.args.iter().position(|known| *known == entry);
+        ArgsId(number(known.unwrap_or_else(|| {
+            self.args.push(entry);
+            self.args.len() - 1
+        })))
+    }
+
+    fn into_named_args(self) -> Vec<NamedArgs> {
+        let named = |(task, args): (TaskId, Args)| {
+            let task = self.tasks[task.index()];
+            NamedArgs::new(args, (task.id.clone(), task.tool.clone()))
+        };
+        self.args.into_iter().map(named).collect()
     }
 }
 
@@ -262,19 +313,20 @@ impl NamedArgs {
     pub fn key(&self) -> &str {
         self.key.get_or_init(|| key::intent_key(&self.of.0, &self.of.1, &self.args.to_value()))
     }
+
+    /// The hashed key, which covers the tool and the arguments, but not the operation ID.
+    pub(crate) fn hash(&self) -> String {
+        let call = serde_json::json!({ "tool": &*self.of.1, "args": self.args });
+        key::fingerprint(key::canonical(&call).as_bytes())
+    }
 }
 
 /// A scenario's arguments, indexed by [`ArgsId`].
 pub fn arguments(scenario: &Scenario) -> Vec<NamedArgs> {
-    let IdTable { tasks, args, .. } = IdTable::of(scenario);
-    let named = |(task, args): (TaskId, Args)| {
-        let task = tasks[task.index()];
-        NamedArgs::new(args, (task.id.clone(), task.tool.clone()))
-    };
-    args.into_iter().map(named).collect()
+    IdTable::of(scenario).into_named_args()
 }
 
-/// Converts an index to an id. There are at most two per agent.
+/// Converts an index to an id. There are only a few per agent.
 fn number(n: usize) -> u32 {
     u32::try_from(n).unwrap_or(u32::MAX)
 }

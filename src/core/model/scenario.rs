@@ -147,7 +147,7 @@ pub struct Network {
     pub latency: SimDuration,
 }
 
-const fn default_horizon() -> SimDuration {
+pub(super) const fn default_horizon() -> SimDuration {
     Scenario::HORIZON
 }
 
@@ -188,7 +188,8 @@ impl Scenario {
         Self { horizon: self.horizon.max(latest), ..self.clone() }
     }
 
-    /// Parses a scenario file and [validates](Scenario::check) it.
+    /// Parses a scenario file and [validates](Scenario::check) it. This type cannot hold `whatIf`, or the keys `pinned`
+    /// and `hashed`, so it refuses them.
     pub fn from_json(text: &str) -> Result<Self, json::Errors> {
         json::checked(text, Self::check)
     }

@@ -260,15 +260,15 @@ fn add_failed_alias(schema: &mut schemars::Schema) {
     }
 }
 
-const fn default_max_attempts() -> Attempts {
+pub(super) const fn default_max_attempts() -> Attempts {
     Attempts::new(3)
 }
 
-const fn default_timeout() -> SimDuration {
+pub(super) const fn default_timeout() -> SimDuration {
     SimDuration::secs(30)
 }
 
-const fn default_backoff() -> Backoff {
+pub(super) const fn default_backoff() -> Backoff {
     Backoff::fixed(SimDuration::secs(1))
 }
 

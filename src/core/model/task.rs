@@ -30,6 +30,14 @@ impl Task {
     pub fn effect(&self) -> &Effect {
         self.effect.as_ref().unwrap_or_else(|| Effect::default_for(&self.args))
     }
+
+    /// Whether another value for this argument would be more than a rewording: it is no text, or it names the customer
+    /// or the currency, or it identifies the effect.
+    pub(crate) fn is_material(&self, name: &str) -> bool {
+        self.args.map().get(name).is_some_and(|value| !value.is_string())
+            || ["customer", "currency"].contains(&name)
+            || self.effect().alike.iter().any(|alike| &**alike == name)
+    }
 }
 
 /// A task id or tool name: sanitised text of 1 to [`Name::LONGEST`] characters.

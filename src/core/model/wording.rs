@@ -12,6 +12,9 @@ use crate::model::text::{capital, fit, width};
 const MESSAGES: [&str; 5] = ["body", "text", "message", "content", "comment"];
 const HEADINGS: [&str; 8] = ["title", "subject", "summary", "description", "note", "notes", "reason", "memo"];
 
+/// The argument that a task without free text gets.
+const ADDED_NAME: &str = "description";
+
 /// Opening words that can be exchanged without changing the meaning.
 const OPENINGS: [(&str, &str); 13] = [
     ("Your", "The"),
@@ -39,11 +42,13 @@ pub(crate) struct Wordings {
 impl Wordings {
     /// Varies the task's longest free text. A task without any gets a description.
     pub(crate) fn of(task: &Task, is_payment: bool) -> Self {
-        let free_texts = texts(task).filter(|(name, text)| is_free_text(name, text));
-        let Some((name, text)) = free_texts.max_by_key(|(_, text)| text.len()) else {
-            return Self::added(task, is_payment);
-        };
+        let Some((name, text)) = longest_free_text(task) else { return Self::added(task, is_payment) };
         Self { name: name.clone(), first: text.to_owned(), retry: reworded(name, text, last_word(&task.effect().noun)) }
+    }
+
+    /// The name of the argument that [`Self::of`] varies.
+    pub(crate) fn name_for(task: &Task) -> &str {
+        longest_free_text(task).map_or(ADDED_NAME, |(name, _)| name)
     }
 
     /// Two wordings of a description that the task lacks.
@@ -55,7 +60,7 @@ impl Wordings {
             Some((_, subject)) => (format!("{subject} {noun}"), format!("{} for {subject}", capital(noun))),
             None => (format!("New {noun}"), format!("Requested {noun}")),
         };
-        Self { name: "description".to_owned(), first, retry }
+        Self { name: ADDED_NAME.to_owned(), first, retry }
     }
 
     /// The longest text that an author's `drift` changes. Another customer or currency is no rewording.
@@ -92,6 +97,10 @@ pub(crate) fn excerpt(text: &str, other: &str, columns: usize) -> String {
         0 => fit(text, columns, "…"),
         start => fit(&format!("…{}", &text[start..]), columns, "…"),
     }
+}
+
+fn longest_free_text(task: &Task) -> Option<(&String, &str)> {
+    texts(task).filter(|(name, text)| is_free_text(name, text)).max_by_key(|(_, text)| text.len())
 }
 
 /// The arguments that are strings.

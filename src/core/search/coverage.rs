@@ -3,6 +3,7 @@
 use super::{Bounds, FaultKind};
 use crate::model::Scenario;
 use crate::model::number::counted;
+use crate::model::spec::RunSpec;
 use crate::model::strategy::Verify;
 
 impl Bounds {
@@ -20,11 +21,16 @@ impl Bounds {
     /// The main hazards that the check leaves out for this scenario, as a comma-separated list. A policy that passes
     /// the check can still fail under any of them.
     pub fn untested(&self, scenario: &Scenario) -> String {
+        self.untested_for(&RunSpec::of(scenario.clone()))
+    }
+
+    pub(super) fn untested_for(&self, spec: &RunSpec) -> String {
+        let scenario = spec.nearest();
         let strategy = &scenario.strategy;
         let mut hazards = vec!["more faults".to_owned()];
         let has_crash = self.has_extra_runs() || strategy.crash.is_some() || self.kinds.contains(&FaultKind::Crash);
         hazards.push(if has_crash { "other crashes" } else { "crashes" }.to_owned());
-        if strategy.drift.is_none() {
+        if spec.plain().strategy.drift.is_none() && spec.rewording().is_none() {
             hazards.push("reworded retries".to_owned());
         }
         if strategy.verify != Verify::None && !self.kinds.iter().any(|kind| kind.is_of_lookup()) {

@@ -10,6 +10,7 @@ use super::safety::{ExtraRuns, Failure, Trigger};
 use super::walk::{Node, Step, Walk};
 use crate::model::fault::{Fault, FaultPlan, Outage};
 use crate::model::number::{counted, thousands};
+use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::strategy::Verify;
 use crate::model::{Participants, Scenario, SimDuration, Text, Time};
 use crate::sim::{EVENTS_MAX, Simulator};
@@ -168,6 +169,7 @@ pub(super) fn settled_at(events: &[Event]) -> Time {
 /// [safety check](super::safety).
 #[derive(Debug)]
 pub struct Exploration<'a> {
+    spec: RunSpec,
     participants: Participants<'a>,
     bounds: Bounds,
     forbid: Vec<Forbid>,
@@ -183,10 +185,14 @@ const CHUNKS: usize = 512;
 
 impl<'a> Exploration<'a> {
     /// Prepares a search. The scenario's own fault plan is ignored.
+    #[expect(clippy::disallowed_methods, reason = "a released entry point")]
     pub fn new(scenario: &'a Scenario, bounds: Bounds, forbid: Vec<Forbid>) -> Self {
-        let participants = Participants::new(scenario);
+        Self::of(RunSpec::of(scenario.clone()), Participants::new(scenario), bounds, forbid)
+    }
+
+    pub(super) fn of(spec: RunSpec, participants: Participants<'a>, bounds: Bounds, forbid: Vec<Forbid>) -> Self {
         let findings = Findings::default();
-        Self { participants, bounds, forbid, roots: None, next: 0, findings, extra_runs: OnceLock::new() }
+        Self { spec, participants, bounds, forbid, roots: None, next: 0, findings, extra_runs: OnceLock::new() }
     }
 
     /// Expands the top of the search tree breadth first. Returns its findings and the remaining chunks, or `None`
@@ -257,13 +263,13 @@ impl<'a> Exploration<'a> {
 
     /// The runs beyond the bounds, simulated on first use.
     pub fn extra_runs(&self) -> &ExtraRuns {
-        self.extra_runs.get_or_init(|| ExtraRuns::new(self.scenario(), &self.bounds))
+        self.extra_runs.get_or_init(|| ExtraRuns::of(&self.spec, &self.bounds))
     }
 
     /// The smallest counterexample so far, or else the first of the [`extra_runs`](Self::extra_runs) that fails.
     pub fn failure(&self) -> Option<Failure> {
         match &self.findings.smallest {
-            Some(smallest) => Some(Failure::new(Trigger::Faults, smallest.clone(), self.scenario())),
+            Some(smallest) => Some(Failure::new(Trigger::Faults, smallest.clone(), &self.spec)),
             None => self.extra_runs().failure(&self.forbid),
         }
     }
@@ -284,11 +290,23 @@ impl<'a> Exploration<'a> {
     }
 }
 
+impl HasSpec for Exploration<'_> {
+    fn spec(&self) -> &RunSpec {
+        &self.spec
+    }
+}
+
 /// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
+    is_spec_affordable(&RunSpec::of(scenario.clone()), bounds)
+}
+
+pub(super) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
+    let participants = &spec.participants();
     // Try a cheap bound first: at most two critical delays per event.
     let events = 2 * u64::from(EVENTS_MAX);
-    at_most(scenario, bounds, events) <= Bounds::PLANS_MAX || estimate(scenario, bounds) <= Bounds::PLANS_MAX
+    at_most(participants, bounds, events) <= Bounds::PLANS_MAX
+        || estimate_for(participants, bounds) <= Bounds::PLANS_MAX
 }
 
 /// The size of a typical run. A longer run counts as several plans in the estimate.
@@ -297,23 +315,28 @@ const EVENTS_PER_PLAN: u64 = 100;
 /// Estimates an upper bound on the number of plans from the critical delays of the first call. Stops counting above
 /// [`Bounds::PLANS_MAX`].
 pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
+    estimate_for(&RunSpec::of(scenario.clone()).participants(), bounds)
+}
+
+fn estimate_for(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    let scenario = participants.scenario;
     let late = bounds.kinds.iter().copied().filter(|kind| kind.is_late() && bounds.delays == Delays::Critical);
     // Counting the critical delays of a long run could take minutes, so first estimate them from its length.
     let down =
         bounds.outages.first().map(|sees| Outage { from: SimDuration::ZERO, until: SimDuration::MAX, sees: *sees });
     let plan = FaultPlan { outages: Vec::from_iter(down), ..FaultPlan::default() };
     let mut events = Vec::new();
-    Simulator::default().run_under(&Participants::new(scenario), &plan, scenario.seed, &mut events).ok();
-    let mut most = at_most(scenario, bounds, (events.len() as u64 / 4).max(1));
+    Simulator::default().run_under(participants, &plan, scenario.seed, &mut events).ok();
+    let mut most = at_most(participants, bounds, (events.len() as u64 / 4).max(1));
     if most > Bounds::PLANS_MAX {
         return most;
     }
     for kind in late {
         let alone = Bounds { calls: 1, faults: 1, kinds: vec![kind], ..Bounds::default() };
         let mut instants = 0;
-        every_plan_while(scenario, &alone, |plan, _, _| {
+        every_plan_while(participants, &alone, |plan, _, _| {
             instants += plan.len() as u64;
-            most = most.max(at_most(scenario, bounds, instants));
+            most = most.max(at_most(participants, bounds, instants));
             if most > Bounds::PLANS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
     }
@@ -323,7 +346,7 @@ pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
         let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
         let alone = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
         let others = Bounds { faults: others, ..bounds.clone() };
-        every_plan(scenario, &alone, |_, _, events| {
+        every_plan_while(participants, &alone, |_, _, events| {
             // Each jittered delay after the first is tried at two lengths or more.
             let is_pause =
                 |event: &&Event| matches!(event.what, EventKind::Paused { .. } | EventKind::Resending { .. });
@@ -331,24 +354,28 @@ pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
             let lengths =
                 2_u64.saturating_pow(bounds.pauses.min(u32::try_from(pauses).unwrap_or(u32::MAX)).saturating_sub(1));
             let events = events.len() as u64;
-            let plans = at_most(scenario, &others, events).saturating_mul(lengths.saturating_mul(bounds.calls.into()));
+            let plans =
+                at_most(participants, &others, events).saturating_mul(lengths.saturating_mul(bounds.calls.into()));
             most = most.max(plans.saturating_mul(events) / EVENTS_PER_PLAN);
+            ControlFlow::Continue(())
         });
     }
     most
 }
 
-fn at_most(scenario: &Scenario, bounds: &Bounds, instants: u64) -> u64 {
-    let calls = calls_at_most(scenario);
-    let looks_up = scenario.all_agent_settings().any(|(_, strategy, _)| strategy.verify != Verify::None);
+fn at_most(participants: &Participants<'_>, bounds: &Bounds, instants: u64) -> u64 {
+    let calls = calls_at_most(participants);
+    let looks_up = participants.agents().any(|agent| agent.strategy.verify != Verify::None);
     let lookups = if looks_up { calls } else { 0 };
     bounds.at_most(bounds.calls.min(calls), bounds.calls.min(lookups), instants)
 }
 
-pub(super) fn calls_at_most(scenario: &Scenario) -> u32 {
-    let calls = scenario.all_agent_settings().map(|(_, strategy, _)| {
+pub(super) fn calls_at_most(participants: &Participants<'_>) -> u32 {
+    let repeats_turn = participants.rules().is_some_and(|rules| rules.turn_repeats_at.is_some());
+    let calls = participants.agents().map(|agent| {
+        let strategy = agent.strategy;
         let per_attempt = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get()) + 1;
-        let runs = if strategy.crash.is_some() { 2 } else { 1 };
+        let runs = 1 + u32::from(strategy.crash.is_some()) + u32::from(repeats_turn);
         strategy.max_attempts.get() * per_attempt * runs
     });
     calls.fold(0, u32::saturating_add)
@@ -356,7 +383,7 @@ pub(super) fn calls_at_most(scenario: &Scenario) -> u32 {
 
 /// Calls `visit` with every distinct plan, its tally and its events, depth first on this thread.
 pub fn every_plan(scenario: &Scenario, bounds: &Bounds, mut visit: impl FnMut(&FaultPlan, &Tally, &[Event])) {
-    every_plan_while(scenario, bounds, |plan, tally, events| {
+    every_plan_while(&RunSpec::of(scenario.clone()).participants(), bounds, |plan, tally, events| {
         visit(plan, tally, events);
         ControlFlow::Continue(())
     });
@@ -364,12 +391,11 @@ pub fn every_plan(scenario: &Scenario, bounds: &Bounds, mut visit: impl FnMut(&F
 
 /// Like [`every_plan`], until `visit` breaks. Returns the number of plans skipped for too many events.
 pub(super) fn every_plan_while(
-    scenario: &Scenario,
+    participants: &Participants<'_>,
     bounds: &Bounds,
     mut visit: impl FnMut(&FaultPlan, &Tally, &[Event]) -> ControlFlow<()>,
 ) -> u64 {
-    let participants = Participants::new(scenario);
-    let mut walk = Walk::new(&participants, bounds, &|| false);
+    let mut walk = Walk::new(participants, bounds, &|| false);
     let mut stack = vec![Node::default()];
     let mut too_long = 0;
     while let Some((node, step)) = walk.next(&mut stack) {

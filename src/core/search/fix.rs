@@ -11,8 +11,9 @@ use super::Bounds;
 use super::explore::every_plan_while;
 use super::walk::Target;
 use crate::model::number::thousands;
+use crate::model::spec::{Policy, RunSpec};
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Transport, Verify};
-use crate::model::{FaultPlan, Participants, Scenario, Strategy};
+use crate::model::{FaultPlan, Scenario, Strategy};
 use crate::trace::{OutcomeKind, Verdict};
 
 /// A policy's results over all plans.
@@ -91,21 +92,21 @@ pub fn sweep(
     is_wrong: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> SweepResult {
-    run_plans(scenario, bounds, is_wrong, false, stop)
+    run_plans(&RunSpec::of(scenario.clone()), bounds, is_wrong, false, stop)
 }
 
 /// With `fail_fast`, stops at the first wrong outcome.
-fn run_plans(
-    scenario: &Scenario,
+pub(crate) fn run_plans(
+    spec: &RunSpec,
     bounds: &Bounds,
     is_wrong: fn(OutcomeKind) -> bool,
     fail_fast: bool,
     stop: &AtomicBool,
 ) -> SweepResult {
-    let participants = Participants::new(scenario);
+    let participants = spec.participants();
     let mut swept = SweepResult::default();
     let mut works = false;
-    let too_long = every_plan_while(scenario, bounds, |plan, tally, events| {
+    let too_long = every_plan_while(&participants, bounds, |plan, tally, events| {
         if stop.load(Ordering::Relaxed) {
             return ControlFlow::Break(());
         }
@@ -168,17 +169,33 @@ pub fn all_right(
     is_wrong: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Vec<Fix> {
+    all_right_for(&RunSpec::of(scenario.clone()), bounds, is_wrong, stop)
+}
+
+/// Like [`all_right`]. [`with_candidate`] gives the run of each result.
+pub(crate) fn all_right_for(
+    spec: &RunSpec,
+    bounds: &Bounds,
+    is_wrong: fn(OutcomeKind) -> bool,
+    stop: &AtomicBool,
+) -> Vec<Fix> {
     let few = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
     let tried = |strategy: Strategy| {
-        let scenario = Scenario { strategy: strategy.clone(), ..scenario.clone() };
+        let candidate = with_candidate(spec, &strategy);
         // One fault breaks most policies, so try that before the full search.
         let swept = [&few, bounds].into_iter().try_fold(SweepResult::default(), |_, bounds| {
-            let swept = run_plans(&scenario, bounds, is_wrong, true, stop);
+            let swept = run_plans(&candidate, bounds, is_wrong, true, stop);
             swept.is_right().then_some(swept)
         });
         swept.map(|swept| Fix { strategy, swept })
     };
-    candidates(scenario).into_par_iter().filter_map(tried).collect()
+    candidates(spec.plain()).into_par_iter().filter_map(tried).collect()
+}
+
+/// The run with another strategy. Beyond a released scenario, the key `per-intent` stands for the pinned key.
+pub(crate) fn with_candidate(spec: &RunSpec, strategy: &Strategy) -> RunSpec {
+    let candidate = spec.with(|parts| parts.set_policy(Policy::of(strategy.clone())));
+    if spec.as_scenario().is_some() { candidate } else { candidate.with_record() }
 }
 
 /// The candidate that fails the fewest single-fault plans, which are the likeliest. Ties go to the fewest failures

@@ -6,7 +6,8 @@
 //!
 //! [`Sweep`] jumps from one crossing to the next. It simulates `x` and `x` + 1 ms, and if both runs have the same
 //! order of events, it sees which times moved and computes the first crossing. This includes deadlines that never
-//! become events: cancelled timers, key and lock expiry, read lag, outage edges, a client crash and the horizon.
+//! become events: cancelled timers, key and lock expiry, read lag, outage edges, a client crash, the deadlines of a
+//! pinned key's record, and the horizon.
 //!
 //! That is complete for one late message. Several late messages are fixed in arrival order, each at the first and
 //! last millisecond of every range. This covers every arrival order, but not every combination of milliseconds.
@@ -15,6 +16,7 @@
 pub use super::deprecated::{MEETINGS_MAX, Stretch};
 use crate::model::fault::{FaultPlan, LookupOutcome, RequestDelivery};
 use crate::model::{AgentId, Participants, Scenario, SimDuration, Time};
+use crate::sim::record::{SENDING_MARGIN, patience};
 use crate::trace::event::any_event;
 use crate::trace::{Event, EventKind, Payload};
 
@@ -155,6 +157,9 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
         let mut note = |instant: Time| instants.push(instant.as_ms());
         note(at);
         event.what.until().map(&mut note);
+        if matches!(event.what, any_event!(AttemptStarted | HarnessResumed)) {
+            record_deadlines(participants, event.agent, at).for_each(&mut note);
+        }
         match event.what {
             EventKind::AttemptStarted { .. } => {
                 *attempts += 1;
@@ -199,9 +204,21 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
             | any_event!(TimedOut | LookupTimedOut | Ended) => {}
         }
     }
-    for spec in participants.agents() {
+    instants.extend(participants.rules().and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
+    for (spec, agent) in participants.agents().zip((0..).map(AgentId)) {
         instants.push(spec.starts_at.as_ms());
+        instants.extend(record_deadlines(participants, agent, spec.starts_at).map(Time::as_ms));
         instants.extend(spec.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
     }
     instants.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
+}
+
+/// The times that a record compares, for a call or an attempt that starts at `at`. They never become events.
+fn record_deadlines(participants: &Participants<'_>, agent: AgentId, at: Time) -> impl Iterator<Item = Time> {
+    let timeout = participants.spec(agent).strategy.timeout;
+    let pin = participants.rules().and_then(|rules| rules.of(agent).key.pin());
+    pin.into_iter().flat_map(move |pin| {
+        let end_of_wait = at + patience(timeout);
+        [end_of_wait, end_of_wait + SENDING_MARGIN, at + pin.key_lifetime]
+    })
 }

@@ -8,8 +8,9 @@ use super::explore::Counts;
 use crate::model::contract::Retention;
 use crate::model::fault::{Call, CallFault, Copies, MessageDelivery, RequestDelivery};
 use crate::model::number::WholeNumber;
+use crate::model::spec::RunSpec;
 use crate::model::strategy::{Attempts, Backoff, KeyPolicy, Verify};
-use crate::model::{Participants, Scenario, SimDuration, Text};
+use crate::model::{Scenario, SimDuration, Text};
 use crate::sim::Simulator;
 use crate::trace::OutcomeKind;
 
@@ -217,21 +218,24 @@ impl Map {
 
     /// Computes up to `cells` more cells, and returns whether any remain.
     pub fn advance(&mut self, cells: usize) -> bool {
+        self.advance_as(&RunSpec::of(self.base.clone()), cells)
+    }
+
+    /// Like [`Map::advance`], with the keys and the circumstances of `spec`, whose plain scenario is the base.
+    pub(super) fn advance_as(&mut self, spec: &RunSpec, cells: usize) -> bool {
         let columns = self.x.values.len();
         let first = self.cells.len();
         let end = (first + cells).min(columns * self.y.values.len());
         let mut simulator = Simulator::default();
-        let mut scenario = self.base.clone();
+        let mut varied = spec.clone();
         for n in first..end {
             if n == first || n.is_multiple_of(columns) {
                 // Reset for each row, because a large backoff also raises its cap.
-                scenario.clone_from(&self.base);
-                self.y.parameter.set(&mut scenario, self.y.values[n / columns]);
+                varied = spec.with(|parts| self.y.parameter.set(&mut parts.plain, self.y.values[n / columns]));
             }
-            self.x.parameter.set(&mut scenario, self.x.values[n % columns]);
-            let participants = Participants::new(&scenario);
-            let counted = simulator.count_under(&participants, &scenario.fault.plan, scenario.seed);
-            let cell = counted.ok().map(|tally| Cell { kind: tally.worst(&participants), charges: tally.charges });
+            varied.change_scenario(|scenario| self.x.parameter.set(scenario, self.x.values[n % columns]));
+            let cell =
+                varied.outcome_with(&mut simulator).ok().map(|(tally, kind)| Cell { kind, charges: tally.charges });
             if let Some(cell) = cell {
                 self.counts.add(cell.kind);
             }

@@ -14,6 +14,7 @@ use super::chances::{Chances, Lateness};
 use super::instants::{Sweep, TimeRange, add_end_of_pause};
 use super::walk::{Target, set};
 use crate::model::fault::{Call, FaultPlan, Pause};
+use crate::model::spec::RunSpec;
 use crate::model::{Participants, Scenario, SimDuration, Time};
 use crate::sim::{DrawnPause, Simulator, TooManyEvents};
 use crate::trace::{Event, OutcomeKind, Report, Tally};
@@ -59,7 +60,7 @@ pub const USUAL_CUT: f64 = 1e-12;
 ///
 /// A run exceeds the event limit.
 pub fn odds(scenario: &Scenario, chances: &Chances, cut: f64) -> Result<Odds, TooManyEvents> {
-    odds_until(scenario, chances, cut, &AtomicBool::new(false)).unwrap_or(Err(TooManyEvents))
+    odds_until(&RunSpec::of(scenario.clone()), chances, cut, &AtomicBool::new(false)).unwrap_or(Err(TooManyEvents))
 }
 
 /// Like [`odds`], but lowers the threshold towards `cut` in steps and ends early, with a larger error, if the work
@@ -70,9 +71,18 @@ pub fn odds_in_time(
     cut: f64,
     stop: &AtomicBool,
 ) -> Option<Result<Odds, TooManyEvents>> {
+    odds_of_spec(&RunSpec::of(scenario.clone()), chances, cut, stop)
+}
+
+pub(super) fn odds_of_spec(
+    spec: &RunSpec,
+    chances: &Chances,
+    cut: f64,
+    stop: &AtomicBool,
+) -> Option<Result<Odds, TooManyEvents>> {
     let mut known = None;
     for cut in [1e-4, 1e-6, 1e-8, 1e-10].map(|rough| cut.max(rough)).into_iter().chain([cut]) {
-        let Some(odds) = odds_until(scenario, chances, cut, stop) else { break };
+        let Some(odds) = odds_until(spec, chances, cut, stop) else { break };
         let is_slow = odds.as_ref().map_or(true, |odds| odds.events > EVENTS_TO_REFINE);
         known = Some(odds);
         if is_slow {
@@ -86,14 +96,9 @@ pub fn odds_in_time(
 const EVENTS_TO_REFINE: u64 = 4_000_000;
 
 /// One enumeration; `None` if cancelled.
-fn odds_until(
-    scenario: &Scenario,
-    chances: &Chances,
-    cut: f64,
-    stop: &AtomicBool,
-) -> Option<Result<Odds, TooManyEvents>> {
-    let scenario = scenario.with_horizon_for(chances.lateness.longest());
-    let participants = Participants::new(&scenario);
+fn odds_until(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool) -> Option<Result<Odds, TooManyEvents>> {
+    let spec = spec.with_horizon_for(chances.lateness.longest());
+    let participants = spec.participants();
     let mut tree = Tree {
         participants: &participants,
         chances,

@@ -12,8 +12,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use super::explore::{Counterexample, settled_at};
 use super::fix::{self, Fix, SweepResult, is_wrong};
 use super::{Bounds, FaultKind, Forbid};
+use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{AgentId, Fault, FaultPlan, Scenario, Text};
-use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
 
 /// The part of the check that a run belongs to.
@@ -38,11 +38,19 @@ pub struct Failure {
     pub counterexample: Counterexample,
     /// The run, including its crash, ready to save or simulate.
     pub scenario: Scenario,
+    spec: RunSpec,
+}
+
+impl HasSpec for Failure {
+    fn spec(&self) -> &RunSpec {
+        &self.spec
+    }
 }
 
 impl Failure {
-    pub(super) fn new(trigger: Trigger, counterexample: Counterexample, of: &Scenario) -> Self {
-        Self { trigger, scenario: counterexample.scenario(of), counterexample }
+    pub(super) fn new(trigger: Trigger, counterexample: Counterexample, of: &RunSpec) -> Self {
+        let spec = of.with(|parts| parts.plain = counterexample.scenario(&parts.plain));
+        Self { trigger, scenario: spec.nearest().clone(), counterexample, spec }
     }
 
     /// What goes wrong in the run, as a clause.
@@ -58,7 +66,7 @@ impl Failure {
     /// prevents the failure.
     pub fn hint(&self) -> Option<String> {
         let Trigger::Crash(agent) = self.trigger else { return None };
-        crash::hint(&self.scenario, agent)
+        crash::hint(&self.spec, agent)
     }
 }
 
@@ -82,15 +90,19 @@ pub struct ExtraRuns {
 impl ExtraRuns {
     /// Simulates the runs. There are none if `bounds` allows no fault, or leaves out one of [`FaultKind::USUAL`].
     pub fn new(scenario: &Scenario, bounds: &Bounds) -> Self {
+        Self::of(&RunSpec::of(scenario.clone()), bounds)
+    }
+
+    pub(crate) fn of(spec: &RunSpec, bounds: &Bounds) -> Self {
         let mut extra = Self::default();
         if !bounds.has_extra_runs() {
             return extra;
         }
-        match crash::runs(scenario) {
+        match crash::runs(spec) {
             Ok(runs) => extra.runs.extend(runs.into_iter().map(|(agent, run)| (Trigger::Crash(agent), run))),
             Err(_) => extra.too_long = true,
         }
-        match exhaustion::runs(scenario) {
+        match exhaustion::runs(spec) {
             Ok(runs) => extra.runs.extend(runs.into_iter().map(|run| (Trigger::Exhaustion, run))),
             Err(_) => extra.too_long = true,
         }
@@ -154,7 +166,7 @@ fn failure_of(trigger: Trigger, run: &Trace, forbid: &[Forbid]) -> Option<Failur
     })?;
     let plan = run.scenario().fault.plan.clone();
     let counterexample = Counterexample { plan, at: settled_at(run.events()), forbidden, kind };
-    Some(Failure::new(trigger, counterexample, run.scenario()))
+    Some(Failure::new(trigger, counterexample, run.spec()))
 }
 
 /// The whole check, with the counts that rank policies.
@@ -166,7 +178,7 @@ pub(crate) fn sweep(
 ) -> SweepResult {
     let mut swept = fix::sweep(scenario, bounds, is_forbidden, stop);
     if !stop.load(Ordering::Relaxed) {
-        ExtraRuns::new(scenario, bounds).add_to(&mut swept, bounds, is_forbidden);
+        ExtraRuns::of(&RunSpec::of(scenario.clone()), bounds).add_to(&mut swept, bounds, is_forbidden);
     }
     swept
 }
@@ -184,7 +196,7 @@ pub(crate) fn safe_policies(
             return false;
         }
         let scenario = Scenario { strategy: policy.strategy.clone(), ..scenario.clone() };
-        ExtraRuns::new(&scenario, bounds).add_to(&mut policy.swept, bounds, is_forbidden);
+        ExtraRuns::of(&RunSpec::of(scenario), bounds).add_to(&mut policy.swept, bounds, is_forbidden);
         policy.swept.is_right()
     });
     policies
@@ -197,14 +209,15 @@ pub(crate) fn safe_policies(
 pub(crate) fn failure_behind(scenario: &Scenario, swept: &SweepResult) -> Option<Failure> {
     let (plan, kind) = swept.wrong.as_ref()?;
     let forbid = [Forbid::Kind(*kind)];
-    let run = simulate(&under(scenario, plan.clone())).ok()?;
+    let spec = RunSpec::of(scenario.clone());
+    let run = under(&spec, plan.clone()).simulate().ok()?;
     let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };
     failure_of(trigger, &run, &forbid).or_else(|| {
-        let crashes = crash::runs(scenario).ok()?;
+        let crashes = crash::runs(&spec).ok()?;
         crashes.iter().find_map(|(agent, run)| failure_of(Trigger::Crash(*agent), run, &forbid))
     })
 }
 
-fn under(scenario: &Scenario, plan: FaultPlan) -> Scenario {
-    Scenario { fault: Fault { name: Text::new("found by search"), plan }, ..scenario.clone() }
+fn under(spec: &RunSpec, plan: FaultPlan) -> RunSpec {
+    spec.under(Fault { name: Text::new("found by search"), plan })
 }

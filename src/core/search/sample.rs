@@ -9,6 +9,7 @@ use super::explore::{Counts, calls_at_most};
 use super::walk::{Target, put};
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{FaultPlan, MessageDelivery};
+use crate::model::spec::RunSpec;
 use crate::model::{Participants, Scenario, SimDuration};
 use crate::sim::Simulator;
 use crate::trace::{OutcomeKind, Report};
@@ -75,8 +76,12 @@ const CHUNK_RUNS: u64 = 4_096;
 /// Simulates `runs` random fault plans. The same seed gives the same sample on any number of threads. Setting
 /// `stop` returns a smaller sample, which is not reproducible.
 pub fn sample(scenario: &Scenario, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
-    let scenario = scenario.with_horizon_for(chances.lateness.longest());
-    let participants = Participants::new(&scenario);
+    sample_spec(&RunSpec::of(scenario.clone()), chances, runs, seed, stop)
+}
+
+pub(super) fn sample_spec(spec: &RunSpec, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
+    let spec = spec.with_horizon_for(chances.lateness.longest());
+    let participants = spec.participants();
     let chunk = |simulator: &mut Simulator, chunk: u64| {
         if stop.load(Ordering::Relaxed) {
             return Sample::default();
@@ -94,7 +99,7 @@ fn count_runs(
     runs: std::ops::Range<u64>,
     seed: u32,
 ) -> Sample {
-    let calls = calls_at_most(participants.scenario).min(chances.calls);
+    let calls = calls_at_most(participants).min(chances.calls);
     let mut sample = Sample::default();
     let mut plan = FaultPlan::default();
     for run in runs {

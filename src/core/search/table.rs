@@ -12,7 +12,8 @@ use super::explore::Counts;
 use super::walk::{Target, set};
 use crate::model::by_name::Preset;
 use crate::model::fault::FaultPlan;
-use crate::model::{Contract, Fault, Participants, Scenario, SimDuration, Strategy, Text};
+use crate::model::spec::RunSpec;
+use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
 use crate::sim::Simulator;
 
 /// The number of plans per row.
@@ -78,7 +79,9 @@ fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contr
     if scenario.check().is_err() {
         return row;
     }
-    let participants = Participants::new(&scenario);
+    let spec = RunSpec::of(scenario);
+    let scenario = spec.nearest();
+    let participants = spec.participants();
     let mut counts = Counts::default();
     for plan in plans {
         // A named strategy makes a few dozen calls at most.

@@ -43,6 +43,8 @@ pub(super) enum Phase {
     Pausing,
     /// Waiting for the result of this lookup.
     LookingUp(MessageId),
+    /// Waiting for another attempt in the same record.
+    Waiting,
     Down,
     Reported,
 }

@@ -11,6 +11,7 @@ pub use super::deprecated::Fixed;
 use super::{Simulator, TooManyEvents};
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery};
+use crate::model::spec::HasSpec as _;
 use crate::model::text::Text;
 use crate::model::{AgentId, Fault, FaultPlan, Scenario, SimDuration, Time};
 use crate::trace::divergence::parts_at;
@@ -71,8 +72,8 @@ pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative
         if plan == present {
             return Ok(Alternative::present(trace, words));
         }
-        let scenario = Arc::new(Scenario { fault: named(plan), ..trace.scenario().clone() });
-        let run = simulator.trace(&scenario).map_err(AlternativesError::TooMany)?;
+        let run = trace.spec().under(named(plan)).trace_with(simulator).map_err(AlternativesError::TooMany)?;
+        let scenario = Arc::new(run.scenario().clone());
         let tally = Tally::of(run.events());
         let diverges_at = parts_at(trace, &run);
         Ok(Alternative { words, scenario, run: Some(Arc::new(run)), tally, diverges_at })

@@ -1,5 +1,6 @@
 //! A run's settings, warnings and outcome as labelled paragraphs.
 
+use crate::model::spec::HasSpec as _;
 use crate::model::text::{capital, shown};
 use crate::model::{Contract, Scenario};
 use crate::sim::{KeyReuse, key_reuse_under};
@@ -26,8 +27,9 @@ pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
     }
     warnings.extend(trace.observed().into_iter().flat_map(|observed| &observed.notes).map(ToString::to_string));
     all.extend(warnings.into_iter().map(|warning| ("Warning", warning)));
-    all.extend(scenario.check().err().map(|errors| ("Warning", format!("This scenario is invalid: {errors}."))));
+    all.extend(trace.spec().check().err().map(|errors| ("Warning", format!("This scenario is invalid: {errors}."))));
     all.extend(agents(trace));
+    all.extend(circumstances(trace));
     if with_future {
         all.push(("Fault", format!("{}: {}.", shown(&scenario.fault.name), scenario.fault.plan.describe())));
     }
@@ -82,12 +84,18 @@ fn agents(trace: &Trace) -> Vec<Paragraph> {
             // A real client's strategy is unknown.
             all.push(("Observed", format!("{}. This run was not simulated.", observed.source)));
         } else if let Some(strategy) = other.map_or(Some(&scenario.strategy), |other| other.strategy.as_ref()) {
-            let description = task.effect().reword(&strategy.describe());
+            let description = task.effect().reword(&trace.spec().describe_strategy(agent));
             let whose = if other.is_some() { format!("{who}: ") } else { String::new() };
             all.push(("Strategy", format!("{whose}{}. {description}", capital(&shown(&strategy.title())))));
         }
     }
     all
+}
+
+fn circumstances(trace: &Trace) -> Option<Paragraph> {
+    let task = &trace.scenario().task;
+    let clauses: Vec<String> = trace.spec().circumstances().iter().map(|one| one.describe(task)).collect();
+    (!clauses.is_empty()).then(|| ("What if", capital(&clauses.join("; ")) + "."))
 }
 
 fn network(scenario: &Scenario) -> String {

@@ -8,6 +8,7 @@ use crate::model::draw::{self, Stream};
 use crate::model::participants::AgentSpec;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, RetryTrigger, SuccessCache, Survival, Verify};
 use crate::model::{SimDuration, Time};
+use crate::trace::steps::StepKind;
 use crate::trace::{EventKind, Key, MessageId, Recorder, Refusal, Report, Response};
 
 impl<R: Recorder> Run<'_, R> {
@@ -28,8 +29,9 @@ impl<R: Recorder> Run<'_, R> {
                 self.record(self.id, EventKind::LookupTimedOut { lookup });
                 self.on_unverified();
             }
+            Phase::Waiting => self.consult_record(),
             Phase::Down => self.resume(),
-            Phase::Reported => {}
+            Phase::Reported => self.repeat_turn(),
         }
     }
 
@@ -37,35 +39,60 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     fn start_attempt(&mut self) {
+        if let Some(rules) = self.rules {
+            return self.start_by_rules(rules);
+        }
+
         let AgentSpec { strategy, args, drifted, .. } = *self.spec;
-        let nth = self.agent.nth() + 1;
         self.agent.args = match &strategy.drift {
-            Some(drift) if nth >= drift.from_attempt.get() => drifted,
+            Some(drift) if self.agent.nth() + 1 >= drift.from_attempt.get() => drifted,
             _ => args,
         };
-        if strategy.memo != SuccessCache::None && self.has_cached_success() {
-            self.record(self.id, EventKind::Remembered);
-            return self.report(Report::Completed);
+        if !self.reports_cached_success() {
+            self.send_attempt(self.key_of_strategy());
         }
+    }
+
+    /// Reports success if the cache covers the next request, and returns whether it did.
+    #[inline]
+    pub(super) fn reports_cached_success(&mut self) -> bool {
+        let is_cached = self.spec.strategy.memo != SuccessCache::None && self.has_cached_success();
+        if is_cached {
+            self.record(self.id, EventKind::Remembered);
+            self.report(Report::Completed);
+        }
+        is_cached
+    }
+
+    /// The key of the next attempt, unless it is pinned or hashed.
+    #[inline]
+    pub(super) fn key_of_strategy(&self) -> Option<Key> {
+        let AgentSpec { strategy, args, .. } = *self.spec;
+        let agent = &self.agent;
+        let intent = match &strategy.drift {
+            Some(drift) if drift.key_follows => Key::Intent(agent.args),
+            _ => Key::Intent(args),
+        };
+        match strategy.key {
+            KeyPolicy::None => None,
+            KeyPolicy::PerAttempt => Some(Key::Attempt(self.id, agent.attempt + 1)),
+            KeyPolicy::PerIntent => Some(intent),
+            KeyPolicy::PerRun => Some(Key::Run(self.id, agent.run)),
+            KeyPolicy::AfterFirst => (agent.nth() > 0).then_some(intent),
+        }
+    }
+
+    #[expect(clippy::inline_always, reason = "hot path with few callers")]
+    #[inline(always)]
+    pub(super) fn send_attempt(&mut self, key: Option<Key>) {
         let id = self.id;
         let now = self.now;
         let agent = &mut self.agent;
         agent.attempt += 1;
         let attempt = agent.attempt;
-        if nth == 1 {
+        if agent.nth() == 1 {
             agent.began_at = now;
         }
-        let intent = match &strategy.drift {
-            Some(drift) if drift.key_follows => Key::Intent(agent.args),
-            _ => Key::Intent(args),
-        };
-        let key = match strategy.key {
-            KeyPolicy::None => None,
-            KeyPolicy::PerAttempt => Some(Key::Attempt(id, attempt)),
-            KeyPolicy::PerIntent => Some(intent),
-            KeyPolicy::PerRun => Some(Key::Run(id, agent.run)),
-            KeyPolicy::AfterFirst => (nth > 1).then_some(intent),
-        };
         agent.key = key;
         agent.resent = 0;
         agent.pauses_until = None;
@@ -96,6 +123,9 @@ impl<R: Recorder> Run<'_, R> {
 
     fn time_out(&mut self) {
         self.record(self.id, EventKind::TimedOut { attempt: self.agent.attempt });
+        if self.rules.is_some() && self.store_result(None) {
+            return self.succeed();
+        }
         self.react(self.spec.strategy.on_timeout, None);
     }
 
@@ -107,7 +137,12 @@ impl<R: Recorder> Run<'_, R> {
         self.record(self.id, EventKind::Arrived(message));
         let strategy = self.spec.strategy;
         let (reaction, trigger) = match answer {
-            Response::Success { .. } => return self.succeed(),
+            Response::Success { .. } => {
+                if self.rules.is_some() {
+                    self.store_result(Some(answer));
+                }
+                return self.succeed();
+            }
             Response::Error { .. } => (strategy.on_server_error, Some(RetryTrigger::ServerError)),
             Response::Broken { .. } => (strategy.on_reset, Some(RetryTrigger::Reset)),
             Response::Refused(refusal) => match refusal {
@@ -122,6 +157,9 @@ impl<R: Recorder> Run<'_, R> {
         let refusal = if let Response::Refused(refusal) = answer { Some(refusal) } else { None };
         if trigger.is_some_and(|trigger| self.may_resend(trigger)) {
             return self.resend(call, retry_after(refusal));
+        }
+        if self.rules.is_some() && self.store_result(Some(answer)) {
+            return self.succeed();
         }
         self.react(reaction, refusal);
     }
@@ -242,7 +280,10 @@ impl<R: Recorder> Run<'_, R> {
         }
         self.record(self.id, EventKind::Arrived(message));
         match result {
-            LookupResult::Saw(Some(_)) => self.succeed(),
+            LookupResult::Saw(Some(_)) => {
+                self.confirm_record();
+                self.succeed();
+            }
             LookupResult::Saw(None) => self.next_attempt(),
             LookupResult::Failed => self.on_unverified(),
         }
@@ -292,12 +333,18 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     #[inline]
-    fn report(&mut self, report: Report) {
+    pub(super) fn report(&mut self, mut report: Report) {
+        let mut starts_again_at = Agent::NEVER;
+        if self.rules.is_some() {
+            report = self.checked_against_record(report);
+            starts_again_at = self.time_of_repeated_turn().unwrap_or(Agent::NEVER);
+        }
+
         let crash = self.spec.strategy.crash.as_ref();
         if crash.is_none_or(|crash| crash.progress == Survival::Kept) {
             self.agent.crashes_at = Agent::NEVER;
         }
-        self.agent.wait(Phase::Reported, Agent::NEVER);
+        self.agent.wait(Phase::Reported, starts_again_at);
         if self.agent.wakes_at == Agent::NEVER {
             self.active_agents -= 1;
         }
@@ -311,6 +358,9 @@ impl<R: Recorder> Run<'_, R> {
         let until = self.now + crash.resume_after;
         self.agent.crashes_at = Agent::NEVER;
         self.agent.wait(Phase::Down, until);
+        if self.rules.is_some() {
+            self.end_call(StepKind::Restarts);
+        }
         self.record(self.id, EventKind::HarnessCrashed { until });
     }
 
@@ -320,7 +370,12 @@ impl<R: Recorder> Run<'_, R> {
         let Some(crash) = strategy.crash.as_ref() else { return };
         // Only a generated key can be lost. A derived key is derived again.
         let key_kept = crash.key == Survival::Kept || strategy.key != KeyPolicy::PerRun;
-        let progress_kept = crash.progress == Survival::Kept;
+        self.resume_with(key_kept, crash.progress == Survival::Kept);
+    }
+
+    #[cold]
+    pub(super) fn resume_with(&mut self, key_kept: bool, progress_kept: bool) {
+        let strategy = self.spec.strategy;
         if !key_kept {
             self.agent.run += 1;
             self.agent.key = None;

@@ -333,6 +333,7 @@ impl Live {
     }
 
     /// Runs one simulator step for a call, and emits [`Outgoing::Lost`] if no response can arrive any more.
+    #[expect(clippy::disallowed_methods, reason = "a live run is always a plain scenario")]
     fn step(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>)) {
         let participants = Participants::new(&self.scenario);
         self.journal.call = call;

@@ -132,6 +132,7 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn send_response(&mut self, agent: AgentId, to: MessageId, pending: PendingCall, answer: Response) {
         let PendingCall { attempt, call, fault, .. } = pending;
         let delivery = self.faults.call_at_index(fault).map_or(MessageDelivery::Delivered, |fault| fault.response);
+        let delivery = self.unless_all_are_lost(delivery);
         if delivery == MessageDelivery::Reset {
             return self.send_connection_error(agent, to, call, false);
         }
@@ -158,6 +159,7 @@ impl<R: Recorder> Run<'_, R> {
     /// Sends a lookup's result or error.
     pub(super) fn send_lookup_result(&mut self, agent: AgentId, to: MessageId, number: u32, result: LookupResult) {
         let delivery = self.faults.lookup(number).map_or(MessageDelivery::Delivered, |fault| fault.response);
+        let delivery = self.unless_all_are_lost(delivery);
         // To the client, a reset result is a failed lookup.
         let (delivery, result) = match delivery {
             MessageDelivery::Reset => (MessageDelivery::Delivered, LookupResult::Failed),
@@ -169,6 +171,12 @@ impl<R: Recorder> Run<'_, R> {
             LookupResult::Failed => Payload::LookupFailed { to },
         };
         self.send(agent, payload, delivery, Step::Finding { to, result });
+    }
+
+    /// The delivery of a response, given what the fault plan says.
+    #[inline]
+    fn unless_all_are_lost(&self, planned: MessageDelivery) -> MessageDelivery {
+        if self.rules.is_some_and(|rules| rules.loses_responses) { MessageDelivery::Lost } else { planned }
     }
 
     #[inline]

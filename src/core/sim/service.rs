@@ -8,6 +8,9 @@ use crate::model::fault::{LookupOutcome, OutageResponse, ServiceOutcome};
 use crate::model::{AgentId, SimDuration};
 use crate::trace::{ChargeId, EventKind, Key, MessageId, Recorder, Refusal, Response};
 
+/// The response of a service that rejects every request, as for a declined card.
+const PAYMENT_REQUIRED: Refusal = Refusal::Status { status: 402 };
+
 impl<R: Recorder> Run<'_, R> {
     /// Records the charges that exist before the run.
     #[inline]
@@ -26,6 +29,9 @@ impl<R: Recorder> Run<'_, R> {
         if !is_done {
             if self.reject_if_unavailable(agent, request, pending, outcome) {
                 return;
+            }
+            if self.rules.is_some_and(|rules| rules.rejects_requests) {
+                return self.refuse(agent, request, call, PAYMENT_REQUIRED);
             }
             let fingerprint = self.classes.of(pending.args).fingerprint;
             match self.state.store.decide(&self.scenario.contract, self.now, pending.key, fingerprint) {
@@ -50,6 +56,9 @@ impl<R: Recorder> Run<'_, R> {
         }
         if outcome != ServiceOutcome::Works {
             return self.inject_commit_fault(agent, request, call, outcome);
+        }
+        if self.rules.is_some_and(|rules| rules.fails_first_effect) && !self.state.store.has_new_effect() {
+            return self.inject_commit_fault(agent, request, call, ServiceOutcome::ErrorAfter);
         }
         let charge = self.commit(agent, request, pending);
         self.settle(request, pending, KeyState::Charged(charge));

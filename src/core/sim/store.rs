@@ -80,6 +80,11 @@ impl Store {
         self.keys.clear();
     }
 
+    /// Whether anything has taken effect in this run.
+    pub(super) fn has_new_effect(&self) -> bool {
+        self.charges.last().is_some_and(|row| row.at.is_some())
+    }
+
     /// A store that stays fast with many keys.
     pub(super) fn indexed() -> Self {
         Self { by_key: Some(BTreeMap::new()), ..Self::default() }

@@ -7,8 +7,10 @@ use strum::IntoStaticStr;
 
 pub use super::deprecated::Who;
 use super::event::{agent_event, attempt_event, ledger_event, service_event};
+use super::steps;
 use super::{Charge, ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Payload, Response, Trace};
 use crate::model::contract::{Retention, UnfinishedKey};
+use crate::model::spec::{HasSpec as _, KeySource};
 use crate::model::strategy::{KeyPolicy, SuccessCache};
 use crate::model::task::Args;
 use crate::model::text::capital;
@@ -155,16 +157,12 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
         EventKind::NothingToRead { attempt } => {
             format!("The agent cannot verify attempt {attempt}: there is no way to look up the {noun}.")
         }
-        EventKind::Remembered => match trace.strategy_of(event.agent).memo {
-            SuccessCache::ByArguments => {
-                "The agent has a cached success for the same arguments, and sends nothing.".to_owned()
-            }
-            SuccessCache::ByTask | SuccessCache::None => {
-                "The agent has a cached success for this task, and sends nothing.".to_owned()
-            }
-        },
+        EventKind::Remembered => remembered(trace, event),
         EventKind::Resending { attempt, until } => {
             format!("The transport layer schedules a resend of request {attempt} for {until}, unseen by the agent.")
+        }
+        EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, event.at) => {
+            "A later step fails, so the agent repeats its turn.".to_owned()
         }
         EventKind::HarnessCrashed { until } => {
             format!("The agent crashes and will resume at {until}. It will miss any response to earlier requests.")
@@ -251,9 +249,24 @@ fn crashed(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool)
     format!("The service crashes on {}. {left} No response is sent.", trace.message_label(request))
 }
 
+fn remembered(trace: &Trace, event: &Event) -> String {
+    if let Some(clause) = steps::unsent_call(trace, event.agent, event.at).and_then(|step| step.clause(trace)) {
+        return capital(&clause) + ".";
+    }
+    let subject = match trace.strategy_of(event.agent).memo {
+        SuccessCache::ByArguments => "the same arguments",
+        SuccessCache::ByTask | SuccessCache::None => "this task",
+    };
+    format!("The agent has a cached success for {subject}, and sends nothing.")
+}
+
 fn resumed(trace: &Trace, event: &Event, key_kept: bool, progress_kept: bool) -> String {
     let key = match trace.strategy_of(event.agent).key {
-        KeyPolicy::PerIntent => "derives the same idempotency key and ",
+        KeyPolicy::PerIntent => match trace.spec().key_of(event.agent) {
+            KeySource::Strategy => "derives the same idempotency key and ",
+            KeySource::Hashed => "",
+            KeySource::Pinned(_) => "still has its record and ",
+        },
         KeyPolicy::PerRun if key_kept => "still has its idempotency key and ",
         KeyPolicy::PerRun => "has lost its idempotency key and ",
         KeyPolicy::None | KeyPolicy::PerAttempt | KeyPolicy::AfterFirst => "",

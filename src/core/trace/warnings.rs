@@ -147,7 +147,7 @@ impl Trace {
 
     /// Whether a matching message arrives outside an outage.
     fn reaches(&self, is_target: impl Fn(&Message) -> bool) -> bool {
-        let up = |at| self.scenario.fault.plan.outage(at).is_none();
+        let up = |at| self.scenario().fault.plan.outage(at).is_none();
         self.events()
             .iter()
             .any(|event| matches!(event.what, EventKind::Arrived(id) if is_target(self.message(id)) && up(event.at)))
@@ -155,7 +155,7 @@ impl Trace {
 
     /// Whether a service fault other than an outage hits a matching request.
     fn has_service_error(&self, is_target: impl Fn(&Message) -> bool) -> bool {
-        let up = |at| self.scenario.fault.plan.outage(at).is_none();
+        let up = |at| self.scenario().fault.plan.outage(at).is_none();
         self.events().iter().any(|event| match event.what {
             EventKind::Failed { request, replayed: false } | EventKind::ServiceCrashed { request, .. } => {
                 is_target(self.message(request))

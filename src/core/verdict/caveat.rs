@@ -3,13 +3,11 @@
 //! For example, a copy of a request is due after 25 hours, when its key has expired. The run ends an hour after the
 //! report, with one charge. With a horizon of 25 hours it has two, so it has a [`LateRequest`].
 
-use serde_json::Value;
-
 use super::Judgement;
 use crate::model::kind::words::words;
+use crate::model::spec::HasSpec as _;
 use crate::model::task::{Args, payee};
-use crate::model::{Effect, Scenario, SimDuration, Time};
-use crate::sim::simulate;
+use crate::model::{SimDuration, Task, Time};
 use crate::trace::{ChargeId, EventKind, Message, OutcomeKind, Payload, Trace};
 
 /// Longer than any chain of delays in a scenario, and too short to overflow a time.
@@ -51,7 +49,7 @@ pub fn late_request(trace: &Trace) -> Option<LateRequest> {
         return None;
     }
 
-    let Ok(whole) = simulate(&Scenario { horizon: ENDLESS, ..trace.scenario().clone() }) else {
+    let Ok(whole) = trace.spec().with_horizon_for(ENDLESS).simulate() else {
         return Some(LateRequest { horizon, outcome: None });
     };
     // A third charge changes no verdict, unless the file expects two.
@@ -75,20 +73,15 @@ fn horizon_for(trace: &Trace) -> SimDuration {
 /// The first effect that differs from its task in more than wording.
 pub fn other_arguments(trace: &Trace) -> Option<ChargeId> {
     let mut own = trace.ledger().iter().filter(|charge| charge.task.is_some() && trace.observed().is_none());
-    let other = own.find(|charge| {
-        let task = trace.task_of(charge.agent);
-        is_beyond_rewording(task.effect(), &task.args, trace.args_of(charge))
-    });
+    let other = own.find(|charge| is_beyond_rewording(trace.task_of(charge.agent), trace.args_of(charge)));
     other.map(|charge| charge.id)
 }
 
 /// Other text counts as a rewording, unless it names the customer or the currency, or identifies the effect.
-fn is_beyond_rewording(effect: &Effect, intended: &Args, sent: &Args) -> bool {
-    let is_material = |name: &str, value: &Value| {
-        !value.is_string() || name == "currency" || effect.alike.iter().any(|alike| &**alike == name)
-    };
-    let mut changed = intended.map().iter().filter(|(name, value)| sent.map().get(*name) != Some(value));
-    payee(intended.map()) != payee(sent.map()) || changed.any(|(name, value)| is_material(name, value))
+fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
+    let mut changed = task.args.map().iter().filter(|(name, value)| sent.map().get(*name) != Some(value));
+    // The customer is compared without regard to case.
+    payee(task.args.map()) != payee(sent.map()) || changed.any(|(name, _)| name != "customer" && task.is_material(name))
 }
 
 impl Caveat {

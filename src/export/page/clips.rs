@@ -2,10 +2,12 @@
 
 use std::ops::RangeInclusive;
 
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+
 use crate::export::film::{Film, Step};
 use crate::export::playback::{Frame, Pace, even_frames, frames};
 use crate::lesson::Staging;
-use crate::model::{Scenario, Time};
+use crate::model::Time;
 use crate::tui::app::{App, Screen};
 use crate::tui::code::CodeView;
 use crate::tui::lesson::PageKind;
@@ -22,7 +24,7 @@ pub(super) struct Clips {
 /// What a clip shows.
 #[derive(PartialEq)]
 struct Subject {
-    scenario: Scenario,
+    spec: RunSpec,
     period: RangeInclusive<Time>,
     kind: PageKind,
     staging: Staging,
@@ -43,7 +45,7 @@ impl Clips {
         let frames = by_events.unwrap_or_else(|| even_frames(period.clone(), PACE));
         let subject = Subject {
             last_step: step(app, film, frames[frames.len() - 1]),
-            scenario: app.trace().scenario().clone(),
+            spec: app.trace().spec().clone(),
             period,
             kind: app.lesson_state().page().kind,
             staging,

@@ -2,6 +2,8 @@
 
 use retryscope_core::internal::lesson::{Bar, bars, steps};
 use retryscope_core::internal::recipe;
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::internal::steps::{self as harness, StepKind};
 use retryscope_screen::internal::{advanced_heading, offers_next_steps};
 
 use super::clips::{Clips, discussed_code};
@@ -11,6 +13,7 @@ use crate::export::film::{Film, Rows};
 use crate::export::markup::{Element, element};
 use crate::lesson::{Chat, Pane, Roles, Slide};
 use crate::model::Text;
+use crate::model::text::fit;
 use crate::trace::Snapshot;
 use crate::tui::app::{App, Medium, Screen};
 use crate::tui::choice::StepDirection;
@@ -120,9 +123,29 @@ fn speech(app: &App) -> Option<Element> {
         return Some(element("p").class("unseen").text(format!("User: {user} Agent: {agent}")));
     }
     let attempts = Snapshot::at(app.trace(), app.at()).attempts().len();
-    let calls: Vec<&str> = staging.model.iter().take(attempts).map(Text::as_str).collect();
+    let scripted = staging.model.iter().take(attempts).map(ToString::to_string);
+    let calls: Vec<String> = if staging.model.is_empty() { written_words(app) } else { scripted.collect() };
     let is_shown = !calls.is_empty() && !staging.hide.contains(&Pane::Agent);
-    is_shown.then(|| element("p").class("model").child(element("b").text("Model: ")).text(calls.join(", then ")))
+    let name = match app.trace().spec().key().pin() {
+        Some(_) => format!("Model, for {}: ", app.trace().scenario().task.id),
+        None => "Model: ".to_owned(),
+    };
+    is_shown.then(|| element("p").class("model").child(element("b").text(name)).text(calls.join(", then ")))
+}
+
+/// The reworded argument in each of the model's calls so far, such as `description: "March invoice"`.
+fn written_words(app: &App) -> Vec<String> {
+    const COLUMNS_MAX: usize = 60;
+    let run = app.trace();
+    let Some(name) = run.spec().rewording().and_then(|rewording| rewording.retry().keys().next()) else {
+        return Vec::new();
+    };
+    let so_far = harness::all(run).iter().take_while(|step| step.at <= app.at());
+    let mut values: Vec<_> = so_far
+        .filter_map(|step| if let StepKind::Called(args) = step.what { run.args(args).map().get(name) } else { None })
+        .collect();
+    values.dedup();
+    values.iter().map(|value| fit(&Text::new(&format!("{name}: {value}")), COLUMNS_MAX, "…")).collect()
 }
 
 /// The chapter's title. A question has its number instead, because a title can give the answer away.

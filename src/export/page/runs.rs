@@ -1,12 +1,13 @@
 //! A page of one run, and a page of all sixteen.
 
+use retryscope_core::internal::spec::RunSpec;
+
 use super::{Keys, Page, outcomes};
 use crate::export::film::{Film, Rows};
 use crate::export::markup::{Element, element};
 use crate::export::playback::{Pace, frames};
 use crate::model::{Scenario, Time};
 use crate::report;
-use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
 use crate::tui::app::{App, Medium};
 use crate::tui::grid::Grid;
@@ -37,15 +38,15 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
 /// All sixteen runs, and the table of their outcomes.
 pub fn matrix(ascii: bool) -> Result<String, String> {
     let mut film = Film::new(Rows::SHARED);
-    let runs: Vec<Trace> =
-        Scenario::presets().map(|scenario| simulate(&scenario).expect("a preset has few events")).collect();
+    let specs = Scenario::presets().map(RunSpec::of).map(|spec| spec.with_column(&spec.plain().strategy));
+    let runs: Vec<Trace> = specs.map(|spec| spec.simulate().expect("a preset has few events")).collect();
     let first_wrong = runs.iter().position(|run| run.worst() != OutcomeKind::Right);
     let mut sections = Vec::new();
     for (index, run) in runs.iter().enumerate() {
         let section = section(&mut film, run, &run.title(), ascii)?.attribute("id", section_id(run.scenario()));
         sections.push(section.optional_attribute("class", (Some(index) == first_wrong).then_some("start")));
     }
-    let grid = Grid::new(runs[0].scenario().clone());
+    let grid = Grid::around(runs[0].clone());
     let (all, quiet) = report::duplicates(&runs);
     let totals = format!("{all} of {} runs charge twice, and {quiet} of these report success.", runs.len());
     let table = outcomes::table(&grid, |_| false, |cell| Some(section_id(&grid.scenario(cell))));

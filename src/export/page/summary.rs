@@ -1,23 +1,24 @@
 //! The summaries of a lesson, and the runs that their cells open.
 
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+
 use super::{outcomes, runs};
 use crate::export::film::Film;
 use crate::export::markup::{Element, element};
 use crate::lesson::MarkedRun;
-use crate::model::Scenario;
 use crate::tui::grid::{Cell, Grid};
 
 /// The runs of all summaries so far. Summaries that show the same run share its section.
 pub(super) struct Summaries {
     ascii: bool,
-    scenarios: Vec<Scenario>,
-    /// The section of each scenario.
+    specs: Vec<RunSpec>,
+    /// The section of each run.
     sections: Vec<Element>,
 }
 
 impl Summaries {
     pub(super) const fn new(ascii: bool) -> Self {
-        Self { ascii, scenarios: Vec::new(), sections: Vec::new() }
+        Self { ascii, specs: Vec::new(), sections: Vec::new() }
     }
 
     /// Records the runs of a summary, and returns its table. `page` is the ID of the summary's section.
@@ -29,29 +30,25 @@ impl Summaries {
             let strategy = grid.strategies[strategy].name.clone();
             marked.contains(&MarkedRun { strategy, fault: grid.faults[fault].name.clone() })
         };
-        outcomes::table(grid, is_marked, |cell| self.index(&grid.scenario(cell)).map(section_id))
+        outcomes::table(grid, is_marked, |cell| self.index(grid.run(cell)?.spec()).map(section_id))
     }
 
     pub(super) fn into_sections(self) -> Vec<Element> {
         self.sections
     }
 
-    fn index(&self, scenario: &Scenario) -> Option<usize> {
-        self.scenarios.iter().position(|known| known == scenario)
+    fn index(&self, spec: &RunSpec) -> Option<usize> {
+        self.specs.iter().position(|known| known == spec)
     }
 
     /// A run with too many events gets no section, so its cell is not a link.
     fn record(&mut self, film: &mut Film, grid: &Grid, cell: Cell, page: &str) {
-        let scenario = grid.scenario(cell);
-        if self.index(&scenario).is_some() {
-            return;
-        }
-        let Some(run) = grid.run(cell) else { return };
+        let Some(run) = grid.run(cell).filter(|run| self.index(run.spec()).is_none()) else { return };
         let Ok(section) = runs::section(film, run, &run.title(), self.ascii) else { return };
         let label = element("span").text("Back to the summary");
         let back = element("a").class("return").attribute("href", format!("#{page}")).child(label);
         self.sections.push(section.attribute("id", section_id(self.sections.len())).class("cell-run").child(back));
-        self.scenarios.push(scenario);
+        self.specs.push(run.spec().clone());
     }
 }
 

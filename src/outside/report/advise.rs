@@ -4,6 +4,7 @@ use std::fmt::{self, Write};
 
 use retryscope_core::internal::advise::{is_relevant, recipe_condition};
 use retryscope_core::internal::recipe;
+use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use super::json::pretty;
@@ -11,7 +12,6 @@ use super::{service, shown, story, written};
 use crate::advise::{Advice, Question, Remedy, bounds, checklist, questions};
 use crate::model::Scenario;
 use crate::search::fix::is_unsafe;
-use crate::sim::simulate;
 
 /// Introduces the outline, which leaves out too much to be copied.
 const OUTLINE: &str = "The recipe in outline, which is not complete code:";
@@ -106,7 +106,7 @@ fn caveat(advice: &Advice, file: &str) -> Option<String> {
     let least = advice.meanwhile.as_ref()?;
     let until = if matches!(advice.mend, Remedy::None) { "" } else { " until the service has changed" };
     // A crash belongs to the policy, so it happens even without a fault.
-    if simulate(&advice.recommended()).is_ok_and(|run| !run.unmet_expectations().is_empty()) {
+    if RunSpec::of(advice.recommended()).simulate().is_ok_and(|run| !run.unmet_expectations().is_empty()) {
         return Some(format!("This check fails{until}: the outcome is wrong even without a fault."));
     }
     let proves = "This only checks the run without faults.";
@@ -117,7 +117,9 @@ fn caveat(advice: &Advice, file: &str) -> Option<String> {
 }
 
 fn counterexample(out: &mut impl Write, advice: &Advice) -> fmt::Result {
-    let Some(run) = advice.counterexample().and_then(|scenario| simulate(&scenario).ok()) else { return Ok(()) };
+    let Some(run) = advice.counterexample().and_then(|scenario| RunSpec::of(scenario).simulate().ok()) else {
+        return Ok(());
+    };
     writeln!(out, "\n## Counterexample\n\n```text\n{}```", story::text(&run))
 }
 

@@ -1,6 +1,7 @@
 //! The output of `retryscope check`: whether each run meets its expectations.
 
 use retryscope_core::internal::caveat;
+use retryscope_core::internal::spec::HasSpec as _;
 use serde::Serialize;
 
 #[expect(deprecated, reason = "keeps the released path")]
@@ -130,7 +131,7 @@ pub(crate) fn advice(checked: &[CheckResult]) -> Option<String> {
     };
     let CheckResult { file, run, .. } = checked.iter().filter(|checked| !checked.passed()).find(needs_fix)?;
     let kind = run.worst();
-    let fix = if run.observed().is_some() { fix::in_general() } else { fix::for_run(run.scenario()) };
+    let fix = if run.observed().is_some() { fix::in_general() } else { fix::for_run(run.spec()) };
     Some(format!("{file} has a {kind}. {}\n{fix}", run.scenario().task.effect().reword(kind.meaning())))
 }
 

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::json::{by_name, line, pretty};
 use super::junit::{Case, Found};
 use retryscope_core::internal::outcome;
+use retryscope_core::internal::spec::HasSpec as _;
 
 use super::{fix, service, shown, thousands, written};
 use crate::model::number::counted;
@@ -72,7 +73,7 @@ pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
                 out,
                 "Certificate: {}\nWithin these bounds, no plan ends in {forbidden}.\nNot tested: {}.",
                 summary_line(search),
-                search.bounds().untested(scenario)
+                search.spec().untested(search.bounds())
             ),
             Some(failure) => counterexample(out, search, failure),
         }
@@ -141,7 +142,7 @@ fn counterexample(out: &mut String, search: &Exploration<'_>, failure: &Failure)
     failure.hint().map_or(Ok(()), |hint| writeln!(out, "{hint}"))?;
     // A user can also forbid an honest outcome, which needs no fix.
     if is_wrong(example.kind) {
-        writeln!(out, "\n{}", fix::for_run(&failure.scenario))?;
+        writeln!(out, "\n{}", fix::for_run(failure.spec()))?;
     }
     Ok(())
 }
@@ -179,7 +180,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         };
         json!({
             "faults": example.plan.len(), "settledAtMs": example.at, "forbidden": example.forbidden.name(),
-            "outcome": example.kind.name(), "plan": failure.describe(), "scenario": failure.scenario,
+            "outcome": example.kind.name(), "plan": failure.describe(), "scenario": failure.spec(),
             "trigger": trigger, "hint": failure.hint(),
         })
     });

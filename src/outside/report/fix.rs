@@ -1,17 +1,16 @@
 //! The fix that `explore` and `check` recommend for a failing run.
 
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::{fix, recipe};
-
-use crate::model::Scenario;
 
 const ADVISE: &str = "`retryscope advise FILE` finds what else has to change in the client or the service.";
 
 /// The changes that correct this run, one per line. The Why screen names the same ones.
-pub(super) fn for_run(run: &Scenario) -> String {
+pub(super) fn for_run(run: &RunSpec) -> String {
     let Some(fix) = fix::find(run) else { return format!("Pinning the key does not correct this run.\n{ADVISE}") };
     let heading = if fix.changes_service {
         "Pinning the key is not enough, so the service has to change:"
-    } else if run.contract.stores_keys() {
+    } else if run.nearest().contract.stores_keys() {
         "This fix corrects the run:"
     } else {
         "This service takes no keys, so no retry is safe:"

@@ -1,19 +1,22 @@
 //! Runs as JSON, for programs. Times are in milliseconds since the start of the run, amounts in cents.
 
+mod steps;
 mod writer;
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
+use self::steps::Steps;
 use self::writer::Layout;
 #[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::EventForm;
 use super::duplicates;
 use super::gateway::narration;
-use crate::model::{AgentId, Scenario, Time};
+use crate::model::{AgentId, Time};
 use crate::sim::KeyReuse;
 use crate::trace::event::{agent_event, service_event, wire_event};
 use crate::trace::judgement::{AgentResult, TaskResult};
@@ -108,7 +111,7 @@ struct SummaryJson<'a> {
 #[serde(rename_all = "camelCase")]
 pub(super) struct RunJson<'a> {
     /// In the scenario file format, so that it can be run again.
-    scenario: &'a Scenario,
+    scenario: &'a RunSpec,
     strategy: &'a str,
     fault: &'a str,
     /// The charges of the first task.
@@ -137,6 +140,8 @@ pub(super) struct RunJson<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     warnings: Option<Vec<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    harness_steps: Option<Steps<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     events: Option<Events<'a>>,
 }
 
@@ -164,9 +169,9 @@ impl<'a> RunJson<'a> {
         Self { events: Some(Events(run)), ..Self::with_warnings(run, run.all_warnings()) }
     }
 
-    /// A run with its warnings.
+    /// A run with its warnings, and the steps of its harnesses.
     pub(super) fn with_warnings(run: &'a Trace, warnings: Vec<String>) -> Self {
-        Self { warnings: Some(warnings), ..Self::of(run) }
+        Self { warnings: Some(warnings), harness_steps: Steps::of(run), ..Self::of(run) }
     }
 
     fn of(trace: &'a Trace) -> Self {
@@ -189,7 +194,7 @@ impl<'a> RunJson<'a> {
         let timeouts = trace.events().iter().filter(|event| matches!(event.what, EventKind::TimedOut { .. }));
         let first_report = agents.first().and_then(|agent| agent.report);
         Self {
-            scenario: trace.scenario(),
+            scenario: trace.spec(),
             strategy: &trace.scenario().strategy.name,
             fault: &trace.scenario().fault.name,
             charges: knows_ledger.then(|| first_task_charges(trace)),
@@ -212,6 +217,7 @@ impl<'a> RunJson<'a> {
             answers_to_nobody: trace.tally().answers_to_nobody,
             ended_at_ms: trace.end(),
             warnings: None,
+            harness_steps: None,
             events: None,
         }
     }

@@ -14,6 +14,7 @@ use crate::trace::story::Actor;
 use crate::trace::world::Charge;
 use crate::trace::{Event, OutcomeKind, Trace, Verdict};
 use retryscope_core::internal::caveat;
+use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
 
 /// The settings, the events and the result.
 pub fn text(run: &Trace) -> String {
@@ -35,8 +36,22 @@ fn parameters(out: &mut impl Write, run: &Trace) -> fmt::Result {
 }
 
 fn events(out: &mut impl Write, run: &Trace) -> fmt::Result {
-    run.events().iter().try_for_each(|event| writeln!(out, "{}", line(run, event)))?;
+    let mut steps = steps::all(run).iter().peekable();
+    for (index, event) in run.events().iter().enumerate() {
+        while let Some(step) = steps.next_if(|step| step.after_events as usize <= index) {
+            harness_step(out, run, step)?;
+        }
+        writeln!(out, "{}", line(run, event))?;
+    }
     writeln!(out)
+}
+
+/// A line for a step that no event narrates.
+fn harness_step(out: &mut impl Write, run: &Trace, step: &HarnessStep) -> fmt::Result {
+    let is_narrated = matches!(step.what, StepKind::Answers(_));
+    let Some(clause) = step.clause(run).filter(|_| !is_narrated) else { return Ok(()) };
+    let sentence = if run.agents().len() > 1 { format!("For {}, {clause}", step.agent) } else { capital(&clause) };
+    writeln!(out, "{} agent: {sentence}.", step.at)
 }
 
 /// One event: its time, actor and narration.

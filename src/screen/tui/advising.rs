@@ -1,6 +1,7 @@
 //! The state of the advice screen: the current answers and their background assessment.
 
 use retryscope_core::internal::advise::is_relevant;
+use retryscope_core::internal::spec::RunSpec;
 
 use super::choice::{StepDirection, wrapping_step};
 use super::grid::named_contracts;
@@ -9,7 +10,6 @@ use crate::advise::{self, Advice, Answer, Question};
 use crate::model::by_name::Preset as _;
 use crate::model::contract::Retention;
 use crate::model::{Contract, Scenario};
-use crate::sim::simulate;
 use crate::trace::Trace;
 #[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::advising::{Advising, Told};
@@ -68,7 +68,7 @@ pub struct Assessment {
 
 impl Assessment {
     fn of(advice: Advice) -> Self {
-        let shown = simulate(&advice.counterexample().unwrap_or_else(|| advice.scenario.clone())).ok();
+        let shown = RunSpec::of(advice.counterexample().unwrap_or_else(|| advice.scenario.clone())).simulate().ok();
         Self { advice, shown }
     }
 }

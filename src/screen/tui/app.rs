@@ -27,6 +27,7 @@ mod what_if;
 use std::time::Duration;
 
 use ratatui::layout::Size;
+use retryscope_core::internal::spec::RunSpec;
 
 use super::clock::Player;
 use super::grid::Grid;
@@ -37,7 +38,7 @@ use super::maps::{Evidence, Tab};
 use super::theme::Appearance;
 use super::what_if::{QuestionList, WhatIf};
 use crate::model::{Scenario, Time};
-use crate::sim::{TooManyEvents, simulate};
+use crate::sim::TooManyEvents;
 use crate::trace::Trace;
 
 pub use crate::tui::deprecated::app::{Save, Told};
@@ -64,6 +65,8 @@ pub struct App {
     question_list: Option<QuestionList>,
     /// The state of Search and Map, with the terminal's size, which sets their resolution.
     pub evidence: Evidence,
+    /// The run of which the map varies the settings.
+    mapped: Option<RunSpec>,
     /// The theme and the character set.
     pub look: Appearance,
     /// Whether previews show future events, dimmed. The run screen, Compare and What if never do.
@@ -221,7 +224,7 @@ pub enum StatusMessage {
 impl App {
     /// Simulates a scenario and opens it paused at the start, without starting the lesson.
     pub fn new(scenario: &Scenario, lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
-        let mut app = Self::showing(simulate(scenario)?, lesson, appearance);
+        let mut app = Self::showing(RunSpec::of(scenario.clone()).simulate()?, lesson, appearance);
         app.share_circumstances();
         Ok(app)
     }
@@ -246,6 +249,7 @@ impl App {
             analysis: Analysis::default(),
             question_list: None,
             evidence: Evidence::default(),
+            mapped: None,
             look: appearance,
             future: true,
             lesson,
@@ -276,7 +280,7 @@ impl App {
     }
 
     pub fn with_lesson(lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
-        let mut app = Self::new(&lesson.beat().scenario.clone(), lesson, appearance)?;
+        let mut app = Self::showing(lesson.beat_run().simulate()?, lesson, appearance);
         app.mode = Mode::Lesson;
         app.is_talk = true;
         app.resume();
@@ -285,6 +289,11 @@ impl App {
 
     pub fn trace(&self) -> &Trace {
         self.grid.open()
+    }
+
+    /// The complete input of the current run.
+    pub(in crate::tui) fn spec(&self) -> &RunSpec {
+        self.grid.open_spec()
     }
 
     pub const fn at(&self) -> Time {

@@ -1,8 +1,9 @@
 //! The state of the browser for the built-in cases.
 
+use retryscope_core::internal::spec::RunSpec;
+
 use super::choice::{StepDirection, wrapping_step};
 use crate::model::{Text, gallery};
-use crate::sim::simulate;
 use crate::trace::Trace;
 
 #[derive(Clone, Debug)]
@@ -18,7 +19,8 @@ pub struct Cases {
 
 impl Default for Cases {
     fn default() -> Self {
-        let all: Vec<Trace> = gallery::cases().filter_map(|(_, scenario)| simulate(&scenario).ok()).collect();
+        let all: Vec<Trace> =
+            gallery::cases().filter_map(|(_, scenario)| RunSpec::of(scenario).simulate().ok()).collect();
         let mut kinds: Vec<Text> = Vec::new();
         for kind in all.iter().flat_map(kinds_of) {
             if !kinds.contains(kind) {

@@ -8,6 +8,8 @@ mod repeats;
 mod retry;
 mod wait;
 
+use retryscope_core::internal::steps::HarnessStep;
+
 use super::clock::events_until;
 use crate::model::text::capital;
 use crate::model::{SimDuration, Time};
@@ -39,6 +41,8 @@ pub(super) enum Place {
     Arrow(MessageId),
     /// The agent's entry for an event.
     Agent(Event),
+    /// The entry for a step of the harness.
+    Step(HarnessStep),
     /// The agent's entry from which a request leaves.
     Sender(MessageId),
     /// The last thing that the service did with a request or a lookup.

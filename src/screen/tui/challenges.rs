@@ -4,7 +4,7 @@ mod rewording;
 
 use std::collections::BTreeMap;
 
-use retryscope_core::internal::challenge::HEADINGS;
+use retryscope_core::internal::challenge::{ChallengeSpec, HEADINGS};
 use retryscope_core::internal::lesson::challenge_about;
 
 use crate::challenge::{Challenge, Grade, Kind};
@@ -36,7 +36,7 @@ const PROGRESS_KEYS: &[(&str, &str)] = &[
 
 #[derive(Debug)]
 pub struct Challenges {
-    all: Vec<Challenge>,
+    all: Vec<ChallengeSpec>,
     /// The key under which the progress of each challenge is saved.
     progress_keys: Vec<String>,
     is_own: bool,
@@ -69,10 +69,14 @@ pub struct OpenChallenge {
 impl Challenges {
     /// Lists `own`, or the built-in challenges if that is empty, and selects the first unsolved one.
     pub fn new(own: Vec<Challenge>, progress: Progress) -> Self {
+        Self::of_specs(own.into_iter().map(ChallengeSpec::of).collect(), progress)
+    }
+
+    pub(crate) fn of_specs(own: Vec<ChallengeSpec>, progress: Progress) -> Self {
         let is_own = !own.is_empty();
-        let all = if is_own { own } else { Challenge::built_in() };
+        let all = if is_own { own } else { Challenge::built_in().into_iter().map(ChallengeSpec::of).collect() };
         let mut challenges = Self {
-            progress_keys: all.iter().map(|challenge| progress_key(challenge, is_own)).collect(),
+            progress_keys: all.iter().map(|spec| progress_key(spec.challenge(), is_own)).collect(),
             all,
             is_own,
             choice: 0,
@@ -89,7 +93,10 @@ impl Challenges {
     /// Retells the built-in challenges about `task`. A user's own keep their tasks.
     pub(super) fn adopt_task(&mut self, task: &Task) {
         if !self.is_own {
-            self.all = Challenge::built_in().into_iter().map(|challenge| challenge_about(challenge, task)).collect();
+            self.all = Challenge::built_in()
+                .into_iter()
+                .map(|challenge| ChallengeSpec::of(challenge_about(challenge, task)))
+                .collect();
         }
     }
 
@@ -101,7 +108,7 @@ impl Challenges {
 
     /// Each challenge with its status: `None` if unsolved, otherwise whether the solution was optimal.
     pub fn each(&self) -> impl ExactSizeIterator<Item = (&Challenge, Option<bool>)> {
-        self.all.iter().zip(&self.progress_keys).map(|(challenge, key)| (challenge, self.progress.get(key).copied()))
+        self.all.iter().zip(&self.progress_keys).map(|(spec, key)| (spec.challenge(), self.progress.get(key).copied()))
     }
 
     /// The heading above the challenge with this index, if one starts there.
@@ -110,6 +117,10 @@ impl Challenges {
     }
 
     pub fn chosen(&self) -> &Challenge {
+        self.chosen_spec().challenge()
+    }
+
+    pub(super) fn chosen_spec(&self) -> &ChallengeSpec {
         &self.all[self.choice.min(self.all.len() - 1)]
     }
 
@@ -181,7 +192,7 @@ impl Challenges {
             *placing = WhatIf::of_all(trace, chosen);
         }
         self.offer_rewording(trace);
-        self.record_grade(self.chosen().judge_run(trace))
+        self.record_grade(self.chosen_spec().judge_run(trace))
     }
 
     /// Records a grade. Returns whether progress improved and needs saving.

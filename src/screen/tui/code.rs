@@ -8,9 +8,10 @@ mod harness;
 mod service;
 
 use harm::Flaw;
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
 use crate::lesson::Listing;
-use crate::model::{Contract, Strategy};
+use crate::model::Contract;
 use crate::trace::{Snapshot, Trace};
 
 /// A listing at one instant of a run.
@@ -55,12 +56,12 @@ struct Statement<Step> {
 
 impl CodeView {
     /// The retry loop of the run's strategy, as a diff if there is a `previous` one.
-    pub(super) fn harness(trace: &Trace, world: &Snapshot<'_>, previous: Option<&Strategy>) -> Self {
-        let scenario = trace.scenario();
-        let listing = with_flaw(harness::listing(&scenario.strategy, scenario), harm::of_harness(trace, world));
-        let old = previous.map(|strategy| harness::listing(strategy, scenario));
+    pub(super) fn harness(trace: &Trace, world: &Snapshot<'_>, previous: Option<&RunSpec>) -> Self {
+        let task = &trace.scenario().task;
+        let listing = with_flaw(harness::listing(trace.spec(), task), harm::of_harness(trace, world));
+        let old = previous.map(|run| harness::listing(run, task));
         let lines = diff(listing, old, harness::current_step(trace, world));
-        Self::generated("Harness code", lines, previous.map(Strategy::title))
+        Self::generated("Harness code", lines, previous.map(|run| run.plain().strategy.title()))
     }
 
     /// The request handler of the run's contract, as a diff if there is a `previous` one.
@@ -167,8 +168,10 @@ mod tests {
 
     #[test]
     fn a_diff_contains_both_versions() {
-        let scenario = Scenario::presets().next().unwrap();
-        assert_diffs_are_complete(&Strategy::all(), |strategy| harness::listing(strategy, &scenario));
+        let first = RunSpec::of(Scenario::presets().next().unwrap());
+        let runs: Vec<RunSpec> =
+            crate::model::Strategy::all().iter().map(|strategy| first.with_column(strategy)).collect();
+        assert_diffs_are_complete(&runs, |run| harness::listing(run, &first.plain().task));
         assert_diffs_are_complete(&Contract::all(), service::listing);
     }
 }

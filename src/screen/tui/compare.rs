@@ -6,6 +6,7 @@ use rayon::prelude::*;
 
 use super::choice::{StepDirection, wrapping_step};
 use super::grid::{Cell, Grid};
+use super::wording;
 use crate::model::strategy::Verify;
 use crate::trace::{Divergence, IdlePeriods, Trace, first_divergence};
 pub use crate::tui::deprecated::compare::By;
@@ -92,7 +93,7 @@ impl Compare {
             let (name, note) = match by {
                 CompareBy::Strategies => {
                     let lookup = if strategy.verify == Verify::None { "no lookup" } else { "with lookup" };
-                    (strategy.title(), format!("{}, {lookup}", strategy.key.words()))
+                    (strategy.title(), format!("{}, {lookup}", wording::key_phrase(&grid.policy(cell.strategy))))
                 }
                 CompareBy::Faults => (fault.name.to_string(), String::new()),
             };

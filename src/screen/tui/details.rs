@@ -1,14 +1,14 @@
 //! The text of the Details screen: a run's fault, settings and outcome, each said once.
 
 use retryscope_core::internal::caveat;
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, is_hashed};
 
 use super::grid::Grid;
-use super::key_kind::{is_hashed, is_pinned};
 use super::wording;
 use crate::model::key::intent_key;
 use crate::model::strategy::KeyPolicy;
 use crate::model::text::{capital, shown};
-use crate::model::{Scenario, Strategy};
+use crate::model::{AgentId, Scenario, Strategy};
 use crate::sim::details::{self, Paragraph, sources};
 use crate::trace::Trace;
 
@@ -30,12 +30,9 @@ pub(super) fn headline(trace: &Trace) -> String {
     format!("The task: {}, exactly once.", task.effect().asked(&task.args))
 }
 
-/// Names the circumstances in force, in place of the warnings that they cause.
-pub(super) fn name_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid, run: &Trace) {
+/// Names the circumstances in force.
+pub(super) fn name_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid) {
     let circumstances = wording::circumstances(grid);
-    if let Some(warnings) = grid.warnings_without_circumstances(run) {
-        paragraphs.retain(|(heading, text)| *heading != "Warning" || warnings.contains(text));
-    }
     if !circumstances.is_empty() {
         paragraphs.insert(0, ("What if", sentence(&wording::listed(&circumstances))));
     }
@@ -99,10 +96,11 @@ fn outcome(trace: &Trace) -> String {
 /// The first agent's behaviour, and then its numbers.
 fn strategy(trace: &Trace) -> [Paragraph; 3] {
     let scenario = trace.scenario();
-    let Strategy { key, timeout, max_attempts, backoff, .. } = &scenario.strategy;
+    let Strategy { timeout, max_attempts, backoff, .. } = &scenario.strategy;
     // The description starts with the numbers, which get rows of their own here.
-    let description = scenario.strategy.describe();
-    let behaviour = &description[description.find(key.describe()).unwrap_or(0)..];
+    let description = trace.spec().describe_strategy(AgentId::default());
+    let key = trace.spec().key().describe(&scenario.strategy);
+    let behaviour = &description[description.find(&key).unwrap_or(0)..];
     let attempts = match max_attempts.get() {
         1 => "Only one.".to_owned(),
         most => format!("At most {most}."),
@@ -117,13 +115,16 @@ fn strategy(trace: &Trace) -> [Paragraph; 3] {
 /// How an intent key is made, and what becomes of it on a retry.
 fn key(trace: &Trace) -> Option<Paragraph> {
     let Scenario { strategy, task, .. } = trace.scenario();
-    let on_retry = match strategy.key {
-        KeyPolicy::PerIntent if is_pinned(strategy) => {
-            "It is pinned: saved with those arguments, and resent with them."
+    let on_retry = match trace.spec().key() {
+        KeySource::Hashed => {
+            let text = "It is hashed from the tool and the arguments of every call, so other words change it.";
+            return Some(("Key", text.to_owned()));
         }
-        KeyPolicy::PerIntent if is_hashed(strategy) => "It is hashed again for every call, so other words change it.",
-        KeyPolicy::PerIntent => "It is saved, but those arguments are not.",
-        KeyPolicy::None | KeyPolicy::PerAttempt | KeyPolicy::PerRun | KeyPolicy::AfterFirst => return None,
+        KeySource::Pinned(pin) if pin.sends_once() => return None,
+        KeySource::Pinned(_) => "It is pinned: saved with those arguments, and resent with them.",
+        KeySource::Strategy if is_hashed(strategy) => "It is hashed again for every call, so other words change it.",
+        KeySource::Strategy if strategy.key == KeyPolicy::PerIntent => "The harness keeps no record of the operation.",
+        KeySource::Strategy => return None,
     };
     let key = intent_key(&task.id, &task.tool, &task.args.to_value());
     let made = "is made from the operation ID, the tool and a hash of the first arguments";

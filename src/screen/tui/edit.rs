@@ -1,10 +1,12 @@
 //! The state of the scenario editor. Every change is validated and simulated immediately.
 
 mod form;
+mod key_options;
 mod steps;
 
 use std::collections::BTreeSet;
 
+use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Map, Value, json};
 
 use super::choice::StepDirection;
@@ -33,7 +35,7 @@ pub struct Edit {
     /// The original document.
     first: Value,
     /// The undo history. Entries after `now` can be redone.
-    history: Vec<Scenario>,
+    history: Vec<RunSpec>,
     now: usize,
     /// Custom values by JSON pointer, kept so that cycling through the presets returns to them.
     custom_values: Vec<(String, Value)>,
@@ -47,14 +49,18 @@ pub struct Edit {
 
 impl Edit {
     pub fn new(scenario: &Scenario) -> Self {
-        Self::within(scenario, "")
+        Self::of(&RunSpec::of(scenario.clone()), "")
     }
 
     /// Edits only the fields below the JSON pointer `part`, excluding its name.
     pub fn within(scenario: &Scenario, part: &'static str) -> Self {
-        let first = scenario.to_expanded_json();
+        Self::of(&RunSpec::of(scenario.clone()), part)
+    }
+
+    pub(super) fn of(spec: &RunSpec, part: &'static str) -> Self {
+        let first = spec.to_expanded_json();
         let rows = rows_of(&first, part);
-        let history = vec![scenario.clone()];
+        let history = vec![spec.clone()];
         Self {
             part,
             first,
@@ -69,7 +75,12 @@ impl Edit {
         }
     }
 
+    /// The settings in force. They lack `whatIf`'s rules, and the keys `pinned` and `hashed`.
     pub fn scenario(&self) -> &Scenario {
+        self.spec().nearest()
+    }
+
+    pub(crate) fn spec(&self) -> &RunSpec {
         &self.history[self.now]
     }
 
@@ -83,7 +94,7 @@ impl Edit {
 
     /// The number of changed values.
     pub fn changes(&self) -> usize {
-        let now = self.scenario().to_expanded_json();
+        let now = self.spec().to_expanded_json();
         let [first, now] = [&self.first, &now].map(|document| document.pointer(self.part).unwrap_or(&Value::Null));
         differences(first, now)
     }
@@ -122,7 +133,7 @@ impl Edit {
             _ => {}
         }
         // The serialised form names presets, which is how they appear among the accepted values.
-        row.value = json!(self.scenario()).pointer(&row.pointer).cloned().or(row.value);
+        row.value = json!(self.spec()).pointer(&row.pointer).cloned().or(row.value);
         steps::keep(&mut self.custom_values, &mut row);
         let tried = steps::ahead(&row, way).into_iter().map(|value| match value {
             Value::Null => self.without(&row.pointer),
@@ -196,9 +207,9 @@ impl Edit {
     }
 
     /// Applies a valid scenario or records the error.
-    fn apply_result(&mut self, found: Result<Scenario, EditError>) {
+    fn apply_result(&mut self, found: Result<RunSpec, EditError>) {
         match found {
-            Ok(scenario) => self.apply(scenario),
+            Ok(spec) => self.apply(spec),
             Err(EditError::Invalid(errors)) => self.refused = Some(errors.without_lines().to_string()),
             Err(EditError::NoMoreValues) => self.refused = Some("No more values in this direction.".to_owned()),
         }
@@ -211,7 +222,7 @@ impl Edit {
                 *list = default.unwrap_or_else(|| json!([]));
             }
             let Some(list) = list.as_array_mut() else { return };
-            match list.iter().position(|one| one == word) {
+            match list.iter().position(|one| form::is_member(one, word)) {
                 Some(index) => _ = list.remove(index),
                 None => list.push(word.into()),
             }
@@ -220,16 +231,16 @@ impl Edit {
     }
 
     /// The scenario with the value at `pointer` changed.
-    fn with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<Scenario, EditError> {
-        let mut document = self.scenario().to_expanded_json();
+    fn with(&self, pointer: &str, change: impl FnOnce(&mut Value)) -> Result<RunSpec, EditError> {
+        let mut document = self.spec().to_expanded_json();
         if let Some(target) = value_at(&mut document, pointer) {
             change(target);
         }
         self.read(document)
     }
 
-    fn without(&self, pointer: &str) -> Result<Scenario, EditError> {
-        let mut document = self.scenario().to_expanded_json();
+    fn without(&self, pointer: &str) -> Result<RunSpec, EditError> {
+        let mut document = self.spec().to_expanded_json();
         let (around, name) = pointer.rsplit_once('/').unwrap_or_default();
         match document.pointer_mut(around) {
             Some(Value::Object(object)) => _ = object.remove(name),
@@ -240,7 +251,8 @@ impl Edit {
     }
 
     /// Validates a document like a scenario file, after renaming its modified parts.
-    fn read(&self, mut document: Value) -> Result<Scenario, EditError> {
+    fn read(&self, mut document: Value) -> Result<RunSpec, EditError> {
+        key_options::adapt(&mut document, self.spec());
         let renamable: &[&str] = if self.part.is_empty() { &NAMED } else { &[] };
         for &part in renamable {
             let now = &mut document[part];
@@ -255,40 +267,42 @@ impl Edit {
                 }
             }
         }
-        Scenario::from_json(&document.to_string()).map_err(EditError::Invalid)
+        RunSpec::from_json(&document.to_string()).map_err(EditError::Invalid)
     }
 
     /// Replaces the fault plan without adding an undo step.
     pub fn show_under(&mut self, plan: FaultPlan) {
-        self.history[self.now].fault.plan = plan;
+        self.history[self.now] = self.spec().with(|parts| parts.plain.fault.plan = plan);
         self.refresh_rows();
     }
 
     pub fn set_plan(&mut self, plan: FaultPlan) {
-        let mut scenario = self.scenario().clone();
-        scenario.fault.plan = plan;
-        self.apply(scenario);
+        self.apply(self.spec().with(|parts| parts.plain.fault.plan = plan));
     }
 
     /// Replaces the whole scenario as one undo step.
     pub fn replace(&mut self, scenario: Scenario) {
-        self.typed = None;
-        self.refused = None;
-        self.apply(scenario);
+        self.replace_spec(RunSpec::of(scenario));
     }
 
-    fn apply(&mut self, scenario: Scenario) {
-        if scenario != *self.scenario() {
+    pub(super) fn replace_spec(&mut self, spec: RunSpec) {
+        self.typed = None;
+        self.refused = None;
+        self.apply(spec);
+    }
+
+    fn apply(&mut self, spec: RunSpec) {
+        if spec != *self.spec() {
             self.now += 1;
             self.history.truncate(self.now);
-            self.history.push(scenario);
+            self.history.push(spec);
             self.refresh_rows();
         }
     }
 
     fn refresh_rows(&mut self) {
         self.refused = None;
-        self.rows = rows_of(&self.scenario().to_expanded_json(), self.part);
+        self.rows = rows_of(&self.spec().to_expanded_json(), self.part);
         self.cursor = self.cursor.min(self.rows.len() - 1);
     }
 }
@@ -333,7 +347,7 @@ fn preset(part: &str, name: &str) -> Value {
 }
 
 /// The first valid candidate, or else the first candidate's error.
-fn first_valid(mut tried: impl Iterator<Item = Result<Scenario, EditError>>) -> Result<Scenario, EditError> {
+fn first_valid(mut tried: impl Iterator<Item = Result<RunSpec, EditError>>) -> Result<RunSpec, EditError> {
     let first = tried.next().unwrap_or(Err(EditError::NoMoreValues));
     first.or_else(|refused| tried.find_map(Result::ok).ok_or(refused))
 }

@@ -1,14 +1,12 @@
 //! The settings that a fix-it challenge offers: those from which the best solution is built.
 
-use retryscope_core::internal::challenge::{reworded, rewording};
-use retryscope_core::internal::circumstance::{hashed_key, is_hashed};
+use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::recipe;
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, Parts, Pin, RunSpec, is_hashed};
 
 use super::choice::StepDirection;
 use super::wording;
-use crate::challenge::Challenge;
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
-use crate::model::{Scenario, Strategy};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Setting {
@@ -22,6 +20,7 @@ pub(super) enum Setting {
 pub(super) enum Value {
     Key(KeyPolicy),
     HashedKey,
+    PinnedKey,
     Lookup(Verify),
     Attempts(Attempts),
     Exhausted(OnExhausted),
@@ -39,10 +38,15 @@ impl Setting {
         }
     }
 
-    pub(super) fn value_in(self, strategy: &Strategy) -> Value {
+    pub(super) fn value_in(self, run: &RunSpec) -> Value {
+        let strategy = &run.plain().strategy;
         match self {
-            Self::Key if is_hashed(strategy) => Value::HashedKey,
-            Self::Key => Value::Key(strategy.key),
+            Self::Key => match run.key() {
+                KeySource::Pinned(_) => Value::PinnedKey,
+                KeySource::Hashed => Value::HashedKey,
+                KeySource::Strategy if is_hashed(strategy) => Value::HashedKey,
+                KeySource::Strategy => Value::Key(strategy.key),
+            },
             Self::Lookup => Value::Lookup(strategy.verify),
             Self::Attempts => Value::Attempts(strategy.max_attempts),
             Self::Exhausted => Value::Exhausted(strategy.on_exhausted),
@@ -50,20 +54,19 @@ impl Setting {
     }
 
     /// The usual values, followed by any others that the challenge starts with or the player has entered.
-    pub(super) fn values(self, challenge: &Challenge, current: &Strategy) -> Vec<Value> {
+    pub(super) fn values(self, challenge: &ChallengeSpec, current: &RunSpec) -> Vec<Value> {
         let mut values = match self {
-            // Without a rewording, a hashed key would pass for a fix.
-            Self::Key if rewording(challenge).is_some() => {
-                let [none, new, pinned] =
-                    [KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent].map(Value::Key);
-                vec![none, new, Value::HashedKey, pinned]
+            Self::Key => {
+                // Without a rewording, a hashed key would pass for a fix.
+                let hashed = challenge.has_rewording().then_some(Value::HashedKey);
+                let others = [KeyPolicy::None, KeyPolicy::PerAttempt].map(Value::Key);
+                others.into_iter().chain(hashed).chain([Value::PinnedKey]).collect()
             }
-            Self::Key => [KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent].map(Value::Key).to_vec(),
             Self::Lookup => [Verify::None, Verify::LookAlike, Verify::ByKey].map(Value::Lookup).to_vec(),
             Self::Attempts => [1, 2, 3].map(Attempts::new).map(Value::Attempts).to_vec(),
             Self::Exhausted => [OnExhausted::Failed, OnExhausted::Escalate].map(Value::Exhausted).to_vec(),
         };
-        for value in [self.value_in(&challenge.scenario.strategy), self.value_in(current)] {
+        for value in [self.value_in(&challenge.start()), self.value_in(current)] {
             if !values.contains(&value) {
                 values.push(value);
             }
@@ -71,38 +74,50 @@ impl Setting {
         values
     }
 
-    /// The scenario with the neighbouring value of this setting, which may be invalid. `None` at the end of the list.
-    pub(super) fn step(self, challenge: &Challenge, scenario: &Scenario, way: StepDirection) -> Option<Scenario> {
-        let values = self.values(challenge, &scenario.strategy);
-        let index = values.iter().position(|value| *value == self.value_in(&scenario.strategy))?;
+    /// The run with the neighbouring value of this setting, which may be invalid. `None` at the end of the list.
+    pub(super) fn step(self, challenge: &ChallengeSpec, run: &RunSpec, way: StepDirection) -> Option<RunSpec> {
+        let values = self.values(challenge, run);
+        let index = values.iter().position(|value| *value == self.value_in(run))?;
         let next = if way == StepDirection::Forward { index + 1 } else { index.checked_sub(1)? };
-        let mut changed = scenario.clone();
-        match *values.get(next)? {
-            Value::Key(key) => {
-                // What a rewording does depends on the key, so it is applied anew.
-                if is_hashed(&changed.strategy) || rewording(challenge).is_some() {
-                    changed.strategy.drift = None;
-                }
-                changed.strategy.key = key;
+        let value = *values.get(next)?;
+
+        Some(run.with(|parts| {
+            if self == Self::Key {
+                // A file may state how the arguments change together with its key, so the choice starts from there.
+                parts.plain.strategy.drift.clone_from(&challenge.spec().plain().strategy.drift);
             }
-            Value::HashedKey => {
-                let start = &challenge.scenario.strategy;
-                changed.strategy.key = KeyPolicy::PerIntent;
-                changed.strategy.drift = if is_hashed(start) { start.drift.clone() } else { hashed_key().drift };
-            }
-            Value::Lookup(verify) => changed.strategy.verify = verify,
-            Value::Attempts(attempts) => changed.strategy.max_attempts = attempts,
-            Value::Exhausted(report) => changed.strategy.on_exhausted = report,
-        }
-        Some(reworded(challenge, &changed))
+            value.set(parts);
+        }))
     }
 }
 
 impl Value {
+    fn set(self, parts: &mut Parts) {
+        let strategy = &mut parts.plain.strategy;
+        match self {
+            Self::Key(key) => {
+                strategy.key = key;
+                parts.key = KeySource::Strategy;
+            }
+            Self::HashedKey => {
+                strategy.key = KeyPolicy::PerIntent;
+                parts.key = KeySource::Hashed;
+            }
+            Self::PinnedKey => {
+                strategy.key = KeyPolicy::PerIntent;
+                parts.key = KeySource::Pinned(Pin::for_run(parts));
+            }
+            Self::Lookup(verify) => strategy.verify = verify,
+            Self::Attempts(attempts) => strategy.max_attempts = attempts,
+            Self::Exhausted(report) => strategy.on_exhausted = report,
+        }
+    }
+
     pub(super) fn label(self) -> String {
         match self {
             Self::Key(key) => wording::key(key).to_owned(),
             Self::HashedKey => "hashed key".to_owned(),
+            Self::PinnedKey => "pinned key".to_owned(),
             Self::Lookup(verify) => wording::lookup(verify).to_owned(),
             Self::Attempts(attempts) => attempts.to_string(),
             Self::Exhausted(OnExhausted::Failed) => "report failed".to_owned(),
@@ -119,7 +134,7 @@ impl Value {
     /// One sentence, in terms of the built-in task.
     pub(super) const fn explanation(self) -> &'static str {
         match self {
-            Self::Key(KeyPolicy::PerIntent) => recipe::SUMMARY,
+            Self::PinnedKey => recipe::SUMMARY,
             Self::Key(key) => key.describe(),
             Self::HashedKey => "The harness computes the key from the arguments of each call.",
             Self::Lookup(Verify::None) => "The agent retries without checking the ledger.",

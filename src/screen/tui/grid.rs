@@ -1,17 +1,19 @@
 //! The grid of runs: every strategy under every fault.
 
 mod circumstances;
+mod columns;
 
 use std::sync::{Arc, OnceLock};
 
-pub(super) use circumstances::Circumstances;
-use retryscope_core::internal::circumstance::is_hashed;
+use circumstances::Circumstances;
+use columns::{Column, ColumnKey};
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, Pin, Policy, RunSpec};
 
 use super::clock;
 use crate::model::by_name::Preset;
 use crate::model::number;
-use crate::model::{Contract, Fault, Participants, Scenario, SimDuration, Strategy, Time};
-use crate::sim::{Simulator, simulate};
+use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time};
+use crate::sim::Simulator;
 use crate::trace::{OutcomeKind, Tally, Trace};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +59,12 @@ pub struct Grid {
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
+    /// The key of each of `strategies`.
+    keys: Vec<ColumnKey>,
+    /// The run from which the grid was made, for the keys of its other agents.
+    origin: RunSpec,
+    /// The runs behind `own`.
+    own_runs: [RunSpec; 2],
     circumstances: Circumstances,
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// Full traces, simulated on first use.
@@ -68,29 +76,41 @@ pub struct Grid {
 impl Grid {
     /// The standard grid around `own`, which is selected.
     pub fn new(own: Scenario) -> Self {
-        Self::in_circumstances(own, Circumstances::default())
+        Self::around_spec(&RunSpec::of(own))
+    }
+
+    pub(super) fn around_spec(own: &RunSpec) -> Self {
+        Self::of(own, Sets::default(), [own.clone(), own.clone()], Circumstances::of(own))
     }
 
     /// The standard grid around an edited scenario.
-    #[expect(clippy::needless_pass_by_value, reason = "a released signature")]
     pub fn edited(&self, edited: Scenario) -> Self {
-        let (edited, circumstances) = self.separate_exactly(&edited);
+        self.with_edit(&RunSpec::of(edited))
+    }
 
+    pub(super) fn with_edit(&self, edited: &RunSpec) -> Self {
         // An edit that keeps its name, as in a challenge, replaces the original, because nobody could tell them apart.
-        let mut opened = self.own[0].clone();
-        if opened.strategy.name == edited.strategy.name {
-            opened.strategy = edited.strategy.clone();
-        }
-        if opened.fault.name == edited.fault.name {
-            opened.fault = edited.fault.clone();
-        }
+        let [opened, _] = self.own_specs();
+        let opened = opened.with(|opened| {
+            if opened.plain.strategy.name == edited.plain().strategy.name {
+                opened.set_policy(edited.policy());
+            }
+            if opened.plain.fault.name == edited.plain().fault.name {
+                opened.plain.fault = edited.plain().fault.clone();
+            }
+        });
+        Self::of(edited, Sets::default(), [opened, edited.clone()], Circumstances::sharing(edited))
+    }
 
-        Self::of(edited.clone(), Sets::default(), [opened, edited], circumstances)
+    /// Makes a reloaded file the scenario as opened.
+    pub(super) fn reopen(&mut self, opened: RunSpec) {
+        self.own[0] = opened.plain().clone();
+        self.own_runs[0] = opened;
     }
 
     /// The standard grid around an existing run.
     pub fn around(run: Trace) -> Self {
-        let mut grid = Self::new(run.scenario().clone());
+        let mut grid = Self::around_spec(run.spec());
         if run.observed().is_some() {
             grid.seen = Some(Arc::new(run));
             grid.shows_seen = true;
@@ -102,35 +122,30 @@ impl Grid {
     }
 
     /// Builds the grid with `base` selected, and computes every cell's outcome.
-    fn of(base: Scenario, sets: Sets, own: [Scenario; 2], circumstances: Circumstances) -> Self {
-        let mut strategies = sets.strategies.clone();
+    fn of(base: &RunSpec, sets: Sets, own_runs: [RunSpec; 2], circumstances: Circumstances) -> Self {
+        let own_columns = [&own_runs[0], &own_runs[1], base].map(Column::of_run);
+        let columns = columns::list(&sets, &own_columns, circumstances.has_rewording());
+        let (mut strategies, keys): (Vec<_>, Vec<_>) =
+            columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
+
+        let own = own_runs.each_ref().map(|run| run.plain().clone());
         let mut faults = sets.faults.clone();
-        if sets.every_strategy {
-            for strategy in &Strategy::all() {
-                find_or_push(&mut strategies, strategy);
-            }
+        let more = if sets.every_fault { Fault::known() } else { &[] };
+        for fault in more.iter().chain(own.iter().map(|own| &own.fault)) {
+            find_or_push(&mut faults, fault);
         }
-        if sets.every_fault {
-            for fault in &Fault::all() {
-                find_or_push(&mut faults, fault);
-            }
-        }
-        if !own.iter().map(|own| &own.strategy).chain(&strategies).any(is_hashed) {
-            strategies.extend(circumstances.added_strategy());
-        }
-        for own in &own {
-            if circumstances.admit(&own.strategy) {
-                find_or_push(&mut strategies, &own.strategy);
-            }
-            find_or_push(&mut faults, &own.fault);
-        }
+
         let chosen = Cell {
-            strategy: find_or_push(&mut strategies, &base.strategy),
-            fault: find_or_push(&mut faults, &base.fault),
+            strategy: find_or_push(&mut strategies, &base.plain().strategy),
+            fault: find_or_push(&mut faults, &base.plain().fault),
         };
         let all = strategies.len() * faults.len();
         let mut grid = Self {
-            base,
+            base: base.plain().clone(),
+            keys,
+            // A `drift` may be large, and each cell would copy it.
+            origin: base.with(|parts| parts.plain.strategy.drift = None),
+            own_runs,
             sets,
             own,
             strategies,
@@ -145,12 +160,7 @@ impl Grid {
             clock: [Time::ZERO; 2],
         };
         let mut simulator = Simulator::default();
-        let judge = |cell| {
-            let scenario = grid.scenario(cell);
-            let tally = simulator.count(&scenario).ok()?;
-            Some((tally, tally.worst(&Participants::new(&scenario))))
-        };
-        grid.outcomes = grid.cells().map(judge).collect();
+        grid.outcomes = grid.cells().map(|cell| grid.spec(cell).outcome_with(&mut simulator).ok()).collect();
         grid
     }
 
@@ -170,12 +180,13 @@ impl Grid {
 
     /// This grid with another contract or other sets. The selection is kept if possible.
     pub fn with(&self, contract: Contract, sets: Sets) -> Self {
-        let base = Scenario { contract, ..self.plain(self.chosen) };
-        let grid = Self::of(base, sets, self.own.clone(), self.circumstances.clone());
-        let Scenario { strategy, fault, .. } = self.plain(self.choice);
+        let base = self.plain(self.chosen).with(|parts| parts.plain.contract = contract);
+        let grid = Self::of(&base, sets, self.own_specs(), self.circumstances.clone());
+        let strategy = &self.strategies[self.choice.strategy];
+        let fault = &self.faults[self.choice.fault];
         let choice = Cell {
-            strategy: grid.strategies.iter().position(|other| *other == strategy).unwrap_or(grid.chosen.strategy),
-            fault: grid.faults.iter().position(|other| *other == fault).unwrap_or(grid.chosen.fault),
+            strategy: grid.strategies.iter().position(|other| other == strategy).unwrap_or(grid.chosen.strategy),
+            fault: grid.faults.iter().position(|other| other == fault).unwrap_or(grid.chosen.fault),
         };
         Self { choice, shows_seen: self.shows_seen, ..grid }
     }
@@ -194,7 +205,7 @@ impl Grid {
 
     /// A cell's trace. `None` if it exceeds the event limit.
     pub fn run(&self, cell: Cell) -> Option<&Arc<Trace>> {
-        let simulated = || simulate(&self.scenario(cell)).ok().map(Arc::new);
+        let simulated = || self.spec(cell).simulate().ok().map(Arc::new);
         self.runs[self.index(cell)].get_or_init(simulated).as_ref()
     }
 
@@ -219,20 +230,61 @@ impl Grid {
         cell.fault * self.strategies.len() + cell.strategy
     }
 
-    /// A cell's scenario, in the circumstances that are in force.
+    /// The scenario that is nearest to a cell's run. Simulating it again can give another run; use [`Self::run`].
     pub fn scenario(&self, cell: Cell) -> Scenario {
-        self.circumstances.apply(self.plain(cell))
+        self.spec(cell).nearest().clone()
+    }
+
+    /// A cell's run, in the circumstances that are in force.
+    pub(super) fn spec(&self, cell: Cell) -> RunSpec {
+        self.in_circumstances(&self.plain(cell), cell, &self.circumstances)
+    }
+
+    fn in_circumstances(&self, plain: &RunSpec, cell: Cell, circumstances: &Circumstances) -> RunSpec {
+        plain.with(|parts| {
+            circumstances.add_to(parts);
+            if self.keys.get(cell.strategy) == Some(&ColumnKey::Recipe) {
+                parts.key = KeySource::Pinned(Pin::for_run(parts));
+            }
+        })
+    }
+
+    /// A cell's run without the circumstances.
+    fn plain(&self, cell: Cell) -> RunSpec {
+        self.origin.with(|parts| {
+            let strategy = self.strategies[cell.strategy].clone();
+            parts.plain = Scenario { strategy, fault: self.faults[cell.fault].clone(), ..self.base.clone() };
+            parts.circumstances.clear();
+            parts.key = match self.keys.get(cell.strategy) {
+                Some(ColumnKey::Recipe) => KeySource::Pinned(Pin::for_run(parts)),
+                Some(ColumnKey::Given(key)) => key.clone(),
+                None => KeySource::Strategy,
+            };
+        })
+    }
+
+    /// A column's strategy, and the source of its key.
+    pub(super) fn policy(&self, strategy: usize) -> Policy {
+        self.plain(Cell { strategy, ..self.chosen }).policy()
+    }
+
+    /// The runs of `own`, which is public and may have been changed.
+    fn own_specs(&self) -> [RunSpec; 2] {
+        [0, 1].map(|index| self.own_runs[index].with(|parts| parts.plain = self.own[index].clone()))
     }
 
     /// Whether these are the runs of the standard grid around `own`, whichever of them is selected.
-    pub(super) fn has_runs_around(&self, own: &Scenario) -> bool {
+    pub(super) fn has_runs_around(&self, run: &RunSpec) -> bool {
+        let own = run.plain();
+        let standard = columns::list(&self.sets, &[Column::of_run(run)], self.has_rewording());
         let base = Scenario { strategy: own.strategy.clone(), fault: own.fault.clone(), ..self.base.clone() };
         let is_listed = |other: &Scenario| {
             (other.strategy == own.strategy || self.sets.strategies.contains(&other.strategy))
                 && (other.fault == own.fault || self.sets.faults.contains(&other.fault))
         };
         self.seen.is_none()
-            && self.circumstances.list().is_empty()
+            && self.circumstances() == run.circumstances()
+            && standard.iter().map(|column| &column.key).eq(&self.keys)
             && self.sets == Sets::default()
             && base == *own
             && self.strategies.contains(&own.strategy)

@@ -11,6 +11,7 @@ pub mod search;
 pub mod work;
 
 use ratatui::layout::Size;
+use retryscope_core::internal::spec::RunSpec;
 use strum::{IntoStaticStr, VariantArray};
 
 use super::theme::Appearance;
@@ -54,13 +55,18 @@ pub struct Evidence {
 impl Evidence {
     /// Shows `scenario` in the current tab, starting background work if needed.
     pub fn open(&mut self, scenario: &Scenario, appearance: Appearance) {
+        self.open_spec(&RunSpec::of(scenario.clone()), appearance);
+    }
+
+    pub(super) fn open_spec(&mut self, spec: &RunSpec, appearance: Appearance) {
         // Its own fault plan, name and story do not matter.
-        let plain = Scenario { name: Text::new(""), ..advise::without_fault(scenario) };
+        let faultless =
+            spec.with(|parts| parts.plain = Scenario { name: Text::new(""), ..advise::without_fault(&parts.plain) });
         match self.tab {
-            Tab::Search => self.search.open(&plain),
-            Tab::Map => self.heat.open(scenario, self.size.unwrap_or(Size::new(80, 24)), appearance),
-            Tab::Policies => self.policy.open(&plain),
-            Tab::Odds => self.chance.open(&plain),
+            Tab::Search => self.search.open_spec(&faultless),
+            Tab::Map => self.heat.open_spec(spec, self.size.unwrap_or(Size::new(80, 24)), appearance),
+            Tab::Policies => self.policy.open(faultless.nearest()),
+            Tab::Odds => self.chance.open(faultless.nearest()),
         }
     }
 

@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect, Size};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_platform::input::marks_pasted_text;
 
 use super::app::{App, SaveRequest, StatusMessage};
@@ -28,8 +29,23 @@ struct WatchedFile {
     version: Option<(SystemTime, u64)>,
     /// Whether it changed during a lesson or challenge, and the user has yet to be notified.
     is_missed: bool,
-    /// Reads the scenario, or returns an error message.
-    reload: fn(&Path) -> Result<Scenario, String>,
+    reader: FileReader,
+}
+
+/// Reads the file, or returns an error message.
+#[derive(Clone, Copy)]
+pub(crate) enum FileReader {
+    Scenario(fn(&Path) -> Result<Scenario, String>),
+    Spec(fn(&Path) -> Result<RunSpec, String>),
+}
+
+impl WatchedFile {
+    fn read(&self) -> Result<RunSpec, String> {
+        match self.reader {
+            FileReader::Scenario(read) => read(&self.path).map(RunSpec::of),
+            FileReader::Spec(read) => read(&self.path),
+        }
+    }
 }
 
 pub struct Runtime {
@@ -55,8 +71,12 @@ impl Runtime {
     }
 
     /// Reloads the file whenever it is saved.
-    pub fn with_watched_file(mut self, file: &Path, reload: fn(&Path) -> Result<Scenario, String>) -> Self {
-        self.file = Some(WatchedFile { path: file.to_owned(), version: file_version(file), is_missed: false, reload });
+    pub fn with_watched_file(self, file: &Path, reload: fn(&Path) -> Result<Scenario, String>) -> Self {
+        self.with_file_reader(file, FileReader::Scenario(reload))
+    }
+
+    pub(crate) fn with_file_reader(mut self, file: &Path, reader: FileReader) -> Self {
+        self.file = Some(WatchedFile { path: file.to_owned(), version: file_version(file), is_missed: false, reader });
         self
     }
 
@@ -151,7 +171,7 @@ impl Program for Runtime {
                 file.version = now;
                 file.is_missed = !follows;
                 if follows {
-                    self.app.reload((file.reload)(&file.path));
+                    self.app.reload_spec(file.read());
                 }
             }
             if follows && std::mem::take(&mut file.is_missed) {

@@ -1,6 +1,7 @@
 //! The state of the What if screen: the audience's questions, and the faults that could affect one message. A
 //! challenge's timeline uses the second part too.
 
+mod facts;
 mod list;
 mod reason;
 

@@ -4,12 +4,13 @@ mod fix;
 
 use retryscope_core::internal::fix::fails_over_key;
 use retryscope_core::internal::outcome::Judgement;
+use retryscope_core::internal::spec::RunSpec;
 
 use super::causes::{Explanation, History, Place};
 use super::choice::{StepDirection, clamped_step, wrapping_step};
 use super::maps::work::Task;
 use crate::advise::prevent::Prevention;
-use crate::model::{Scenario, Time};
+use crate::model::Time;
 use crate::trace::cause::LinkKind;
 use crate::trace::world::Charge;
 use crate::trace::{Link, Snapshot, Trace};
@@ -91,9 +92,9 @@ impl Why {
         self.duplicate().map_or_else(|| history.explain(), |duplicate| history.explain_duplicate(duplicate))
     }
 
-    /// The same scenario with the fix applied, if anything is wrong.
-    pub(super) fn fixed_scenario(&self, trace: &Trace) -> Option<Scenario> {
-        Some(self.fix(trace)?.scenario)
+    /// The same run with the fix applied, if anything is wrong.
+    pub(super) fn fixed_run(&self, trace: &Trace) -> Option<RunSpec> {
+        Some(self.fix(trace)?.spec)
     }
 
     fn fix(&self, trace: &Trace) -> Option<fix::Fix> {
@@ -111,7 +112,7 @@ impl Why {
             at: cause.at,
             kind: match cause.place {
                 Place::Arrow(_) | Place::Service(_) => LinkKind::Fault,
-                Place::Agent(_) | Place::Sender(_) => LinkKind::Decision,
+                Place::Agent(_) | Place::Step(_) | Place::Sender(_) => LinkKind::Decision,
                 Place::Duplicate(_) => LinkKind::Charge,
             },
             title: format!("Cause {number}"),

@@ -1,10 +1,11 @@
 //! Plain terms for outcomes, settings and fault plans, shared by the screens around the lesson.
 
+use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
 use retryscope_core::internal::{caveat, outcome};
 
 use super::grid::Grid;
 use crate::model::strategy::{KeyPolicy, Verify};
-use crate::model::{AgentId, Contract, Fault, FaultPlan, Scenario, Strategy};
+use crate::model::{AgentId, Contract, Fault, FaultPlan, Strategy};
 use crate::search::Bounds;
 use crate::trace::{Message, OutcomeKind, Trace};
 
@@ -32,7 +33,16 @@ pub(super) const fn key(policy: KeyPolicy) -> &'static str {
         KeyPolicy::PerAttempt => "new each attempt",
         KeyPolicy::AfterFirst => "only on retries",
         KeyPolicy::PerRun => "new each run",
-        KeyPolicy::PerIntent => "pinned key",
+        KeyPolicy::PerIntent => "key per intent",
+    }
+}
+
+/// A policy's key, for a list of settings.
+pub(super) const fn key_phrase(policy: &Policy) -> &'static str {
+    match policy.key {
+        KeySource::Strategy => policy.strategy.key.words(),
+        KeySource::Hashed => "hashed key",
+        KeySource::Pinned(_) => "pinned key",
     }
 }
 
@@ -62,7 +72,7 @@ pub(super) fn faults(plan: &FaultPlan) -> String {
 
 /// The circumstances that all runs of a grid meet, each as a clause: `the agent restarts`.
 pub(super) fn circumstances(grid: &Grid) -> Vec<String> {
-    grid.circumstances().list().iter().map(|circumstance| circumstance.describe(&grid.base.task)).collect()
+    grid.circumstances().iter().map(|circumstance| circumstance.describe(&grid.base.task)).collect()
 }
 
 /// `a`, `a and b`, or `a, b and c`.
@@ -74,8 +84,8 @@ pub(super) fn listed(names: &[String]) -> String {
 }
 
 /// The sentence that must accompany every claim that a search found nothing.
-pub(super) fn not_tested(bounds: &Bounds, scenario: &Scenario) -> String {
-    format!("Not tested: {}.", bounds.untested(scenario))
+pub(super) fn not_tested(bounds: &Bounds, spec: &RunSpec) -> String {
+    format!("Not tested: {}.", spec.untested(bounds))
 }
 
 /// A strategy's title without the words that say least: `naive`, `verify`, `new key` or `pinned key`.

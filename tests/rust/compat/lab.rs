@@ -79,8 +79,8 @@ fn routes_respond_as_before() {
             }
         }
         // The mock's MCP server states the program's version.
-        let version = format!(r#".serverInfo.version: was "0.1.0", is "{}""#, env!("CARGO_PKG_VERSION"));
-        changes.retain(|change| !change.ends_with(&version));
+        let version = format!(r#", is "{}""#, env!("CARGO_PKG_VERSION"));
+        changes.retain(|change| !(change.contains(".serverInfo.version: was") && change.ends_with(&version)));
         assert!(changes.is_empty(), "{}", changes.join("\n"));
     }
 }

@@ -653,7 +653,7 @@ fn every_command_that_recommends_a_fix_leads_to_the_starter() {
     assert!(text.contains("The service must honour idempotency keys"), "{text}");
     let lost = ["explore", "--outcomes", "response-lost", "--strategy", "naive-retry"];
     let (text, ..) = retryscope(&[&lost[..], &["--contract", "github-create-issue"]].concat());
-    assert!(text.contains("Send once.") && !text.contains("Pin the key"), "{text}");
+    assert!(text.contains("send it once.") && !text.contains("Pin the key"), "{text}");
 }
 
 /// Every valid combination of the answers to these questions.

@@ -22,7 +22,7 @@ use retryscope::trace::{
     Divergence, Event, EventKind, Message, OutcomeKind, Payload, Recorder, Report, Snapshot, Tally, Trace, Verdict,
     cause, divergence,
 };
-use schemars::schema_for;
+use retryscope_core::internal::spec::schema_of_file;
 use serde_json::Value;
 
 pub(crate) use crate::support::generators::{contract, run, sensible, strategy, times};
@@ -395,7 +395,7 @@ fn all_presets_run_together() {
 /// The published and the embedded schemas match the types.
 #[test]
 fn the_shipped_schemas_are_current() {
-    for (name, schema) in [("scenario", schema_for!(Scenario)), ("challenge", schema_for!(Challenge))] {
+    for (name, schema) in [("scenario", schema_of_file::<Scenario>()), ("challenge", schema_of_file::<Challenge>())] {
         let now = serde_json::to_string_pretty(&schema).unwrap() + "\n";
         for folder in ["assets", "src/core/assets"] {
             let path = format!("{}/{folder}/{name}.schema.json", env!("CARGO_MANIFEST_DIR"));

@@ -6,12 +6,16 @@ use std::sync::Mutex;
 
 use regex_lite::Regex;
 use retryscope::model::{Scenario, gallery};
+use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::support::effort;
 
 /// Error fragments for cross-field rules, which a schema cannot express.
-const CROSS_FIELD_RULES: [&str; 9] = [
+const CROSS_FIELD_RULES: [&str; 12] = [
+    "the name of an argument of the task",
+    "allowed: each circumstance once",
+    "without new words",
     "found two entries for",
     "allowed: until later than from",
     "and not longer than \"to\"",
@@ -124,6 +128,9 @@ fn files() -> Vec<Value> {
             "contract": {"retention": "60s", "ledger": [{"customer": "acme", "amountCents": 1}]}, "seed": 7,
             "expect": {"outcome": "right", "charges": 1, "agents": ["right", "false-success"], "tasks": {"b": 1}},
             "others": [{"startsAt": "1s", "task": {"id": "b", "tool": "t", "args": {}}, "strategy": "guard"}]}"#,
+        r#"{"strategy": {"key": "pinned", "keyLifetime": "20s", "material": ["customer"]}, "fault": "lost-ack",
+            "others": [{"strategy": {"key": "hashed"}}], "whatIf": ["keys-ignored", {"second-worker": {"startsAt": "1s"}},
+            {"agent-restarts": {"at": "3s", "resumeAfter": "5s"}}, {"model-rewords": {"retry": {"note": "again"}}}]}"#,
     ];
     shipped.chain(more).map(|text| serde_json::from_str(text).unwrap()).collect()
 }
@@ -195,7 +202,7 @@ fn schema_and_reader_agree_on_mutated_files() {
                 continue;
             }
             for other in changed(&file, &place) {
-                let read = Scenario::from_json(&other.to_string());
+                let read = RunSpec::from_json(&other.to_string());
                 let valid = validates(&schema, &schema, &other);
                 tried += 1;
                 taken += usize::from(read.is_ok());
@@ -250,9 +257,11 @@ fn the_schema_lists_defaults_and_forbids_unknown_fields() {
         "/$defs/Args/amountCents",
         "/$defs/Args/customer",
         "/$defs/Contract/source",
+        "/$defs/DetailedCircumstance/oneOf/properties/model-rewords/first",
         "/$defs/Expect/charges",
         "/$defs/Strategy/crash",
         "/$defs/Strategy/drift",
+        "/$defs/Strategy/material",
         "/$defs/Strategy/transport",
         "/$defs/Task/effect",
         "/about",

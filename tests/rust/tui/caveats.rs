@@ -6,6 +6,7 @@ use retryscope::search::map::PARAMETERS;
 use retryscope::sim::simulate;
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::fix;
+use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::tui::paint::{at_end, case, paint, press, screen, text, words};
@@ -103,8 +104,8 @@ fn a_cell_of_the_map_has_no_verdict_exactly_if_its_late_request_would_charge_aga
 fn a_fix_does_not_rely_on_the_horizon() {
     let mut run = late_copy("naive-retry", "25h");
     run.fault.plan.calls[0].response = retryscope::model::fault::MessageDelivery::Lost;
-    let fixed = fix::find(&run).expect("a fix").scenario;
-    let whole = simulate(&Scenario { horizon: "48h".parse().expect("a time"), ..fixed }).expect("a short run");
+    let fixed = fix::find(&RunSpec::of(run)).expect("a fix").spec;
+    let whole = fixed.with_horizon_for("48h".parse().expect("a time")).simulate().expect("a short run");
     assert_eq!(whole.tally().charges, 1);
 }
 
@@ -112,7 +113,7 @@ fn a_fix_does_not_rely_on_the_horizon() {
 fn the_client_is_only_called_helpless_if_waiting_longer_does_not_help() {
     let condition = |fault: &str, contract: Value| {
         let run = scenario(&json!({ "strategy": "pinned-intent-key", "fault": fault, "contract": contract }));
-        fix::find(&run).expect("a fix").condition
+        fix::find(&RunSpec::of(run)).expect("a fix").condition
     };
     assert!(condition("none", json!({ "processing": "45s", "lock": "30s" })).starts_with("A longer timeout"));
     assert!(condition("late-commit", json!({ "retention": "55s" })).starts_with("A longer timeout"));

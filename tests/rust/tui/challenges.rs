@@ -12,8 +12,8 @@ use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::theme::Appearance;
-use retryscope_core::internal::challenge::reworded;
-use retryscope_core::internal::circumstance::hashed_key;
+use retryscope_core::internal::challenge::{ChallengeSpec, reworded};
+use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 
 use crate::support;
 use crate::tui::paint::{app, paint, press, press_in_vain, screen, text, words};
@@ -42,12 +42,11 @@ fn every_built_in_challenge_is_solvable() {
                 let calls = if challenge.scenario.others.is_empty() { 2 } else { 3 };
                 let bounds = Bounds { calls, faults: challenge.faults.get(), ..Bounds::default() };
                 let mut fewest: Option<u32> = None;
-                let start = reworded(challenge, &challenge.start());
-                every_plan(&start, &bounds, |plan, _, _| {
-                    let fault = Fault { plan: plan.clone(), ..start.fault.clone() };
-                    let scenario = Scenario { fault, ..start.clone() };
+                let start = reworded(challenge, &ChallengeSpec::of(challenge.clone()).start());
+                every_plan(start.nearest(), &bounds, |plan, _, _| {
+                    let fault = Fault { plan: plan.clone(), ..start.plain().fault.clone() };
                     if challenge
-                        .judge_run(&simulate(&scenario).expect("a short run"))
+                        .judge_run(&start.under(fault).simulate().expect("a short run"))
                         .is_some_and(|judged| judged.score.is_some())
                     {
                         let faults = u32::try_from(plan.len()).expect("few");
@@ -193,13 +192,13 @@ fn an_invalid_file_is_rejected_with_its_position() {
 #[test]
 fn fault_challenges_can_be_solved_on_the_timeline() {
     for one in Challenge::built_in().iter().filter(|one| one.kind != Kind::Mend) {
-        let breaks = |scenario: &Scenario| one.judge_run(&simulate(scenario).expect("a run")).is_some_and(|j| j.at_par);
-        let mut runs = vec![reworded(one, &one.start())];
+        let breaks = |spec: &RunSpec| one.judge_run(&spec.simulate().expect("a run")).is_some_and(|j| j.at_par);
+        let mut runs = vec![reworded(one, &ChallengeSpec::of(one.clone()).start())];
         for _ in 0..one.faults.get() {
-            let changed = |run: &Scenario| -> Vec<Scenario> {
-                let trace = simulate(run).expect("a run");
+            let changed = |run: &RunSpec| -> Vec<RunSpec> {
+                let trace = run.simulate().expect("a run");
                 let of = |message: &Message| alternatives(&trace, message.id).expect("it accepts faults");
-                trace.messages().flat_map(of).map(|one| (*one.scenario).clone()).collect()
+                trace.messages().flat_map(of).map(|one| trace.spec().under(one.scenario.fault.clone())).collect()
             };
             runs = runs.iter().flat_map(changed).collect();
         }
@@ -346,7 +345,7 @@ fn a_fix_it_challenge_shows_code_values_and_how_to_submit() {
         assert!(!shown.contains("memo") && !shown.contains("drift"), "{shown}");
     }
     press(&mut app, "Tab");
-    assert!(screen(&app).contains("Lookup before a retry") && screen(&app).contains("= submit"), "{}", screen(&app));
+    assert!(screen(&app).contains("Key lifetime") && screen(&app).contains("= submit"), "{}", screen(&app));
     assert!(!screen(&app).contains("per-intent") && !screen(&app).contains("  escalate"), "{}", screen(&app));
     press(&mut app, "Tab u u u ↓ → →");
     assert!(screen(&app).contains("A lookup by key needs a key"), "{}", screen(&app));
@@ -577,10 +576,15 @@ fn only_a_rewording_breaks_the_hashed_key() {
     assert_eq!(app.trace().tally().charges, 1, "the move can be taken back");
 }
 
+fn judge_hashed(challenge: &Challenge) -> retryscope::challenge::Grade {
+    let challenge = ChallengeSpec::of(challenge.clone());
+    challenge.judge_all(&challenge.start().with(|parts| parts.set_policy(Policy::hashed())))
+}
+
 #[test]
 fn the_hashed_key_fails_every_built_in_fix_with_that_run_on_screen() {
     for challenge in Challenge::built_in().iter().filter(|challenge| challenge.kind == Kind::Mend) {
-        let grade = challenge.judge_all(&Scenario { strategy: hashed_key(), ..challenge.start() });
+        let grade = judge_hashed(challenge);
         assert!(grade.score.is_none() && grade.counterexample.is_some(), "{}: {}", challenge.name, grade.told);
     }
     let app = with_list("5 Enter → → Enter");
@@ -649,7 +653,7 @@ fn a_users_own_challenge_is_graded_without_the_built_in_rules() {
         Challenge::from_json(&std::fs::read_to_string(path).expect("a fixture")).expect("a challenge")
     };
     let fix = released("06-fix-naive-retry");
-    assert!(fix.judge_all(&Scenario { strategy: hashed_key(), ..fix.start() }).score.is_some());
+    assert!(judge_hashed(&fix).score.is_some());
     let naive = released("01-naive-retry");
     assert!(naive.judge_all(&with_plan(&naive, r#""late-commit""#)).at_par);
     let keyless = Challenge { name: retryscope::model::Text::new("Mine"), ..challenge("Fix it without keys") };

@@ -15,7 +15,7 @@ fn flaws(app: &App) -> Vec<(String, &'static str)> {
 }
 
 fn finished(scenario: &str) -> App {
-    let mut app = open(&Scenario::from_json(scenario).expect("a scenario"), Appearance::default());
+    let mut app = super::paint::open_file(scenario);
     press(&mut app, "End");
     app
 }
@@ -100,7 +100,12 @@ fn the_mark_is_on_the_line_that_caused_the_harm() {
     let hashed = r#"{"key": "per-intent", "drift": {"fromAttempt": 2, "args": {"note": "x"}, "keyFollows": true}}"#;
     let expired = r#""pinned-intent-key", "contract": {"retention": "10s"}"#;
     for (strategy, fault, expected) in [
-        (hashed, "lost-ack", Some(("key = hash(args)", "new if reworded"))),
+        (hashed, "lost-ack", Some(("key = hash(\"task-42\", args)", "new if reworded"))),
+        (
+            r#"{"key": "hashed"}, "whatIf": ["model-rewords"]"#,
+            "lost-ack",
+            Some(("key = hash(args)", "new if reworded")),
+        ),
         (hashed, "redelivery", None),
         (r#""new-key-per-attempt""#, "late-commit", Some(("key = new_key()", "new every time"))),
         (r#""resume-without-key""#, "lost-ack", Some(("key = new_key()", "lost in a crash"))),

@@ -17,14 +17,19 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::rgb::{Rgb, rgb};
 use retryscope::tui::theme::{Appearance, Theme};
 use retryscope::tui::{ControlFlow, view};
+use retryscope_core::internal::spec::RunSpec;
 
 use crate::support::effort;
 
-/// Opens the run of a preset strategy and fault.
+/// Opens the run of a preset strategy and fault, as `--strategy` and `--fault` do.
 pub(crate) fn app(strategy: &str, fault: &str, appearance: Appearance) -> App {
     let strategy = Strategy::preset(strategy).expect("a strategy");
     let fault = Fault::preset(fault).expect("a fault");
-    open(&Scenario::new(strategy, fault), appearance)
+    let run = RunSpec::of(Scenario::new(strategy.clone(), fault)).with_column(&strategy);
+    if let Some(scenario) = run.as_scenario() {
+        return open(scenario, appearance);
+    }
+    App::showing(run.simulate().expect("a short run"), built_in_lesson(), appearance)
 }
 
 /// Opens verify then retry under a late commit.
@@ -35,6 +40,16 @@ pub(crate) fn opened() -> App {
 /// Opens a scenario.
 pub(crate) fn open(scenario: &Scenario, appearance: Appearance) -> App {
     App::new(scenario, built_in_lesson(), appearance).expect("a short run")
+}
+
+/// Opens a run that may have a record, a hash or circumstances.
+pub(crate) fn open_spec(spec: &RunSpec) -> App {
+    App::showing(spec.simulate().expect("a short run"), built_in_lesson(), Appearance::default())
+}
+
+/// Opens the run of a scenario file.
+pub(crate) fn open_file(text: &str) -> App {
+    open_spec(&RunSpec::from_json(text).expect("a scenario"))
 }
 
 pub(crate) fn built_in_lesson() -> LessonState {

@@ -96,12 +96,7 @@ fn the_fix_is_the_part_of_the_recipe_that_this_run_lacks() {
         (r#""naive-retry""#, r#""lost-ack""#, "{}", "Pin the key: save it and the first arguments"),
         (r#""naive-retry""#, r#""lost-ack""#, r#"{"keys": "ignored"}"#, "report unknown and let a person decide"),
         (r#""naive-retry""#, r#""redelivery""#, r#"{"keys": "ignored"}"#, "The service must honour idempotency keys"),
-        (
-            r#""pinned-intent-key""#,
-            r#""lost-ack""#,
-            r#"{"retention": "10s"}"#,
-            "Stop after 1 attempt, before the key expires",
-        ),
+        (r#""pinned-intent-key""#, r#""lost-ack""#, r#"{"retention": "10s"}"#, "State the key lifetime: after 10 s"),
         (
             r#""pinned-intent-key""#,
             r#"[{"call": 1, "request": {"copies": 2, "apart": "20s"}}]"#,

@@ -1,5 +1,7 @@
 //! Finds the smallest change that would have prevented a run's bad outcome.
 
+#![expect(clippy::disallowed_methods, reason = "released items take released scenarios")]
+
 use std::sync::atomic::AtomicBool;
 
 use crate::advise::text::{guarantee, remaining_failures, todo};

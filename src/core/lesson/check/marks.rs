@@ -15,7 +15,7 @@ impl Resolver {
             let message = format!("found mark on the screen {screen}, allowed: if screen is summary");
             self.idle_marks.push(Finding::at_path(format!("{path}.mark"), message));
         }
-        let (own, _) = &self.runs[run];
+        let own = self.runs[run].0.plain();
         let strategies = with_own(&Strategy::presets().map(|strategy| strategy.name), &own.strategy.name);
         let faults = with_own(&Fault::presets().map(|fault| fault.name), &own.fault.name);
         for (n, MarkedRun { strategy, fault }) in marks.iter().enumerate() {

@@ -1,10 +1,12 @@
 //! Validates a question and resolves its answer page.
 
 use super::Resolver;
+use crate::lesson::BeatStaging;
 use crate::lesson::form::Question;
 use crate::lesson::{Choice, ResolvedQuestion, limits};
 use crate::model::Time;
 use crate::model::number::counted;
+use crate::model::spec::RunSpec;
 
 const OPTIONS: std::ops::RangeInclusive<usize> = 2..=4;
 
@@ -43,9 +45,11 @@ impl Resolver {
         question: Question,
         run: usize,
         asked_at: Option<Time>,
+        staging: &mut BeatStaging,
     ) -> Option<ResolvedQuestion> {
         let path = format!("{path}.question.reveal");
-        let own = question.reveal.run.as_ref().map(|scenario| self.run_index(&path, scenario));
+        let own = question.reveal.run.as_ref().map(|file| self.stated_run(&path, file));
+        staging.answer_run = own.map(|own| self.runs[own].0.clone());
         self.check_versus_run(&path, question.reveal.versus.as_ref(), own.unwrap_or(run));
         let path = format!("{path}.at");
         let reveal_at = self.instant(path.clone(), question.reveal.at, own.unwrap_or(run))?;
@@ -57,7 +61,7 @@ impl Resolver {
             right: question.options.iter().position(|option| option.right)?,
             ask: question.ask,
             options: question.options,
-            reveal_run: question.reveal.run,
+            reveal_run: staging.answer_run.as_ref().map(RunSpec::approximation),
             reveal_at,
             reveal_say: question.reveal.say.unwrap_or_default(),
         })

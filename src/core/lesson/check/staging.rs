@@ -74,6 +74,8 @@ impl Resolver {
         BeatStaging {
             page,
             answer,
+            run: None,
+            answer_run: None,
             answer_note,
             chapter_duration: chapter.duration,
             short_chapter_duration: chapter.short_duration.or(chapter.duration),

@@ -2,12 +2,12 @@
 
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::model::task::{Args, Name, next_id, successor};
 use crate::model::text::{capital, fit, width};
 use crate::model::wording::{Wordings, excerpt, last_word};
-use crate::model::{Task, Text};
+use crate::model::{Strategy, Task, Text};
 use crate::recipe;
 
 /// The width of the arguments in a sentence.
@@ -32,6 +32,7 @@ pub(super) enum Filling {
     Words(String),
     Task(#[serde(serialize_with = "task_as_written")] Task),
     Args(Args),
+    Json(Value),
 }
 
 /// Writes a task with its arguments in the order of its file. Its own serialisation sorts them.
@@ -65,6 +66,7 @@ pub(super) fn placeholders(task: &Task, own: Option<Wordings>) -> Placeholders {
         rewording(task, varied),
         operations(task, varied),
         material_change(task, varied),
+        pinned_key(task, varied),
         steps,
     ]
     .into_iter()
@@ -157,6 +159,17 @@ fn rewording(task: &Task, rewording: &Wordings) -> Placeholders {
         ("reworded argument", words(&format!("{name}: {retry}"))),
         ("reworded words", words(&retry)),
     ]
+}
+
+/// The summary's fourth column. Every argument is material, except for the one that the model rewords.
+fn pinned_key(task: &Task, rewording: &Wordings) -> Placeholders {
+    let material: Vec<&str> = task.args.names().filter(|name| *name != rewording.name).collect();
+    let [.., column] = Strategy::presets();
+    let strategy = json!({
+        "name": column.name, "key": "pinned", "material": material,
+        "onRefused": column.on_refused, "onExhausted": column.on_exhausted,
+    });
+    vec![("pinned key", Filling::Json(strategy)), ("material", Filling::Json(json!(material)))]
 }
 
 /// The task with the argument that the model rewords, which it may have lacked.

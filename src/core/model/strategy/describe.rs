@@ -112,6 +112,11 @@ impl Strategy {
 
     /// The full description, in sentences.
     pub fn describe(&self) -> String {
+        self.describe_with_key(self.key.describe())
+    }
+
+    /// Like [`Strategy::describe`], with these sentences about the key.
+    pub(crate) fn describe_with_key(&self, key: &str) -> String {
         let timeout = self.timeout.human();
         let backoff = self.backoff.human();
         let attempts = match self.max_attempts.get() {
@@ -124,7 +129,6 @@ impl Strategy {
             (_, Verify::None) => format!(" Backoff between attempts: {backoff}."),
             _ => format!(" Backoff after each attempt: {backoff}."),
         };
-        let key = self.key.describe();
         let verify = match self.verify.describe() {
             "" => String::new(),
             verify => format!(" {verify}"),

@@ -1,26 +1,22 @@
 //! The changes that bring a retry policy in line with the recipe. Each has one sentence and one effect.
 
-use crate::model::contract::Keys;
-use crate::model::number::counted;
-use crate::model::strategy::{Attempts, Backoff, KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
-use crate::model::{Scenario, SimDuration, Strategy};
+use crate::model::spec::released::is_hashed;
+use crate::model::spec::{KeySource, Parts, Pin, RunSpec};
+use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
+use crate::model::{SimDuration, Strategy};
 use crate::recipe;
-
-const SHORT_BACKOFF: SimDuration = SimDuration::secs(1);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ClientChange {
     PinKey,
-    /// The key is the same already, but the arguments are not.
-    ResendArguments,
-    RepeatKeyInSdk,
-    RetrySooner,
-    /// Allows only this many attempts, because the key could expire before another arrives.
-    StopBeforeExpiry(Attempts),
-    DropKey,
+    /// Pins the key with a lifetime of zero.
     SendOnce,
+    /// The harness assumes that the service keeps keys for longer than this.
+    StateLifetime(SimDuration),
+    /// The key is pinned already, but the model's words count as material.
+    StateMaterial,
+    RepeatKeyInSdk,
     TurnOffSdk,
-    RecordCall,
     DropArgumentCache,
     /// A lookup that compares arguments can find another task's effect.
     DropLookAlike,
@@ -36,49 +32,45 @@ pub(super) enum ClientChange {
     EscalateAtEnd,
 }
 
-/// The parts of the recipe that any agent lacks, for a service that honours keys.
-pub(super) fn with_keys(run: &Scenario) -> Vec<ClientChange> {
-    use ClientChange::{PinKey, RepeatKeyInSdk, ResendArguments, StopIfRefused};
+/// The parts of the recipe that any agent lacks, for the service as it is.
+pub(super) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
+    let contract = &run.nearest().contract;
+    if contract.stores_keys() { with_keys(run, contract.retention.limit()) } else { sending_once(run) }
+}
+
+/// The same for a service that will honour its keys, and keep them.
+pub(super) fn for_reliable_service(run: &RunSpec) -> Vec<ClientChange> {
+    with_keys(run, None)
+}
+
+fn with_keys(run: &RunSpec, retention: Option<SimDuration>) -> Vec<ClientChange> {
+    use ClientChange::{EscalateAtEnd, PinKey, RepeatKeyInSdk, StateLifetime, StateMaterial, StopIfRefused};
+    let mut changes = vec![PinKey];
+    changes.extend(retention.map(StateLifetime));
+    changes.extend([StateMaterial, RepeatKeyInSdk]);
+
     let can_retry = strategies(run).all(|strategy| strategy.max_attempts.get() > 1);
-    let mut changes = vec![PinKey, ResendArguments, RepeatKeyInSdk];
     changes.extend(honest_reports(if can_retry { Reaction::Retry } else { Reaction::Escalate }));
     // Resending a refused request does no harm, so a client that has its key already may go on doing that.
-    if strategies(run).any(|strategy| PinKey.alters(strategy)) {
+    if !has_keys(run) {
         changes.push(StopIfRefused);
     }
-    changes.push(ClientChange::EscalateAtEnd);
+    changes.push(EscalateAtEnd);
     lacking(run, changes)
 }
 
-/// The same for a service that takes no keys.
-pub(super) fn without_keys(run: &Scenario) -> Vec<ClientChange> {
-    use ClientChange::{
-        DropKey, DropLookupByKey, EscalateAtEnd, EscalateFailedLookup, RecordCall, SendOnce, TurnOffSdk,
-    };
-    let mut changes = vec![SendOnce, TurnOffSdk, RecordCall, DropLookupByKey];
-    changes.extend((run.contract.keys == Keys::Refused).then_some(DropKey));
+/// The recipe for a service that takes no keys.
+pub(super) fn sending_once(run: &RunSpec) -> Vec<ClientChange> {
+    let changes = [vec![ClientChange::SendOnce], beside_sending_once(run), vec![ClientChange::EscalateAtEnd]];
+    lacking(run, changes.concat())
+}
+
+/// The changes without which a client that sends once could still repeat a request, or report falsely.
+pub(super) fn beside_sending_once(run: &RunSpec) -> Vec<ClientChange> {
+    use ClientChange::{DropLookupByKey, EscalateFailedLookup, TurnOffSdk};
+    let mut changes = vec![TurnOffSdk, DropLookupByKey];
     changes.extend(honest_reports(Reaction::Escalate).into_iter().filter(|change| *change != EscalateFailedLookup));
-    // Sending once includes the report.
-    if !strategies(run).any(|strategy| strategy.max_attempts.get() > 1) {
-        changes[0] = EscalateAtEnd;
-    }
     lacking(run, changes)
-}
-
-/// The same as [`with_keys`], with every attempt inside the lifetime of the key, even if each one times out.
-pub(super) fn with_expiring_keys(run: &Scenario, retention: SimDuration) -> Vec<ClientChange> {
-    let Strategy { timeout, backoff, max_attempts, .. } = run.strategy;
-    let mut elapsed = SimDuration::ZERO;
-    let is_in_time = |retry: &u32| {
-        elapsed = elapsed + timeout + backoff.pause(*retry, |_, longest| longest);
-        elapsed < retention
-    };
-    let retries = (0..max_attempts.get() - 1).take_while(is_in_time).count();
-    let stop = ClientChange::StopBeforeExpiry(Attempts::nearest(1 + retries));
-
-    let mut stopped = run.clone();
-    stop.apply(&mut stopped.strategy);
-    [with_keys(&stopped), vec![stop]].concat()
 }
 
 /// The changes that remove every source of a false report, except the report after the last attempt.
@@ -93,13 +85,23 @@ const fn honest_reports(instead: Reaction) -> [ClientChange; 6] {
     ]
 }
 
-fn lacking(run: &Scenario, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
-    changes.retain(|change| strategies(run).any(|strategy| change.alters(strategy)));
+/// Keeps the changes that alter the run, once those before them are made.
+fn lacking(run: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
+    let mut so_far = run.clone();
+    changes.retain(|change| {
+        let changed = so_far.with(|parts| change.apply(parts));
+        std::mem::replace(&mut so_far, changed) != so_far
+    });
     changes
 }
 
-fn strategies(run: &Scenario) -> impl Iterator<Item = &Strategy> {
-    run.all_agent_settings().map(|(_, strategy, _)| strategy)
+fn strategies(run: &RunSpec) -> impl Iterator<Item = &Strategy> {
+    run.nearest().all_agent_settings().map(|(_, strategy, _)| strategy)
+}
+
+/// Whether each agent sends the same key with every attempt, with or without a record.
+pub(super) fn has_keys(run: &RunSpec) -> bool {
+    strategies(run).all(|strategy| strategy.key == KeyPolicy::PerIntent && !is_hashed(strategy))
 }
 
 /// The events after which a request may have taken effect, each with the strategy's reaction.
@@ -114,49 +116,40 @@ const fn unsettled(strategy: &mut Strategy) -> [(&'static str, &mut Reaction); 5
 }
 
 impl ClientChange {
-    fn alters(self, strategy: &Strategy) -> bool {
-        let mut changed = strategy.clone();
-        self.apply(&mut changed);
-        changed != *strategy
+    /// Leaves an agent as it is if it does not have the fault that this change corrects.
+    pub(super) fn apply(self, parts: &mut Parts) {
+        let recipe = Pin::for_run(parts);
+        let reworded: Vec<String> =
+            parts.rewording().into_iter().flat_map(|words| words.retry().keys().cloned()).collect();
+        for (strategy, key) in parts.policies_mut() {
+            if matches!(self, Self::PinKey | Self::SendOnce) && key.pin().is_none() {
+                pin_key(strategy);
+                *key = KeySource::Pinned(recipe.clone());
+            }
+            match (self, key) {
+                (Self::SendOnce, KeySource::Pinned(pin)) => {
+                    pin.key_lifetime = SimDuration::ZERO;
+                    strategy.on_exhausted = OnExhausted::Escalate;
+                }
+                (Self::StateLifetime(lifetime), KeySource::Pinned(pin)) => {
+                    pin.key_lifetime = pin.key_lifetime.min(lifetime);
+                }
+                (Self::StateMaterial, KeySource::Pinned(pin)) if reworded.iter().any(|name| pin.is_material(name)) => {
+                    pin.material.clone_from(&recipe.material);
+                }
+                _ => self.change_retries(strategy),
+            }
+        }
     }
 
-    /// Leaves a strategy as it is if it does not have the fault that this change corrects.
-    pub(super) fn apply(self, strategy: &mut Strategy) {
-        let is_hashed = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
-        let has_one_key = strategy.key == KeyPolicy::PerIntent && !is_hashed;
+    fn change_retries(self, strategy: &mut Strategy) {
         match self {
-            Self::PinKey if !has_one_key => {
-                // A pinned key behaves like the intent key, and pinned arguments never drift.
-                strategy.key = KeyPolicy::PerIntent;
-                strategy.drift = None;
-                if let Some(crash) = &mut strategy.crash {
-                    crash.key = Survival::Kept;
-                }
-            }
-            Self::ResendArguments if has_one_key => strategy.drift = None,
             Self::RepeatKeyInSdk => {
                 if let Some(transport) = &mut strategy.transport {
                     transport.repeats_key = true;
                 }
             }
-            Self::RetrySooner => strategy.backoff = Backoff::fixed(SHORT_BACKOFF),
-            Self::StopBeforeExpiry(attempts) => {
-                strategy.max_attempts = strategy.max_attempts.min(attempts);
-                strategy.on_exhausted = OnExhausted::Escalate;
-            }
-            Self::DropKey => strategy.key = KeyPolicy::None,
-            Self::SendOnce => {
-                strategy.max_attempts = Attempts::new(1);
-                strategy.on_exhausted = OnExhausted::Escalate;
-                // There is no later attempt whose arguments could change.
-                strategy.drift = None;
-            }
             Self::TurnOffSdk => strategy.transport = None,
-            Self::RecordCall => {
-                if let Some(crash) = &mut strategy.crash {
-                    crash.progress = Survival::Kept;
-                }
-            }
             Self::DropArgumentCache if strategy.memo == SuccessCache::ByArguments => strategy.memo = SuccessCache::None,
             Self::DropLookAlike if strategy.verify.looks_alike() => drop_lookup(strategy),
             Self::DropLookupByKey if strategy.verify == Verify::ByKey => drop_lookup(strategy),
@@ -178,22 +171,24 @@ impl ClientChange {
         }
     }
 
-    pub(super) fn sentence(self, run: &Scenario) -> String {
+    pub(super) fn sentence(self, run: &RunSpec) -> String {
+        let has_record = run.key().pin().is_some();
         match self {
+            Self::PinKey if has_keys(run) => "Save the key and the first arguments under the operation ID.",
             Self::PinKey => recipe::SUMMARY,
-            Self::ResendArguments => "Pin the first arguments with the key, and resend exactly those.",
+            Self::SendOnce if has_record => "State the key lifetime: it is 0 s here, so the harness sends once.",
+            Self::SendOnce => {
+                return format!("Save the call under its operation ID, and send it once. {}", recipe::STEPS[3]);
+            }
+            Self::StateLifetime(lifetime) => {
+                return format!(
+                    "State the key lifetime: after {}, the harness asks a person instead.",
+                    lifetime.human()
+                );
+            }
+            Self::StateMaterial => "State the material arguments, so that new words count as a retry.",
             Self::RepeatKeyInSdk => "Make the SDK's retries send the same key.",
-            Self::RetrySooner => {
-                return format!("Back off for only {}, so that the key has not expired.", SHORT_BACKOFF.human());
-            }
-            Self::StopBeforeExpiry(attempts) => {
-                let attempts = counted(attempts.get(), "attempt");
-                return format!("Stop after {attempts}, before the key expires, and let a person decide.");
-            }
-            Self::DropKey => "Send no key, because this service refuses it.",
-            Self::SendOnce => return format!("Send once. {}", recipe::STEPS[3]),
             Self::TurnOffSdk => "Turn off the SDK's retries.",
-            Self::RecordCall => "Record the call before sending, so that a restart does not repeat it.",
             Self::DropArgumentCache => "Drop the cache that mistakes equal arguments for the same operation.",
             Self::DropLookAlike => "Drop the lookup.",
             Self::DropLookupByKey => "Drop the lookup by key.",
@@ -207,6 +202,18 @@ impl ClientChange {
     }
 }
 
+/// Prepares a strategy for a record. The model may still change the arguments, but the key no longer follows them.
+fn pin_key(strategy: &mut Strategy) {
+    strategy.key = KeyPolicy::PerIntent;
+    strategy.drift.take_if(|drift| drift.args.is_empty());
+    if let Some(drift) = &mut strategy.drift {
+        drift.key_follows = false;
+    }
+    if let Some(crash) = &mut strategy.crash {
+        crash.key = Survival::Kept;
+    }
+}
+
 fn drop_lookup(strategy: &mut Strategy) {
     strategy.verify = Verify::None;
     strategy.verify_after = SimDuration::ZERO;
@@ -214,7 +221,7 @@ fn drop_lookup(strategy: &mut Strategy) {
     strategy.on_unverified = Reaction::default();
 }
 
-fn stop_guessing(run: &Scenario, guess: Reaction, instead: Reaction) -> String {
+fn stop_guessing(run: &RunSpec, guess: Reaction, instead: Reaction) -> String {
     let mut events = Vec::new();
     for mut strategy in strategies(run).cloned() {
         for (event, reaction) in unsettled(&mut strategy) {

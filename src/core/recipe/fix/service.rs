@@ -1,7 +1,9 @@
 //! The changes that make a service deduplicate reliably. Each has one sentence and one effect.
 
 use crate::model::Contract;
+use crate::model::circumstance::CircumstanceKind;
 use crate::model::contract::{InProgress, KeyRecording, Keys, Retention};
+use crate::model::spec::{Parts, RunSpec};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ServiceChange {
@@ -12,18 +14,24 @@ pub(super) enum ServiceChange {
     SaveAtomically,
 }
 
-/// The guarantees that a contract lacks.
-pub(super) fn lacking(contract: &Contract) -> impl Iterator<Item = ServiceChange> {
+/// The guarantees that the run's service lacks.
+pub(super) fn lacking(run: &RunSpec) -> impl Iterator<Item = ServiceChange> {
     use ServiceChange::{HoldLock, HonourKeys, KeepKeys, LockKey, SaveAtomically};
-    [HonourKeys, KeepKeys, LockKey, HoldLock, SaveAtomically].into_iter().filter(|change| {
-        let mut changed = contract.clone();
-        change.apply(&mut changed);
-        changed != *contract
-    })
+    let changes = [HonourKeys, KeepKeys, LockKey, HoldLock, SaveAtomically].into_iter();
+    changes.filter(|change| run.with(|parts| change.apply(parts)) != *run)
 }
 
 impl ServiceChange {
-    pub(super) fn apply(self, contract: &mut Contract) {
+    /// Changes the contract, and ends a circumstance that would undo the change.
+    pub(super) fn apply(self, parts: &mut Parts) {
+        let ended = match self {
+            Self::HonourKeys => Some(CircumstanceKind::IgnoredKeys),
+            Self::KeepKeys => Some(CircumstanceKind::KeyExpiry),
+            Self::LockKey | Self::HoldLock | Self::SaveAtomically => None,
+        };
+        parts.circumstances.retain(|circumstance| Some(circumstance.kind()) != ended);
+
+        let contract = &mut parts.plain.contract;
         match self {
             Self::HonourKeys if !contract.stores_keys() => contract.keys = Keys::Stored,
             Self::KeepKeys => contract.retention = Retention::Forever,

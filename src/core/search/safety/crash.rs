@@ -6,21 +6,25 @@
 use super::under;
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, FaultPlan, Scenario, SimDuration, Strategy, Text, Time};
 use crate::search::fix::is_wrong;
-use crate::sim::{TooManyEvents, simulate};
+use crate::sim::TooManyEvents;
 use crate::trace::{EventKind, Payload, Trace};
 
 const ASSUMED: Crash =
     Crash { at: SimDuration::ZERO, resume_after: SimDuration::secs(5), key: Survival::Lost, progress: Survival::Lost };
 
 /// One run for each agent that commits an effect when nothing goes wrong.
-pub(super) fn runs(scenario: &Scenario) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
-    let faultless = under(scenario, FaultPlan::default());
+pub(super) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
+    // A restart among the circumstances would override the crash that is tried here.
+    let spec = &spec.flattened();
+    let scenario = spec.nearest();
+    let faultless = under(spec, FaultPlan::default());
     let mut runs = Vec::new();
-    for agent in Trace::new(faultless.clone().into()).agents() {
-        let uninterrupted = simulate(&with_crash(&faultless, agent, None))?;
+    for agent in Trace::of_spec(faultless.clone()).agents() {
+        let uninterrupted = with_crash(&faultless, agent, None).simulate()?;
         let Some((committed_at, call)) = first_commit(&uninterrupted, agent) else { continue };
         let stated = strategy_of(scenario, agent).crash.clone().unwrap_or(ASSUMED);
         let mut crash = Crash { at: committed_at.since(Time::ZERO), ..stated };
@@ -30,7 +34,7 @@ pub(super) fn runs(scenario: &Scenario) -> Result<Vec<(AgentId, Trace)>, TooMany
             crash.at = SimDuration::ms(crash.at.as_ms() + 1).min(SimDuration::MAX);
             plan.calls.push(CallFault { response: MessageDelivery::Lost, ..CallFault::none(call) });
         }
-        runs.push((agent, simulate(&with_crash(&under(scenario, plan), agent, Some(crash)))?));
+        runs.push((agent, with_crash(&under(spec, plan), agent, Some(crash)).simulate()?));
     }
     Ok(runs)
 }
@@ -49,23 +53,26 @@ fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
 }
 
 /// Replaces one agent's crash. Agents that shared its strategy keep the original.
-fn with_crash(scenario: &Scenario, agent: AgentId, crash: Option<Crash>) -> Scenario {
-    let own = strategy_of(scenario, agent);
+fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
+    let own = strategy_of(spec.plain(), agent);
     let mut strategy = Strategy { crash, ..own.clone() };
     // A preset's name on other settings would be misleading.
     if own.known_as().is_some() && strategy != *own {
         strategy.name = Text::new(&format!("{}-with-crash", own.name));
     }
-    let mut changed = scenario.clone();
-    if let Some(other) = agent.index().checked_sub(1) {
-        changed.others[other].strategy = Some(strategy);
-    } else {
-        for other in &mut changed.others {
-            other.strategy.get_or_insert_with(|| own.clone());
+
+    spec.with(|parts| {
+        let agents = (1..).map(AgentId).take(parts.plain.others.len());
+        parts.other_keys = agents.map(|other| spec.key_of(other).clone()).collect();
+        if let Some(other) = agent.index().checked_sub(1) {
+            parts.plain.others[other].strategy = Some(strategy);
+        } else {
+            for other in &mut parts.plain.others {
+                other.strategy.get_or_insert_with(|| own.clone());
+            }
+            parts.plain.strategy = strategy;
         }
-        changed.strategy = strategy;
-    }
-    changed
+    })
 }
 
 /// The crash of a run from [`runs`], as a clause.
@@ -81,12 +88,13 @@ pub(super) fn describe(run: &Scenario, agent: AgentId) -> String {
 }
 
 /// The least saved state that makes a run from [`runs`] end well, with the JSON that states it.
-pub(super) fn hint(run: &Scenario, agent: AgentId) -> Option<String> {
+pub(super) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> {
+    let run = spec.nearest();
     let strategy = strategy_of(run, agent);
     let crash = strategy.crash.as_ref()?;
     let ends_well = |progress: &Survival| {
         let saved = Crash { key: Survival::Kept, progress: *progress, ..crash.clone() };
-        simulate(&with_crash(run, agent, Some(saved))).is_ok_and(|run| !run.kinds().into_iter().any(is_wrong))
+        with_crash(spec, agent, Some(saved)).simulate().is_ok_and(|run| !run.kinds().into_iter().any(is_wrong))
     };
     let progress = [crash.progress, Survival::Kept].into_iter().find(ends_well)?;
     let saves = match strategy.key {

@@ -6,9 +6,10 @@
 
 use super::under;
 use crate::model::fault::{Call, MessageDelivery};
-use crate::model::{FaultPlan, Scenario, SimDuration, Time};
+use crate::model::spec::RunSpec;
+use crate::model::{FaultPlan, SimDuration, Time};
 use crate::search::bounds::FaultKind::{self, ErrorAfter, LookupLost, RequestLate, RequestLost, ResponseLost};
-use crate::sim::{TooManyEvents, simulate};
+use crate::sim::TooManyEvents;
 use crate::trace::{Payload, Trace};
 
 /// The faults after which a client cannot tell whether its call took effect.
@@ -18,15 +19,15 @@ const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
 const CALLS_DESCRIBED: usize = 3;
 
 /// One run for each distinct plan, from the shortest plan.
-pub(super) fn runs(scenario: &Scenario) -> Result<Vec<Trace>, TooManyEvents> {
+pub(super) fn runs(spec: &RunSpec) -> Result<Vec<Trace>, TooManyEvents> {
     let mut runs: Vec<Trace> = Vec::new();
     for loses_lookups in [false, true] {
         for later in AMBIGUOUS {
             let lost = Pattern { first: RequestLost, later, loses_lookups, delay: SimDuration::ZERO };
             // A late first request arrives just after the client has given up.
-            let delay = lost.run(scenario)?.end().since(Time::ZERO) + SimDuration::secs(1);
+            let delay = lost.run(spec)?.end().since(Time::ZERO) + SimDuration::secs(1);
             for first in AMBIGUOUS.into_iter().chain([RequestLate]) {
-                let run = Pattern { first, delay: delay.min(SimDuration::MAX), ..lost }.run(scenario)?;
+                let run = Pattern { first, delay: delay.min(SimDuration::MAX), ..lost }.run(spec)?;
                 if runs.iter().all(|known| known.scenario().fault != run.scenario().fault) {
                     runs.push(run);
                 }
@@ -64,8 +65,8 @@ struct Pattern {
 
 impl Pattern {
     /// Simulates the pattern with a plan that lists exactly the messages that the run sends.
-    fn run(self, scenario: &Scenario) -> Result<Trace, TooManyEvents> {
-        let run = |count| simulate(&under(scenario, self.plan(count)));
+    fn run(self, spec: &RunSpec) -> Result<Trace, TooManyEvents> {
+        let run = |count| under(spec, self.plan(count)).simulate();
         // More faults cause more retries, so double the plan until it covers them. The event limit bounds this loop.
         let mut covered = 4;
         loop {

@@ -4,6 +4,7 @@ use super::{sentence, with_agent};
 use crate::model::Time;
 use crate::model::text::capital;
 use crate::trace::names::{self, NO_CONNECTION, REFUSED};
+use crate::trace::steps;
 use crate::trace::{Delivery, Event, EventKind, Message, Payload, Response, Trace};
 
 /// A short predicate to follow a run's name, as in `naive retry times out`.
@@ -57,6 +58,9 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
         }
         EventKind::Reported(report) => format!("reports {report}"),
         EventKind::NothingToRead { .. } => "cannot verify".to_owned(),
+        EventKind::Remembered if steps::unsent_call(trace, event.agent, event.at).is_some() => {
+            "answers from its record".to_owned()
+        }
         EventKind::Remembered => "uses a cached success".to_owned(),
         EventKind::Stood { .. } | EventKind::Ended { .. } => "continues".to_owned(),
     }

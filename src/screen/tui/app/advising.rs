@@ -1,5 +1,7 @@
 //! Actions on the advice screen.
 
+use retryscope_core::internal::spec::RunSpec;
+
 use super::{App, SaveRequest, Screen};
 use crate::tui::advising::{AdviceState, Page};
 use crate::tui::keymap::{Action, Direction};
@@ -34,7 +36,7 @@ impl App {
             }
             Action::Play => {
                 let run = advising.open();
-                self.open_from_here(&run);
+                self.open_from_here(&RunSpec::of(run));
                 self.play();
             }
             _ => {
@@ -49,7 +51,8 @@ impl App {
 
     /// Prefills the answers again if a different run has been opened.
     pub(super) fn update_advice(&mut self) {
-        let run = self.grid.open().scenario();
+        // The questions are about the settings that a released scenario can state.
+        let run = &self.spec().flattened().approximation();
         if self.screen == Screen::Advice && !self.advising().is_some_and(|advising| advising.is_about(run)) {
             self.analysis.advising = Some(AdviceState::new(crate::advise::without_fault(run)));
         }

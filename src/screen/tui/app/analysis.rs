@@ -125,8 +125,8 @@ impl App {
             Action::Move(direction) => why.turn(self.grid.open(), direction.way()),
             Action::Nth(link) => why.link = link,
             Action::Open => {
-                if let Some(fixed) = why.fixed_scenario(self.grid.open()) {
-                    self.open_from_here(&self.grid.as_listed(fixed));
+                if let Some(fixed) = why.fixed_run(self.grid.open()) {
+                    self.open_from_here(&fixed);
                     self.play();
                 }
             }

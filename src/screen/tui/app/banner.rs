@@ -7,7 +7,6 @@
 use super::App;
 use crate::lesson::Pane;
 use crate::model::Time;
-use crate::sim::simulate;
 use crate::trace::{Report, Snapshot, Trace};
 use crate::tui::lesson::PageKind;
 
@@ -72,7 +71,7 @@ impl App {
             // The page's words already state what its own moment shows.
             PageKind::Text if !is_ledger_hidden && is_due(self.page_time()) => now,
             // A page that stops before the model's retry has the same rows as the next, which shows it.
-            PageKind::Text if lesson.staging().model.len() > 1 && self.page_time() < self.trace().end() => {
+            PageKind::Text if lesson.shows_retry_of_model(lesson.page()) && self.page_time() < self.trace().end() => {
                 Banner::Reserved
             }
             PageKind::Text | PageKind::Results => Banner::Absent,
@@ -87,7 +86,7 @@ impl App {
             return false;
         }
         let runs = self.lesson.earlier_runs_in_same_trouble();
-        let mut agreements = runs.filter_map(|(scenario, at)| Some(Agreement::at(&simulate(scenario).ok()?, at)));
+        let mut agreements = runs.filter_map(|(run, at)| Some(Agreement::at(&run.simulate().ok()?, at)));
         let went_wrong = agreements.any(|agreement| agreement == Agreement::Disagree);
         went_wrong && agreements.all(|later| later != Agreement::Agree)
     }

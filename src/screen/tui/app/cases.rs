@@ -1,5 +1,7 @@
 //! Actions in the browser for the built-in cases.
 
+use retryscope_core::internal::spec::HasSpec as _;
+
 use super::App;
 use crate::tui::keymap::Action;
 
@@ -10,8 +12,8 @@ impl App {
         match action {
             Action::Tab(way) => cases.turn_kind(way),
             Action::Open => {
-                if let Some(scenario) = cases.chosen().map(|case| case.scenario().clone()) {
-                    self.open_from_here(&scenario);
+                if let Some(run) = cases.chosen().map(|case| case.spec().clone()) {
+                    self.open_from_here(&run);
                 }
             }
             _ => return action.move_selection(&mut cases.choice, count),

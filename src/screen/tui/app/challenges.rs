@@ -1,10 +1,9 @@
 //! Actions in the list of challenges and in an open challenge.
 
-use retryscope_core::internal::challenge::reworded;
+use retryscope_core::internal::spec::HasSpec as _;
 
 use super::{Analysis, App, SaveRequest, Screen};
 use crate::model::strategy::Verify;
-use crate::model::{Fault, Scenario};
 use crate::tui::challenges::Challenges;
 use crate::tui::choice::StepDirection;
 use crate::tui::edit::Edit;
@@ -62,10 +61,11 @@ impl App {
         if action != Action::Open {
             return action.move_selection(&mut challenges.choice, all);
         }
-        let challenge = challenges.chosen().clone();
-        self.open_from_here(&challenge.start());
+        let start = challenges.chosen_spec().start();
+        let open_part = challenges.chosen().open_part();
+        self.open_from_here(&start);
         self.set_clock(self.trace().end());
-        self.analysis.edit = Some(Edit::within(&challenge.start(), challenge.open_part()));
+        self.analysis.edit = Some(Edit::of(&start, open_part));
         self.screen = Screen::Edit;
         self.analysis.challenges.start(self.grid.open());
         true
@@ -82,13 +82,15 @@ impl App {
 
     fn change_setting(&mut self, way: StepDirection) {
         let Analysis { challenges, edit: Some(edit), .. } = &mut self.analysis else { return };
-        let Some(changed) = challenges.fix_it_setting().step(challenges.chosen(), edit.scenario(), way) else { return };
+        let Some(changed) = challenges.fix_it_setting().step(challenges.chosen_spec(), edit.spec(), way) else {
+            return;
+        };
         match changed.check() {
             Ok(()) => {
-                edit.replace(changed);
+                edit.replace_spec(changed);
                 self.show_edited();
             }
-            Err(_) if changed.strategy.verify == Verify::ByKey => {
+            Err(_) if changed.plain().strategy.verify == Verify::ByKey => {
                 edit.refused = Some("A lookup by key needs a key, and a service that supports it.".to_owned());
             }
             Err(errors) => edit.refused = Some(errors.without_lines().to_string()),
@@ -112,12 +114,11 @@ impl App {
                 return is_taken;
             }
         }
-        let chosen = placing.chosen().filter(|chosen| !chosen.is_present());
-        if let (Some(chosen), Some(edit)) = (chosen, &mut self.analysis.edit) {
+        let chosen = placing.chosen().and_then(|chosen| chosen.run.as_ref());
+        if let (Some(run), Some(edit)) = (chosen, &mut self.analysis.edit) {
             // An option renames the fault, which would count as a second change.
-            let fault = Fault { plan: chosen.scenario.fault.plan.clone(), ..edit.scenario().fault.clone() };
-            let Scenario { task, strategy, .. } = Scenario::clone(&chosen.scenario);
-            edit.replace(Scenario { task, strategy, fault, ..edit.scenario().clone() });
+            let name = edit.spec().plain().fault.name.clone();
+            edit.replace_spec(run.spec().with(|parts| parts.plain.fault.name = name));
             self.show_edited();
         }
         true
@@ -132,10 +133,8 @@ impl App {
     }
 
     fn judge_all(&mut self) {
-        let judged = self.challenges().chosen().judge_all(self.trace().scenario());
+        let judged = self.challenges().chosen_spec().judge_all(self.spec());
         if let (Some(plan), Some(edit)) = (judged.counterexample.clone(), &mut self.analysis.edit) {
-            // The player may have removed the rewording in the field editor, but the grade includes it.
-            edit.replace(reworded(self.analysis.challenges.chosen(), edit.scenario()));
             edit.show_under(plan);
             self.show_edited();
         }

@@ -22,9 +22,8 @@ impl App {
         // A challenge that was left open must not judge these edits.
         self.close_challenge();
         self.close_analysis();
-        let scenario = self.grid.open().scenario();
-        if self.edit().is_none_or(|edit| edit.scenario() != scenario) {
-            self.analysis.edit = Some(Edit::new(scenario));
+        if self.edit().is_none_or(|edit| edit.spec() != self.spec()) {
+            self.analysis.edit = Some(Edit::of(self.spec(), ""));
         }
         self.player.pause();
         // At its start, a run shows nothing of what a setting changes.
@@ -95,7 +94,7 @@ impl App {
 
     pub(super) fn act_in_edit(&mut self, action: Action) -> bool {
         let Some(edit) = &mut self.analysis.edit else { return false };
-        let before = edit.scenario().clone();
+        let before = edit.spec().clone();
         let rows = edit.rows().len();
         match action {
             Action::Move(direction @ (Direction::Left | Direction::Right)) => edit.step(direction.way()),
@@ -111,7 +110,7 @@ impl App {
             _ if action.move_selection(&mut edit.cursor, rows) => {}
             _ => return false,
         }
-        if *edit.scenario() != before {
+        if *edit.spec() != before {
             self.show_edited();
         }
         true
@@ -119,9 +118,9 @@ impl App {
 
     /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
     pub(super) fn show_edited(&mut self) {
-        let Some(scenario) = self.edit().map(|edit| edit.scenario().clone()) else { return };
+        let Some(spec) = self.edit().map(|edit| edit.spec().clone()) else { return };
         let was_at_end = self.at >= self.end_of_run();
-        if let (Err(error), Some(edit)) = (self.replace_run(self.grid.edited(scenario)), &mut self.analysis.edit) {
+        if let (Err(error), Some(edit)) = (self.replace_run(self.grid.with_edit(&spec)), &mut self.analysis.edit) {
             edit.undo();
             edit.refused = Some(format!("{error}."));
         } else if self.is_challenged() {

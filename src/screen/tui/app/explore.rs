@@ -1,8 +1,9 @@
 //! Actions on the Explore screen, and the background tasks.
 
+use retryscope_core::internal::spec::RunSpec;
+
 use super::{Analysis, App, Screen};
 use crate::model::Scenario;
-use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::keymap::{Action, Context};
@@ -29,8 +30,8 @@ impl App {
             (Action::Start, Tab::Map) => tabs.heat.home(),
             (Action::Move(direction), Tab::Map) => tabs.heat.step(direction),
             (Action::Open, _) => {
-                if let Some(scenario) = self.evidence_scenario() {
-                    self.open_from_here(&scenario);
+                if let Some(run) = self.evidence_spec() {
+                    self.open_from_here(&run);
                 }
             }
             // The first Esc only cancels a running computation.
@@ -56,10 +57,20 @@ impl App {
             if !Tab::SHOWN.contains(&self.evidence.tab) {
                 self.turn_to(Tab::Search);
             }
-            self.evidence.open(self.grid.open().scenario(), self.look);
+            self.open_evidence();
         } else {
             self.evidence.leave();
         }
+    }
+
+    fn open_evidence(&mut self) {
+        let spec = self.grid.open_spec();
+        // The map's own state cannot tell two runs with the same settings apart.
+        if self.evidence.tab == Tab::Map && self.mapped.as_ref() != Some(spec) {
+            self.mapped = Some(spec.clone());
+            self.evidence.heat.task.renew();
+        }
+        self.evidence.open_spec(spec, self.look);
     }
 
     /// Blocks until all background tasks have finished. For exports and tests.
@@ -90,16 +101,20 @@ impl App {
 
     /// The run selected on the current tab. `None` if there is none or it exceeds the event limit.
     pub fn evidence_run(&self) -> Option<Trace> {
-        simulate(&self.evidence_scenario()?).ok()
+        self.evidence_spec()?.simulate().ok()
     }
 
     pub fn evidence_scenario(&self) -> Option<Scenario> {
+        Some(self.evidence_spec()?.nearest().clone())
+    }
+
+    fn evidence_spec(&self) -> Option<RunSpec> {
         let heat = &self.evidence.heat;
         match self.evidence.tab {
             // A map that is not drawn has no cursor.
-            Tab::Map if heat.uniform_outcomes().is_some() => Some(self.trace().scenario().clone()),
-            Tab::Map => heat.chosen(),
-            _ => self.evidence.search.counterexample(),
+            Tab::Map if heat.uniform_outcomes().is_some() => Some(self.spec().clone()),
+            Tab::Map => heat.chosen_run(self.spec()),
+            _ => self.evidence.search.failing_run().cloned(),
         }
     }
 }

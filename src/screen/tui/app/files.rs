@@ -1,7 +1,10 @@
 //! The state's side of file handling: reloading a saved scenario, and requests to write a file.
 
+use retryscope_core::internal::spec::RunSpec;
+
 use super::{App, Mode, SaveRequest, Screen, StatusMessage};
 use crate::model::Scenario;
+use crate::tui::grid::Grid;
 
 impl App {
     /// Whether saving the scenario file reloads it. Lessons and challenges have their own runs.
@@ -12,8 +15,12 @@ impl App {
     /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
     /// editor can undo the reload.
     pub fn reload(&mut self, scenario: Result<Scenario, String>) {
-        let scenario = match scenario {
-            Ok(scenario) => scenario,
+        self.reload_spec(scenario.map(RunSpec::of));
+    }
+
+    pub(in crate::tui) fn reload_spec(&mut self, spec: Result<RunSpec, String>) {
+        let spec = match spec {
+            Ok(spec) => spec,
             Err(error) => {
                 self.file_is_wrong = true;
                 self.told = Some(StatusMessage::Problem(format!("Not shown: {error}")));
@@ -26,16 +33,16 @@ impl App {
         self.told = None;
         self.history.clear();
         self.close_analysis();
-        let edited = self.analysis.edit.as_mut().filter(|edit| edit.scenario() == self.grid.open().scenario());
+        let edited = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.grid.open_spec());
         if let Some(edit) = edited {
-            edit.replace(scenario.clone());
-            self.grid.own[0] = scenario;
+            edit.replace_spec(spec.clone());
+            self.grid.reopen(spec);
             self.show_edited();
             // Report the error even if the editor is closed.
             let refused = self.edit().and_then(|edit| edit.refused.clone());
             self.told = refused.map(|why| StatusMessage::Problem(format!("Not shown: {why}")));
         } else {
-            self.open_anew(&scenario);
+            self.open_grid(Grid::sharing(&spec));
         }
         self.file_is_wrong = matches!(self.told, Some(StatusMessage::Problem(_)));
         self.step(at.min(self.trace().end()));

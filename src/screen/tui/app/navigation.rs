@@ -1,10 +1,12 @@
 //! Opening and closing screens and runs, and the history that Esc unwinds.
 
+use retryscope_core::internal::spec::RunSpec;
+
 use super::run::CodeSubject;
 use super::{App, HistoryEntry, Mode, Overlay, RunState, Screen, StatusMessage, Undo};
-use crate::model::{Scenario, Time};
+use crate::model::Time;
 use crate::sim::TooManyEvents;
-use crate::tui::grid::{Cell, Circumstances, Grid};
+use crate::tui::grid::{Cell, Grid};
 
 impl App {
     pub(super) fn open_overlay(&mut self, overlay: Overlay) {
@@ -57,7 +59,7 @@ impl App {
 
     /// The screen that closing returns to: the run, or the challenge that edits it.
     pub(super) fn home(&self) -> Screen {
-        let is_its_run = self.edit().is_some_and(|edit| edit.scenario() == self.trace().scenario());
+        let is_its_run = self.edit().is_some_and(|edit| edit.spec() == self.spec());
         if is_its_run && self.is_challenged() { Screen::Edit } else { Screen::Run }
     }
 
@@ -93,12 +95,11 @@ impl App {
     }
 
     /// Opens a run from a list. Esc returns to the list and the previous run.
-    pub(super) fn open_from_here(&mut self, scenario: &Scenario) {
+    pub(super) fn open_from_here(&mut self, run: &RunSpec) {
         let mut before = self.before(self.screen);
-        let cell = self.grid.cells().find(|cell| self.grid.scenario(*cell) == *scenario);
-        match cell {
+        match self.grid.cell_of(run) {
             Some(cell) if self.grid.has_own_contract() => self.choose(cell),
-            _ => self.open_grid(self.grid.around_variation(scenario)),
+            _ => self.open_grid(Grid::sharing(run)),
         }
         if self.screen == Screen::Advice {
             // The questionnaire keeps its counterexample as the current run.
@@ -148,11 +149,6 @@ impl App {
             self.open_why();
         }
         true
-    }
-
-    /// Opens a scenario at its start. A restart or a rewording in its strategy happens to the other strategies too.
-    pub(super) fn open_anew(&mut self, scenario: &Scenario) {
-        self.open_grid(Grid::in_circumstances(scenario.clone(), Circumstances::found_in(scenario)));
     }
 
     pub(super) fn open_grid(&mut self, grid: Grid) {

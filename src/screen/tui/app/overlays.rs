@@ -37,7 +37,7 @@ impl App {
         let run = self.detailed_run();
         let mut paragraphs = details::paragraphs(run, disclosure);
         if self.screen != Screen::Cases && self.lesson().is_none() {
-            details::name_circumstances(&mut paragraphs, &self.grid, run);
+            details::name_circumstances(&mut paragraphs, &self.grid);
         }
         paragraphs
     }

@@ -16,13 +16,13 @@ pub(super) enum Table {
 impl App {
     /// The runs of the lesson's last summary, if that is the one to show.
     fn talk_grid(&self) -> Option<Grid> {
-        let scenario = self.main_lesson().summary_scenario().filter(|_| self.is_talk || self.lesson().is_some())?;
-        Some(Grid::new(scenario.clone()))
+        let run = self.main_lesson().summary_run().filter(|_| self.is_talk || self.lesson().is_some())?;
+        Some(Grid::around_spec(&run))
     }
 
     /// Whether the lesson was left on its last summary, and the runs are still the ones that it shows.
     fn has_runs_of_final_pane(&self) -> bool {
-        self.is_left_on_final_pane() && self.grid.has_runs_around(self.page_scenario())
+        self.is_left_on_final_pane() && self.grid.has_runs_around(&self.page_run())
     }
 
     fn is_left_on_final_pane(&self) -> bool {
@@ -55,7 +55,7 @@ impl App {
             return self.resume_final_pane(selected);
         }
 
-        if !self.grid.has_runs_around(&talk.base) {
+        if !self.grid.has_runs_around(talk.open_spec()) {
             let returns_to_page =
                 self.history.last().is_some_and(|entry| entry.over_page && entry.screen != Screen::Run);
             if !returns_to_page {
@@ -98,9 +98,9 @@ impl App {
 
     /// The cell of `other` with the current strategy and fault, as far as it has them.
     fn cell_in(&self, other: &Grid) -> Cell {
-        let current = self.grid.plain(self.grid.chosen);
-        let strategy = other.strategies.iter().position(|strategy| *strategy == current.strategy);
-        let fault = other.faults.iter().position(|fault| *fault == current.fault);
+        let Grid { strategies, faults, chosen, .. } = &self.grid;
+        let strategy = other.strategies.iter().position(|strategy| *strategy == strategies[chosen.strategy]);
+        let fault = other.faults.iter().position(|fault| *fault == faults[chosen.fault]);
         Cell { strategy: strategy.unwrap_or(other.chosen.strategy), fault: fault.unwrap_or(other.chosen.fault) }
     }
 
@@ -122,8 +122,8 @@ impl App {
             self.step(Time::ZERO);
         }
 
-        let talk = self.main_lesson().summary_scenario();
-        let is_talk_table = talk.is_some_and(|scenario| self.grid.has_runs_around(scenario));
+        let talk = self.main_lesson().summary_run();
+        let is_talk_table = talk.is_some_and(|run| self.grid.has_runs_around(&run));
         self.run.opened_from = Some(if is_talk_table { Table::Talk } else { Table::Other });
     }
 

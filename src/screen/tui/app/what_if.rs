@@ -1,8 +1,7 @@
 //! Actions on the What if screen: the audience's questions and, behind Tab, the changes to one message.
 
-use std::sync::Arc;
-
-use retryscope_core::internal::circumstance::Question;
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::internal::what_if::Question;
 
 use super::{App, Screen, StatusMessage, Undo};
 use crate::model::Time;
@@ -47,7 +46,7 @@ impl App {
         if self.lesson().is_some() {
             return lesson.has_open_question() || lesson.is_quiz();
         }
-        let is_its_run = self.screen != Screen::Summary && *self.trace().scenario() == lesson.beat().scenario;
+        let is_its_run = self.screen != Screen::Summary && *self.spec() == lesson.beat_run();
         lesson.begun && lesson.has_open_question() && is_its_run && self.at < self.end_of_run()
     }
 
@@ -136,8 +135,9 @@ impl App {
     /// Opens the selected run on the stage.
     fn open_answer(&mut self) {
         if let Some(what_if) = &self.analysis.what_if {
-            if let Some(scenario) = what_if.chosen().map(|chosen| Arc::clone(&chosen.scenario)) {
-                self.open_from_here(&scenario);
+            if let Some(chosen) = what_if.chosen() {
+                let run = chosen.run.as_deref().unwrap_or(self.trace()).spec().clone();
+                self.open_from_here(&run);
             }
             return;
         }

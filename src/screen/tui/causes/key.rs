@@ -1,5 +1,6 @@
 //! Why the service did not recognise a repeat.
 
+use retryscope_core::internal::spec::{HasSpec as _, KeySource};
 use retryscope_core::internal::why_not_deduplicated;
 
 use super::{Cause, History, Place};
@@ -9,6 +10,8 @@ use crate::trace::world::Charge;
 impl History<'_> {
     pub(super) fn why_unrecognised(self, original: &Charge, duplicate: &Charge) -> Cause {
         let trace = self.trace;
+        let is_hash = |charge: &Charge| *trace.spec().key_of(charge.agent) == KeySource::Hashed;
+        let are_hashes = is_hash(original) && is_hash(duplicate);
         let clause = match (original.key, duplicate.key) {
             (None, None) if trace.observed().is_some() => {
                 "no key was seen that would have marked the repeat".to_owned()
@@ -26,6 +29,10 @@ impl History<'_> {
             (Some(one), Some(other)) if trace.key_text(one) == trace.key_text(other) => {
                 "the recording does not show whether the keys were the same".to_owned()
             }
+            _ if are_hashes && original.agent != duplicate.agent => {
+                "the agents used other words, so their hashes gave two keys".to_owned()
+            }
+            _ if are_hashes => "the arguments changed, so their hash gave the retry a new key".to_owned(),
             _ if original.agent != duplicate.agent => "each agent had its own key, so the service ran both".to_owned(),
             (Some(Key::Run(..)), Some(Key::Run(..))) => {
                 "the key was lost in the crash, so the retry looked like a new task".to_owned()

@@ -1,6 +1,7 @@
 //! Why a run without a duplicate ended as it did.
 
-use retryscope_core::internal::caveat;
+use retryscope_core::internal::spec::{HasSpec as _, KeySource};
+use retryscope_core::internal::{caveat, steps};
 
 use super::{CAUSES_MAX, Cause, Explanation, History, Place};
 use crate::model::text::capital;
@@ -86,11 +87,15 @@ impl<'a> History<'a> {
         })
     }
 
-    /// The replay, the lookup or the cache that stood in for a new effect.
+    /// The record, the replay, the lookup or the cache that stood in for a new effect.
     fn shortcut(self, agent: AgentId, kind: OutcomeKind) -> Option<Cause> {
         let trace = self.trace;
         let name = agent_name(self.trace, agent);
         let noun = &trace.task_of(agent).effect().noun;
+        let unsent = self.world.report_of(agent).and_then(|(at, _)| steps::unsent_call(trace, agent, at));
+        if let Some((step, clause)) = unsent.and_then(|step| Some((step, step.clause(trace)?))) {
+            return Some(Cause::new(step.at, Place::Step(*step), &clause));
+        }
         if let Some(event) = self.last_events(agent).find(|event| event.what == EventKind::Remembered) {
             return Some(Cause::of_agent(event, &format!("{name}'s cache held a success, so it sent nothing")));
         }
@@ -110,6 +115,11 @@ impl<'a> History<'a> {
                     if !has_convinced(asked) =>
                 {
                     return None;
+                }
+                EventKind::Replayed { charge: Some(charge), .. }
+                    if *trace.spec().key_of(agent) == KeySource::Hashed =>
+                {
+                    format!("equal arguments gave an equal hash, so the service replayed {}", trace.effect_id(charge))
                 }
                 EventKind::Replayed { charge: Some(charge), .. } => {
                     format!("another task had used the key, so the service replayed {}", trace.effect_id(charge))

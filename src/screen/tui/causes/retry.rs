@@ -1,8 +1,11 @@
 //! Why a task reached the service more than once.
 
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::internal::steps;
+
 use super::{Cause, Explanation, History, Place};
 use crate::model::text::capital;
-use crate::model::{SimDuration, Time};
+use crate::model::{AgentId, SimDuration, Time};
 use crate::trace::world::Charge;
 use crate::trace::{Event, EventKind, Message, MessageId, Payload};
 use crate::tui::wording::{agent_name, message_name};
@@ -66,18 +69,19 @@ impl<'a> History<'a> {
             if self.end_of_wait(first).is_some_and(|end| matches!(end.what, EventKind::HarnessCrashed { .. })) {
                 causes.clear();
             }
-            causes.push(Cause::of_agent(restart, &format!("{agent} crashed and forgot {name}, so it started over")));
+            causes.push(Cause::of_agent(restart, &self.restart_clause(restart, &name)));
         } else if let Some(end) = interval.lookup {
             let clause = self.failed_lookup(first, end, effect);
             causes.push(Cause::of_agent(end, &format!("{clause}, so {agent} retried")));
         } else if let Some(obstacle) = obstacle {
             let who = if interval.is_sdk_retry { "the SDK" } else { &agent };
             headline = Some(format!("{}, so {who} retried.", capital(&obstacle.clause)));
+            let decision = match self.overstated_lifetime(first.agent) {
+                Some(lifetime) => format!("the harness assumed that keys last {}, and resent", lifetime.human()),
+                None => format!("{agent} could not know whether {name} had taken effect, and retried"),
+            };
             causes.push(match self.end_of_wait(first) {
-                Some(end) if !interval.is_sdk_retry => Cause::of_agent(
-                    end,
-                    &format!("{agent} could not know whether {name} had taken effect, and retried"),
-                ),
+                Some(end) if !interval.is_sdk_retry => Cause::of_agent(end, &decision),
                 _ => retried(&format!("the SDK sent the request again, without telling {agent}")),
             });
         } else {
@@ -87,6 +91,28 @@ impl<'a> History<'a> {
         }
         let headline = headline.or_else(|| Some(causes.last()?.sentence.clone())).unwrap_or_default();
         Explanation { headline, detail: String::new(), causes }
+    }
+
+    /// Why an agent that had restarted sent its request again.
+    fn restart_clause(self, restart: &Event, request: &str) -> String {
+        let agent = agent_name(self.trace, restart.agent);
+        let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
+        match (self.trace.spec().key_of(restart.agent).pin(), repeats_turn) {
+            (Some(pin), _) if self.overstated_lifetime(restart.agent).is_some() => {
+                format!("{agent} restarted and resent the key, assuming that keys last {}", pin.key_lifetime.human())
+            }
+            (Some(_), _) => format!("{agent} restarted, and its record had no response to {request}"),
+            (None, true) => format!("a later step failed, so {agent} ran the operation again"),
+            (None, false) => format!("{agent} crashed and forgot {request}, so it started over"),
+        }
+    }
+
+    /// The key lifetime that an agent assumes, if the service keeps keys for less or not at all.
+    fn overstated_lifetime(self, agent: AgentId) -> Option<SimDuration> {
+        let assumed = self.trace.spec().key_of(agent).pin()?.key_lifetime;
+        let contract = &self.trace.scenario().contract;
+        let kept = if contract.stores_keys() { contract.retention.limit()? } else { SimDuration::ZERO };
+        (assumed > kept).then_some(assumed)
     }
 
     fn interval_after(self, request: &'a Message) -> Interval<'a> {

@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use retryscope_core::internal::challenge::{offers_rewording, reworded};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
 use super::Challenges;
-use crate::model::Scenario;
 use crate::sim::alternatives::Alternative;
-use crate::sim::simulate;
 use crate::trace::divergence::parts_at;
 use crate::trace::{Payload, Trace};
 
@@ -21,9 +20,9 @@ impl Challenges {
             return;
         }
 
-        let unchanged = Scenario { fault: trace.scenario().fault.clone(), ..challenge.start() };
-        let rewording = option("is reworded by the model", reworded(challenge, &unchanged), trace);
-        let reverse = option("keeps its first words", unchanged, trace).filter(|reverse| !reverse.is_present());
+        let unchanged = self.chosen_spec().start().under(trace.scenario().fault.clone());
+        let rewording = option("is reworded by the model", &reworded(challenge, &unchanged), trace);
+        let reverse = option("keeps its first words", &unchanged, trace).filter(|reverse| !reverse.is_present());
 
         let picker = self.open.as_mut().and_then(|open| open.placing.as_mut());
         let Some((picker, rewording)) = picker.zip(rewording) else { return };
@@ -36,14 +35,13 @@ impl Challenges {
     }
 }
 
-/// `None` if the scenario has too many events.
-fn option(words: &str, scenario: Scenario, current: &Trace) -> Option<Alternative> {
-    let run = simulate(&scenario).ok()?;
-    let Scenario { task, strategy, .. } = current.scenario();
-    let is_current = scenario.task == *task && scenario.strategy == *strategy;
+/// `None` if the run has too many events.
+fn option(words: &str, spec: &RunSpec, current: &Trace) -> Option<Alternative> {
+    let run = spec.simulate().ok()?;
+    let is_current = spec.rewording() == current.spec().rewording();
     Some(Alternative {
         words: words.to_owned(),
-        scenario: Arc::new(scenario),
+        scenario: Arc::new(spec.nearest().clone()),
         tally: run.tally(),
         diverges_at: parts_at(current, &run),
         run: (!is_current).then(|| Arc::new(run)),

@@ -2,13 +2,14 @@
 //!
 //! A line that is merely risky is not marked: the same code has no mark in a run that goes well.
 
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, is_hashed};
+
 use super::{harness, service};
 use crate::model::AgentId;
 use crate::model::contract::{KeyRecording, Keys};
 use crate::model::strategy::{KeyPolicy, Survival};
 use crate::trace::world::Charge;
 use crate::trace::{EventKind, Snapshot, Trace};
-use crate::tui::key_kind::is_hashed;
 
 pub(super) struct Flaw<Step> {
     pub(super) step: Step,
@@ -58,10 +59,14 @@ pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<har
         KeyPolicy::PerAttempt => "new every time",
         KeyPolicy::PerRun if loses_key && repeat.original.agent == repeat.duplicate.agent => "lost in a crash",
         KeyPolicy::PerRun => "new in each run",
-        KeyPolicy::PerIntent if is_hashed(strategy) => "new if reworded",
+        KeyPolicy::PerIntent
+            if *trace.spec().key() == KeySource::Hashed || is_hashed(&trace.spec().plain().strategy) =>
+        {
+            "new if reworded"
+        }
         KeyPolicy::PerIntent | KeyPolicy::AfterFirst => return None,
     };
-    Some(Flaw { step: harness::key_step(strategy), words })
+    Some(Flaw { step: harness::key_step(trace.spec()), words })
 }
 
 /// The line because of which the service repeated an effect under one key, or kept a key without its effect.

@@ -3,14 +3,15 @@
 use retryscope_core::internal::names::{
     CONFLICT, Names, RATE_LIMITED, REFUSED, RESET, SERVER_ERROR, SUCCESS, UNAVAILABLE,
 };
+use retryscope_core::internal::spec::{KeySource, Pin, RunSpec, is_hashed};
+use retryscope_core::internal::steps;
 
 use super::Statement;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
 use crate::model::text::fit;
-use crate::model::{AgentId, Scenario, SimDuration, Strategy};
+use crate::model::{AgentId, Scenario, SimDuration, Strategy, Task};
 use crate::trace::world::{Activity, AttemptEnd, LookupEnd};
 use crate::trace::{ActionSubject, EventKind, Refusal, Response, Snapshot, Trace};
-use crate::tui::key_kind::{is_hashed, is_pinned, rewords};
 
 /// The role of a line. A listing has at most one line per step, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,6 +22,7 @@ pub(super) enum Step {
     Drift,
     Cache,
     KeyInLoop,
+    Record,
     Call,
     Complete,
     Fail,
@@ -37,8 +39,9 @@ const TIMEOUT: Names = Names { explained: &[], long: "timeout", short: "timeout"
 /// The most columns of an operation ID in the code.
 const ID_COLUMNS: usize = 24;
 
-/// The code of a strategy in a scenario, which may have another strategy.
-pub(super) fn listing(strategy: &Strategy, scenario: &Scenario) -> Vec<Statement<Step>> {
+/// The code of a run's first agent, for a task that may be another run's.
+pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<Step>> {
+    let strategy = &run.nearest().strategy;
     let mut lines = Vec::new();
     let mut add = |step, text: &str| {
         let indent = if Step::Loop < step && step < Step::Exhausted { "  " } else { "" };
@@ -47,12 +50,12 @@ pub(super) fn listing(strategy: &Strategy, scenario: &Scenario) -> Vec<Statement
     if let Some(transport) = &strategy.transport {
         add(Step::Transport, &format!("sdk.max_retries = {}", transport.retries));
     }
-    if let Some(text) = key_line(strategy, scenario) {
-        add(key_step(strategy), &text);
+    if let Some(text) = key_line(run, task) {
+        add(key_step(run), &text);
     }
     add(Step::Loop, &format!("for attempt in 1 to {}:", strategy.max_attempts));
     if let Some(drift) = &strategy.drift
-        && rewords(strategy)
+        && !drift.args.is_empty()
         // Leave out a line that can never run. A restart adds attempts.
         && (drift.from_attempt.get() <= strategy.max_attempts.get() || strategy.crash.is_some())
     {
@@ -63,7 +66,10 @@ pub(super) fn listing(strategy: &Strategy, scenario: &Scenario) -> Vec<Statement
         SuccessCache::ByTask => add(Step::Cache, "if id in succeeded: return \"completed\""),
         SuccessCache::ByArguments => add(Step::Cache, "if args in succeeded: return \"completed\""),
     }
-    add(Step::Call, &call(strategy));
+    if has_record_line(run) {
+        add(Step::Record, "if not op.may_send(): return op.outcome");
+    }
+    add(Step::Call, &call(run));
     for reaction in [Reaction::Completed, Reaction::Fail, Reaction::Escalate] {
         if let Some(condition) = condition(strategy, reaction) {
             add(step_of(reaction), &format!("if {condition}: {}", statement(reaction)));
@@ -86,31 +92,44 @@ pub(super) fn listing(strategy: &Strategy, scenario: &Scenario) -> Vec<Statement
     lines
 }
 
-fn key_line(strategy: &Strategy, scenario: &Scenario) -> Option<String> {
-    let id = fit(&scenario.task.id, ID_COLUMNS, "…");
-    Some(match strategy.key {
-        KeyPolicy::None => return None,
-        KeyPolicy::PerAttempt | KeyPolicy::PerRun => "key = new_key()".to_owned(),
-        KeyPolicy::PerIntent if is_pinned(strategy) => format!("op = pin(\"{id}\", args)"),
-        // The ID is part of every intent key, but it only makes a difference if there is another operation.
-        KeyPolicy::PerIntent if is_hashed(strategy) && scenario.others.is_empty() => "key = hash(args)".to_owned(),
-        KeyPolicy::PerIntent if is_hashed(strategy) => format!("key = hash(\"{id}\", args)"),
-        KeyPolicy::PerIntent => format!("key = saved_key(\"{id}\")"),
-        KeyPolicy::AfterFirst => "if attempt > 1: key = ...".to_owned(),
+fn key_line(run: &RunSpec, task: &Task) -> Option<String> {
+    let id = fit(&task.id, ID_COLUMNS, "…");
+    let strategy = &run.plain().strategy;
+    Some(match (run.key(), strategy.key) {
+        (KeySource::Pinned(pin), _) if pin.key_lifetime == Pin::KEY_LIFETIME => format!("op = pin(\"{id}\", args)"),
+        (KeySource::Pinned(pin), _) => format!("op = pin(\"{id}\", args, {})", pin.key_lifetime),
+        (KeySource::Hashed, _) => "key = hash(args)".to_owned(),
+        (_, KeyPolicy::None) => return None,
+        (_, KeyPolicy::PerAttempt | KeyPolicy::PerRun) => "key = new_key()".to_owned(),
+        (_, KeyPolicy::PerIntent) if is_hashed(strategy) => format!("key = hash(\"{id}\", args)"),
+        (_, KeyPolicy::PerIntent) => format!("key = intent_key(\"{id}\")"),
+        (_, KeyPolicy::AfterFirst) => "if attempt > 1: key = ...".to_owned(),
     })
 }
 
 /// Whether the key is made before the loop or in it.
-pub(super) fn key_step(strategy: &Strategy) -> Step {
+pub(super) fn key_step(run: &RunSpec) -> Step {
+    let strategy = &run.nearest().strategy;
     let is_made_again = matches!(strategy.key, KeyPolicy::PerAttempt | KeyPolicy::AfterFirst);
-    if is_made_again || (is_hashed(strategy) && rewords(strategy)) { Step::KeyInLoop } else { Step::KeyBeforeLoop }
+    let follows_change = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows && !drift.args.is_empty());
+    if is_made_again || (follows_change && run.key().pin().is_none()) { Step::KeyInLoop } else { Step::KeyBeforeLoop }
 }
 
-fn call(strategy: &Strategy) -> String {
-    let arguments = match strategy.key {
-        KeyPolicy::None => "args",
-        _ if is_pinned(strategy) => "op.key, op.args",
-        _ => "key, args",
+/// A lone agent with the usual key lifetime never meets its record again, so its code leaves that check out.
+fn has_record_line(run: &RunSpec) -> bool {
+    let scenario = run.nearest();
+    let is_alone = run.circumstances().len() == usize::from(run.rewording().is_some()) && scenario.others.is_empty();
+    let is_usual = is_alone && scenario.strategy.crash.is_none() && scenario.strategy.drift.is_none();
+    run.key().pin().is_some_and(|pin| !is_usual || pin.key_lifetime != Pin::KEY_LIFETIME)
+}
+
+fn call(run: &RunSpec) -> String {
+    let Scenario { strategy, contract, .. } = run.nearest();
+    let arguments = match run.key().pin() {
+        Some(pin) if pin.sends_once() && !contract.stores_keys() => "op.args",
+        Some(_) => "op.key, op.args",
+        None if strategy.key == KeyPolicy::None => "args",
+        None => "key, args",
     };
     format!("send({arguments})  # waits {}", strategy.timeout.human())
 }
@@ -191,6 +210,7 @@ pub(super) fn current_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> 
         Activity::Pausing { .. } => Some(Step::Backoff),
         Activity::LookingUp(_) => Some(Step::Verify),
         Activity::Reported if has_skipped_an_operation(trace, world) => Some(Step::Cache),
+        Activity::Reported if is_answered_by_record(trace, world) => Some(Step::Record),
         Activity::Reported => return_step(trace, world),
     }
 }
@@ -203,6 +223,11 @@ pub(super) fn has_skipped_an_operation(trace: &Trace, world: &Snapshot<'_>) -> b
             && at_report.any(|event| event.agent == agent && event.what == EventKind::Remembered)
     };
     trace.agents().any(|agent| is_skipped(agent) && *trace.strategy_of(agent) == trace.scenario().strategy)
+}
+
+fn is_answered_by_record(trace: &Trace, world: &Snapshot<'_>) -> bool {
+    let agent = AgentId::default();
+    world.report_of(agent).is_some_and(|(at, _)| steps::unsent_call(trace, agent, at).is_some())
 }
 
 fn return_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
@@ -241,6 +266,8 @@ const fn reaction_to(strategy: &Strategy, end: AttemptEnd) -> Reaction {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use retryscope_core::internal::spec::HasSpec as _;
+
     use crate::model::Fault;
     use crate::model::by_name::Preset as _;
     use crate::sim::simulate;
@@ -251,7 +278,7 @@ mod tests {
         for strategy in Strategy::all() {
             for fault in Fault::all() {
                 let trace = simulate(&Scenario::new(strategy.clone(), fault.clone())).unwrap();
-                let lines = listing(&strategy, trace.scenario());
+                let lines = listing(trace.spec(), &trace.scenario().task);
                 assert!((5..=10).contains(&lines.len()), "{}", strategy.name);
                 let world = Snapshot::at(&trace, trace.end());
                 let line = lines.iter().find(|line| Some(line.step) == current_step(&trace, &world)).unwrap();

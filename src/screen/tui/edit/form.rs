@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
+use super::key_options;
 use crate::model::schema::{SCHEMA, choices, meaning, resolved};
 
 /// A field, a list item, or an "add" button.
@@ -48,8 +49,7 @@ pub enum RowKind {
 const METADATA_FIELDS: [&str; 4] = ["/about", "/expect", "/name", "/contract/source"];
 
 /// These fields come first. The rest follow alphabetically.
-const LEADING_FIELDS: &str =
-    "strategy fault contract network horizon seed others key verify maxAttempts timeout backoff";
+const LEADING_FIELDS: &str = "strategy fault contract network horizon seed others whatIf key keyLifetime material verify maxAttempts timeout backoff";
 
 /// The fields that identify a fault plan entry.
 pub(super) const NUMBERED: [&str; 3] = ["call", "lookup", "pause"];
@@ -58,7 +58,7 @@ pub(super) const NUMBERED: [&str; 3] = ["call", "lookup", "pause"];
 const INTEGER_MAX: u64 = 1_000_000_000;
 
 pub fn rows(document: &Value) -> Vec<Row> {
-    fields(&SCHEMA, document.as_object(), "", 0)
+    key_options::with_their_rows(fields(&SCHEMA, document.as_object(), "", 0), document)
 }
 
 fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: &str, depth: usize) -> Vec<Row> {
@@ -106,11 +106,12 @@ fn items_of(schema: &'static Value, items: &[Value], pointer: &str, depth: usize
     let members = words.map(|word| {
         let label = word.to_owned();
         let accepts = yes_or_no();
-        let value = Some(items.iter().any(|item| item == word).into());
+        let value = Some(items.iter().any(|item| is_member(item, word)).into());
         let kind = RowKind::Member(label.clone());
         Row { pointer: pointer.to_owned(), label, depth, value, accepts, kind, ..Row::default() }
     });
     let mut rows: Vec<Row> = members.collect();
+    let is_set = !rows.is_empty();
     for (n, item) in items.iter().enumerate() {
         let Some(object) = item.as_object() else { continue };
         let at = format!("{pointer}/{n}");
@@ -120,7 +121,7 @@ fn items_of(schema: &'static Value, items: &[Value], pointer: &str, depth: usize
         let form = forms.iter().find(|form| fits(form, object));
         rows.extend(form.into_iter().flat_map(|form| fields(form, Some(object), &at, depth + 1)));
     }
-    for form in forms.iter().filter(|form| form["properties"].is_object()) {
+    for form in forms.iter().filter(|form| !is_set && form["properties"].is_object()) {
         let sample = sample(form);
         let label = format!("add: {}", name_of(&sample));
         let accepts = vec![ValueKind::Composite(sample)];
@@ -130,7 +131,12 @@ fn items_of(schema: &'static Value, items: &[Value], pointer: &str, depth: usize
     rows
 }
 
-fn yes_or_no() -> Vec<ValueKind> {
+/// Whether an item of a set is this word, or an object that adds details to it.
+pub(super) fn is_member(item: &Value, word: &str) -> bool {
+    item == word || item.get(word).is_some()
+}
+
+pub(super) fn yes_or_no() -> Vec<ValueKind> {
     [false, true].map(|value| ValueKind::Constant(value.into())).into()
 }
 

@@ -3,10 +3,10 @@
 use std::ops::Range;
 
 use retryscope_core::internal::circumstance::Rewording;
+use retryscope_core::internal::spec::{RunSpec, rewording_in};
 
 use super::{LessonState, PageKind};
 use crate::lesson::View;
-use crate::model::Scenario;
 
 impl LessonState {
     /// The index of a chapter's first page.
@@ -69,16 +69,18 @@ impl LessonState {
     }
 
     /// The run of the main lesson's last summary, if it has one.
-    pub(in crate::tui) fn summary_scenario(&self) -> Option<&Scenario> {
-        let beat = &self.lesson.beats[self.pages[self.summary_index()].beat];
-        (beat.screen == View::Summary).then_some(&beat.scenario)
+    pub(in crate::tui) fn summary_run(&self) -> Option<RunSpec> {
+        let beat = self.pages[self.summary_index()].beat;
+        (self.lesson.beats[beat].screen == View::Summary).then(|| self.run_of_beat(beat))
     }
 
     /// The words with which the lesson's model rewords a retry of the lesson's own operation, if it does.
     pub(in crate::tui) fn rewording(&self) -> Option<Rewording> {
         let tool = &self.beat().scenario.task.tool;
-        let mut runs = self.lesson.beats.iter().map(|beat| &beat.scenario).filter(|run| run.task.tool == *tool);
-        runs.find_map(Rewording::found_in)
+        let mut runs = (0..self.lesson.beats.len())
+            .map(|beat| self.run_of_beat(beat))
+            .filter(|run| run.plain().task.tool == *tool);
+        runs.find_map(|run| run.rewording().cloned().or_else(|| rewording_in(run.plain())))
     }
 
     /// Whether the current page is a question whose answer has not been shown.

@@ -2,12 +2,14 @@
 
 use std::sync::LazyLock;
 
-use retryscope_core::internal::lesson::{answer_note, bars, steps};
+use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
+use retryscope_core::internal::lesson::{self, answer_note, bars, steps};
+use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 
 use super::{LessonState, Page, PageKind};
 use crate::lesson::{Code, Slide, Staging, View};
 use crate::model::strategy::KeyPolicy;
-use crate::model::{Contract, Scenario, Strategy, Text, Time};
+use crate::model::{Contract, Text, Time};
 use crate::trace::{Snapshot, Trace};
 use crate::tui::code::CodeView;
 
@@ -80,15 +82,16 @@ impl LessonState {
     /// The page's code. A question only shows code that it asks for, because any other could give the answer away.
     pub(in crate::tui) fn code(&self, trace: &Trace, world: &Snapshot<'_>) -> Option<CodeView> {
         let scenario = trace.scenario();
+        let policy = trace.spec().policy();
         let staging = self.staging();
         let code = match &staging.code {
             Some(Code::Own(listing)) => CodeView::own(listing),
             Some(Code::Service) => CodeView::service(trace, world, self.previous_contract(&scenario.contract)),
-            Some(_) => CodeView::harness(trace, world, self.previous_strategy(&scenario.strategy)),
+            Some(_) => CodeView::harness(trace, world, self.previous_run(&policy).as_ref()),
             None if matches!(self.page().kind, PageKind::Question | PageKind::Results) => return None,
             None if staging.slide.is_some() => return None,
-            None if self.shows_changes_of(&scenario.strategy) => {
-                CodeView::harness(trace, world, self.previous_strategy(&scenario.strategy))
+            None if self.shows_changes_of(&policy) => {
+                CodeView::harness(trace, world, self.previous_run(&policy).as_ref())
             }
             None => CodeView::harness(trace, world, None),
         };
@@ -96,27 +99,49 @@ impl LessonState {
         Some(if self.has_introduced_keys() { code } else { code.without_flaws() })
     }
 
+    /// The run of the current beat.
+    pub(in crate::tui) fn beat_run(&self) -> RunSpec {
+        self.run_of_beat(self.page().beat)
+    }
+
+    /// A released `Lesson` has no staging, and so only scenarios.
+    pub(super) fn run_of_beat(&self, beat: usize) -> RunSpec {
+        let spec = self.staging.get(beat).and_then(lesson::run);
+        spec.cloned().unwrap_or_else(|| RunSpec::of(self.lesson.beats[beat].scenario.clone()))
+    }
+
     /// A page's run and its moment.
-    pub(in crate::tui) fn run_of(&self, page: Page) -> (&Scenario, Time) {
+    pub(in crate::tui) fn run_of(&self, page: Page) -> (RunSpec, Time) {
         let beat = &self.lesson.beats[page.beat];
-        match (&beat.question, page.kind) {
-            (Some(question), PageKind::Answer) => {
-                (question.reveal_run.as_ref().unwrap_or(&beat.scenario), question.reveal_at)
-            }
-            _ => (&beat.scenario, beat.at),
-        }
+        let Some(question) = beat.question.as_ref().filter(|_| page.kind == PageKind::Answer) else {
+            return (self.run_of_beat(page.beat), beat.at);
+        };
+        let spec = self.staging.get(page.beat).and_then(lesson::answer_run).cloned();
+        let own = spec.or_else(|| question.reveal_run.clone().map(RunSpec::of));
+        (own.unwrap_or_else(|| self.run_of_beat(page.beat)), question.reveal_at)
+    }
+
+    /// Whether the model writes the retry of a page's run, and not the harness alone.
+    pub(in crate::tui) fn shows_retry_of_model(&self, page: Page) -> bool {
+        self.staging_of(page).model.len() > 1 || self.run_of(page).0.rewording().is_some()
     }
 
     /// The runs of the earlier pages that meet the same trouble as this one, in order, each with its moment. The trouble
-    /// is the fault, and whether the model retries too.
-    pub(in crate::tui) fn earlier_runs_in_same_trouble(&self) -> impl Iterator<Item = (&Scenario, Time)> {
-        let trouble = |page: Page| (&self.run_of(page).0.fault.plan, self.staging_of(page).model.len() > 1);
+    /// is the fault and the circumstances, including whether the model retries too.
+    pub(in crate::tui) fn earlier_runs_in_same_trouble(&self) -> impl Iterator<Item = (RunSpec, Time)> {
+        let trouble = |page: Page| {
+            let (run, _) = self.run_of(page);
+            let mut kinds: Vec<CircumstanceKind> = run.circumstances().iter().map(Circumstance::kind).collect();
+            kinds.retain(|kind| *kind != CircumstanceKind::Rewording);
+            (run.plain().fault.plan.clone(), kinds, self.shows_retry_of_model(page))
+        };
+        let own_trouble = trouble(self.page());
         let shows_run =
             |page: &&Page| self.lesson.beats[page.beat].screen == View::Run && self.staging_of(**page).slide.is_none();
         self.pages[..self.open]
             .iter()
             .filter(shows_run)
-            .filter(move |page| trouble(**page) == trouble(self.page()))
+            .filter(move |page| trouble(**page) == own_trouble)
             .map(|page| self.run_of(*page))
     }
 
@@ -126,20 +151,21 @@ impl LessonState {
         self.has_results_page() || first.is_none_or(|first| first <= self.page().beat)
     }
 
-    /// The strategies of the beats so far, latest first.
-    fn earlier_strategies(&self) -> impl Iterator<Item = &Strategy> {
-        self.lesson.beats[..=self.page().beat].iter().rev().map(|beat| &beat.scenario.strategy)
+    /// The runs of the beats so far, latest first.
+    fn earlier_runs(&self) -> impl Iterator<Item = RunSpec> {
+        (0..=self.page().beat).rev().map(|beat| self.run_of_beat(beat))
     }
 
-    fn previous_strategy(&self, current: &Strategy) -> Option<&Strategy> {
-        self.earlier_strategies().find(|strategy| *strategy != current)
+    /// The latest run with another policy.
+    fn previous_run(&self, current: &Policy) -> Option<RunSpec> {
+        self.earlier_runs().find(|run| run.policy() != *current)
     }
 
     /// A lesson that never talks about code shows each strategy as a diff while it is new. A quiz's runs are unrelated.
-    fn shows_changes_of(&self, current: &Strategy) -> bool {
+    fn shows_changes_of(&self, current: &Policy) -> bool {
         let talks_about_code = self.staging.iter().any(|beat| beat.page.code.is_some());
-        let mut before = self.earlier_strategies().skip_while(|strategy| *strategy == current);
-        !talks_about_code && self.pages[0].kind != PageKind::Results && before.all(|strategy| strategy != current)
+        let mut before = self.earlier_runs().map(|run| run.policy()).skip_while(|policy| policy == current);
+        !talks_about_code && self.pages[0].kind != PageKind::Results && before.all(|policy| policy != *current)
     }
 
     /// The chapter's previous contract: the faulty service, if this page shows the fixed one.

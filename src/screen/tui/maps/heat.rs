@@ -9,12 +9,12 @@ use std::iter;
 
 use ratatui::layout::{Rect, Size};
 use retryscope_core::internal::caveat;
+use retryscope_core::internal::spec::RunSpec;
 
 use super::heat_layout::MapAreas;
 use super::work::Task;
 use crate::model::Scenario;
 use crate::search::map::{Axis, Map, PARAMETERS, Parameter};
-use crate::sim::simulate;
 use crate::trace::OutcomeKind;
 use crate::tui::choice::{StepDirection, wrapping_step};
 use crate::tui::clock::ROUND;
@@ -69,6 +69,13 @@ impl HeatMap {
 
     /// Computes a map that fills the screen.
     pub fn open(&mut self, scenario: &Scenario, screen: Size, appearance: Appearance) {
+        self.open_spec(&RunSpec::of(scenario.clone()), screen, appearance);
+    }
+
+    pub(super) fn open_spec(&mut self, spec: &RunSpec, screen: Size, appearance: Appearance) {
+        // A circumstance such as a longer timeout would override the axis of that setting.
+        let spec = spec.flattened();
+        let scenario = spec.plain();
         // The bar, the tabs and the keys have a row each.
         let cells = MapAreas::new(Rect::new(0, 0, screen.width, screen.height.saturating_sub(3))).cells;
         let columns = usize::from(cells.width).clamp(4, COLUMNS_MAX);
@@ -92,7 +99,7 @@ impl HeatMap {
         let bottom_left = (0, map.y.values.len() - 1);
         self.cursor = selected_cell.or(current_cell(&map)).unwrap_or(bottom_left);
         self.task.start(Some(map.clone()), move |publisher| {
-            while advance(&mut map) && publisher.publish(map.clone(), map.progress()) {}
+            while advance(&spec, &mut map) && publisher.publish(map.clone(), map.progress()) {}
             publisher.publish(map.clone(), map.progress());
         });
     }
@@ -126,6 +133,13 @@ impl HeatMap {
         Some(if is_current_run { map.base.clone() } else { map.scenario(column, row) })
     }
 
+    /// The run under the cursor, if the map is that of `current`.
+    pub(in crate::tui) fn chosen_run(&self, current: &RunSpec) -> Option<RunSpec> {
+        let flattened = current.flattened();
+        let chosen = self.chosen()?;
+        Some(if chosen == *flattened.plain() { current.clone() } else { flattened.with(|parts| parts.plain = chosen) })
+    }
+
     /// Cycles the parameter of the x (0) or y (1) axis, skipping the other axis's and any that do not apply.
     pub fn turn(&mut self, axis: usize, direction: StepDirection) {
         let Some(map) = &self.task.latest else { return };
@@ -141,16 +155,18 @@ impl HeatMap {
 
 /// Computes the next cells, and returns whether any remain. A run with a caveat gets no verdict, like one that has too
 /// many events.
-fn advance(map: &mut Map) -> bool {
+fn advance(spec: &RunSpec, map: &mut Map) -> bool {
     let first = map.cells.len();
     let mut counts = map.counts;
-    let has_more = map.advance(CHUNK_CELLS);
+    let has_more = spec.advance_map(map, CHUNK_CELLS);
 
     let columns = map.x.values.len();
     for index in first..map.cells.len() {
         let Some(cell) = map.cells[index] else { continue };
         let has_caveat = cell.kind.is_honest()
-            && simulate(&map.scenario(index % columns, index / columns))
+            && spec
+                .with(|parts| parts.plain = map.scenario(index % columns, index / columns))
+                .simulate()
                 .is_ok_and(|run| caveat::of_run(&run).is_some());
         if has_caveat {
             map.cells[index] = None;

@@ -3,9 +3,11 @@
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
 
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+
 use super::work::{AnyTask, Task};
 use crate::model::Scenario;
-use crate::search::explore::{Exploration, Findings, is_affordable};
+use crate::search::explore::{Exploration, Findings};
 use crate::search::safety::{ExtraRuns, Failure};
 use crate::search::{Bounds, Forbid};
 use crate::trace::OutcomeKind;
@@ -77,7 +79,7 @@ pub struct Search {
     /// Set by the worker before it publishes the complete findings.
     conclusion: Arc<OnceLock<Conclusion>>,
     /// The inputs of the cached search.
-    about: Option<(Scenario, Bounds, usize)>,
+    about: Option<(RunSpec, Bounds, usize)>,
 }
 
 impl Search {
@@ -88,20 +90,24 @@ impl Search {
 
     /// Starts a search, unless its result is cached.
     pub fn open(&mut self, scenario: &Scenario) {
-        let about = Some((scenario.clone(), self.bounds.clone(), self.forbidden));
+        self.open_spec(&RunSpec::of(scenario.clone()));
+    }
+
+    pub(super) fn open_spec(&mut self, spec: &RunSpec) {
+        let about = Some((spec.clone(), self.bounds.clone(), self.forbidden));
         if self.about != about || self.task.is_due() {
             self.about = about;
-            let scenario = scenario.clone();
+            let spec = spec.clone();
             let bounds = self.bounds.clone();
             let (_, forbid) = self.forbids();
             self.conclusion = Arc::default();
             let conclusion = Arc::clone(&self.conclusion);
             self.task.start(None, move |publisher| {
-                if !is_affordable(&scenario, &bounds) {
+                if !spec.is_affordable(&bounds) {
                     publisher.publish(None, (1, 1));
                     return;
                 }
-                let mut search = Exploration::new(&scenario, bounds, forbid.to_vec());
+                let mut search = spec.exploration(bounds, forbid.to_vec());
                 let publish =
                     |search: &Exploration<'_>| publisher.publish(Some(search.findings().clone()), search.progress());
                 while search.advance(CHUNKS, || publisher.is_stopped()) && publish(&search) {}
@@ -142,7 +148,11 @@ impl Search {
 
     /// The smallest counterexample, once the search is complete.
     pub fn counterexample(&self) -> Option<Scenario> {
-        Some(self.conclusion()?.failure.as_ref()?.scenario.clone())
+        Some(self.failing_run()?.nearest().clone())
+    }
+
+    pub(in crate::tui) fn failing_run(&self) -> Option<&RunSpec> {
+        Some(self.conclusion()?.failure.as_ref()?.spec())
     }
 
     /// `None` until the search is complete.

@@ -13,14 +13,13 @@ pub(super) mod result;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::challenge::{offers_rewording, rewording};
+use retryscope_core::internal::challenge::{ChallengeSpec, offers_rewording};
 
 use super::lines::{self, LineBuilder, columns_in};
 use super::outcome::charged;
 use super::{chrome, list, preview};
 use crate::challenge::{Challenge, Kind, facts};
 use crate::model::text::width;
-use crate::sim::simulate;
 use crate::trace::Trace;
 use crate::tui::app::App;
 use crate::tui::challenges::{Challenges, OpenChallenge};
@@ -44,9 +43,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
     let [left, right] = chrome::list_and_description(frame, body, appearance);
     draw_list(frame, left, appearance, challenges);
-    let chosen = challenges.chosen();
-    let lines = description(appearance, chosen, columns_in(right), right.height.into());
-    preview::below(frame, right, appearance, &lines, simulate(&chosen.start()).ok().as_ref());
+    let lines = description(appearance, app.challenges().chosen_spec(), columns_in(right), right.height.into());
+    preview::below(frame, right, appearance, &lines, app.challenges().chosen_spec().start().simulate().ok().as_ref());
 }
 
 enum Row<'a> {
@@ -85,7 +83,8 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challeng
 }
 
 /// The task and its rules, with blank lines if there is room.
-fn description(appearance: Appearance, challenge: &Challenge, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let challenge = spec.challenge();
     let wrap = |role, text: &str| lines::wrapped(appearance, role, text, columns);
     let faults = match challenge.faults.get() {
         1 => "one fault".to_owned(),
@@ -94,24 +93,24 @@ fn description(appearance: Appearance, challenge: &Challenge, columns: usize, ro
     let rules = match challenge.kind {
         Kind::Break if offers_rewording(challenge) => format!("You may inject {faults}, and let the model reword."),
         Kind::Break | Kind::Read => format!("You may inject {faults}."),
-        Kind::Mend if rewording(challenge).is_some() => {
+        Kind::Mend if spec.has_rewording() => {
             format!("Your fix is tested with {faults} per run, and a model that rewords its retries.")
         }
         Kind::Mend => format!("Your fix is tested with {faults} per run."),
     };
     let mut parts = vec![wrap(StyleRole::Title, &challenge.name), wrap(StyleRole::Text, &challenge.ask)];
-    parts.extend(given(challenge).map(|given| wrap(StyleRole::Text, &given)));
+    parts.extend(given(spec).map(|given| wrap(StyleRole::Text, &given)));
     parts.push(wrap(StyleRole::Text, &rules));
     let has_room = parts.iter().map(Vec::len).sum::<usize>() + parts.len() <= rows + 1;
     parts.join(&[Line::default()][..usize::from(has_room)])
 }
 
 /// The ledger and reports that a `read` challenge asks the player to reproduce.
-pub(super) fn given(challenge: &Challenge) -> Option<String> {
-    if challenge.kind != Kind::Read {
+pub(super) fn given(spec: &ChallengeSpec) -> Option<String> {
+    if spec.challenge().kind != Kind::Read {
         return None;
     }
-    let truth = challenge.truth()?;
+    let truth = spec.truth()?;
     let facts: Vec<String> = facts(&truth).iter().map(ToString::to_string).collect();
     Some(format!("Target: {}.", facts.join(", ")))
 }

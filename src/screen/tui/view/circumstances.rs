@@ -5,7 +5,6 @@ use ratatui::text::Line;
 use super::lines::{LineBuilder, best_fit};
 use crate::model::text::{capital, width};
 use crate::tui::app::App;
-use crate::tui::key_kind::rewords;
 use crate::tui::theme::StyleRole;
 use crate::tui::wording;
 
@@ -28,10 +27,10 @@ pub(super) fn line(app: &App, start: &str, columns: usize) -> Option<Line<'stati
 /// The sentence for a comparison in which only some strategies change their arguments, which is no circumstance.
 pub(super) fn unshared_change(app: &App, columns: usize) -> Option<Line<'static>> {
     let grid = app.grid();
-    let changes = |index: &usize| rewords(&grid.strategies[*index]);
+    let changes = |index: &usize| grid.strategies[*index].drift.as_ref().is_some_and(|drift| !drift.args.is_empty());
     let numbers: Vec<String> =
         (0..grid.strategies.len()).filter(changes).map(|index| (index + 1).to_string()).collect();
-    if numbers.is_empty() || grid.circumstances().has_rewording() {
+    if numbers.is_empty() || grid.has_rewording() {
         return None;
     }
     let subject = if numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };

@@ -67,8 +67,12 @@ pub(super) fn headline(app: &App, compare: &Compare) -> String {
         return of_faults(&judged, &all, &once);
     }
     let fault = &app.grid().faults[compare.base().fault];
-    let condition =
-        if fault.plan.is_empty() { "Without a fault".to_owned() } else { format!("Under {}", name_of(fault)) };
+    let condition = match (fault.plan.is_empty(), app.grid().has_circumstances()) {
+        (true, false) => "Without a fault".to_owned(),
+        // The next line names the circumstances.
+        (true, true) => "In this case".to_owned(),
+        (false, _) => format!("Under {}", name_of(fault)),
+    };
     // A false failure and an honest unknown can end with one effect too.
     let is_count_enough = |run: &Judged<'_>| run.kind == OutcomeKind::Right || is_unsafe(run.kind);
     if judged.len() == runs.rows.len() && judged.iter().all(is_count_enough) {

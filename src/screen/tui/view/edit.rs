@@ -4,6 +4,7 @@ mod labels;
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
+use retryscope_core::internal::spec::is_hashed;
 
 use super::lines::{LineBuilder, best_fit, columns_in, extent, lower, paragraph, styled, tail, wrap, wrap_to_rows};
 use super::outcome::charged;
@@ -16,7 +17,6 @@ use crate::model::text::Text;
 use crate::tui::app::App;
 use crate::tui::challenges::OpenChallenge;
 use crate::tui::edit::{Edit, Row, RowKind, shown};
-use crate::tui::key_kind::{is_hashed, rewords};
 use crate::tui::theme::StyleRole;
 use crate::tui::wording;
 
@@ -133,10 +133,11 @@ fn field(app: &App, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> Lin
 
 /// A challenge's player knows the lesson, but not the values of a scenario file.
 fn in_lesson_words(value: String, edit: &Edit) -> String {
-    let strategy = &edit.scenario().strategy;
+    let strategy = &edit.spec().plain().strategy;
     match value.as_str() {
+        "pinned" | "hashed" => format!("{value} key"),
         "per-intent" if is_hashed(strategy) => "hashed key".to_owned(),
-        "per-intent" if rewords(strategy) => "same key, new words".to_owned(),
+        "per-intent" if strategy.drift.is_some() => "same key, new words".to_owned(),
         "per-intent" => wording::key(KeyPolicy::PerIntent).to_owned(),
         "per-attempt" => wording::key(KeyPolicy::PerAttempt).to_owned(),
         "escalate" => "ask a person".to_owned(),
@@ -155,7 +156,7 @@ fn draw_panel(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: O
         (None, Some((challenge, open))) => {
             let task = super::challenges::task(challenge, open);
             lines = vec![super::challenges::status(appearance, challenge, open, app.trace(), columns)];
-            if let Some(given) = super::challenges::given(challenge) {
+            if let Some(given) = super::challenges::given(app.challenges().chosen_spec()) {
                 let facts: Vec<String> = facts(app.trace()).iter().map(ToString::to_string).collect();
                 let yours = format!("Yours:  {}.", facts.join(", "));
                 // The target facts get their rows first.

@@ -42,7 +42,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let title = format!("Challenge  {}", challenge.name);
     let body = chrome::page(frame, area, app, &title, &run::status(app, area.width));
     if open.judged.as_ref().is_some_and(|grade| grade.counterexample.is_some()) {
-        return draw_counterexample(frame, body, app, challenge);
+        return draw_counterexample(frame, body, app);
     }
     let body = chrome::headline(frame, body, app.appearance(), &challenge.ask, ROWS_MIN);
     let scene = Scene::of(app, app.trace());
@@ -64,19 +64,19 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     if rest.height >= STAGE_MIN {
         let heading = format!("This run: {}", wording::faults(&app.trace().scenario().fault.plan));
         chrome::rule(frame, Rect { height: 1, ..rest }, app.appearance(), &[(0, &heading)], Glyph::TeeUp);
-        result::draw_run(frame, lower(rest, 1), app, challenge);
+        result::draw_run(frame, lower(rest, 1), app);
     }
 }
 
 /// The run that breaks a submitted fix takes the place of the code, until a setting changes.
-fn draw_counterexample(frame: &mut Frame<'_>, area: Rect, app: &App, challenge: &Challenge) {
+fn draw_counterexample(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let rest = result::draw_cause(frame, area, app, "Not solved.");
     let mut settings = Setting::ALL.to_vec();
     if usize::from(rest.height) < settings.len() + COUNTEREXAMPLE_ROWS {
         settings = vec![app.challenges().fix_it_setting()];
     }
-    write_all(frame, rest, settings.iter().map(|setting| row(app, challenge, *setting, usize::from(area.width))));
-    result::draw_run(frame, lower(rest, settings.len()), app, challenge);
+    write_all(frame, rest, settings.iter().map(|setting| row(app, *setting, usize::from(area.width))));
+    result::draw_run(frame, lower(rest, settings.len()), app);
 }
 
 /// Draws the settings and the status. Each has a fixed height, so that the code stays in place. Returns the
@@ -88,11 +88,11 @@ fn draw_form(frame: &mut Frame<'_>, area: Rect, app: &App, challenge: &Challenge
     let gap = usize::from(!is_low);
     let text = |role, text: &str, rows| styled(appearance, role, wrap_to_rows(appearance, text, columns, rows));
 
-    write_all(frame, area, Setting::ALL.map(|setting| row(app, challenge, setting, usize::from(area.width))));
+    write_all(frame, area, Setting::ALL.map(|setting| row(app, setting, usize::from(area.width))));
     let mut rest = lower(area, Setting::ALL.len());
     if !is_low {
         let scenario = app.trace().scenario();
-        let explanation = app.challenges().fix_it_setting().value_in(&scenario.strategy).explanation();
+        let explanation = app.challenges().fix_it_setting().value_in(app.spec()).explanation();
         let explanation = scenario.task.effect().reword(explanation);
         paragraph(frame, lower(rest, 1), &text(StyleRole::Text, &explanation, 2).collect::<Vec<_>>());
         rest = lower(rest, 3);
@@ -105,12 +105,11 @@ fn draw_form(frame: &mut Frame<'_>, area: Rect, app: &App, challenge: &Challenge
 }
 
 /// A setting with all its values, or with only the current one if they do not fit.
-fn row(app: &App, challenge: &Challenge, setting: Setting, columns: usize) -> Line<'static> {
+fn row(app: &App, setting: Setting, columns: usize) -> Line<'static> {
     let appearance = app.appearance();
-    let strategy = &app.trace().scenario().strategy;
     let is_selected = setting == app.challenges().fix_it_setting();
-    let current = setting.value_in(strategy);
-    let values = setting.values(challenge, strategy);
+    let current = setting.value_in(app.spec());
+    let values = setting.values(app.challenges().chosen_spec(), app.spec());
     let fits_with = |label: fn(Value) -> String| {
         VALUE_COLUMN + values.iter().map(|value| label(*value).len() + 2).sum::<usize>() <= columns
     };
@@ -141,7 +140,7 @@ fn status(app: &App, challenge: &Challenge, open: &OpenChallenge) -> (StyleRole,
     };
     if grade.score.is_some() {
         let done = app.appearance().glyph(Glyph::Done);
-        let not_tested = format!("Not tested: {}.", untested(challenge, app.trace().scenario()));
+        let not_tested = format!("Not tested: {}.", untested(app.challenges().chosen_spec(), app.spec()));
         let next = if is_fix_without_keys(challenge) {
             "Save the call under its operation ID, so that no repeat is sent.".to_owned()
         } else {

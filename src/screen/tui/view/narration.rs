@@ -121,7 +121,7 @@ fn hint(app: &App, is_alone: bool) -> Option<String> {
 
 /// The first warning about the scenario.
 fn warning(app: &App, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let warnings = app.grid().warnings_without_circumstances(app.trace()).unwrap_or_else(|| app.trace().warnings());
+    let warnings = app.trace().warnings();
     let Some((first, others)) = warnings.split_first() else { return Vec::new() };
     let count = if others.is_empty() { String::new() } else { format!(" (d: {} more)", others.len()) };
     let text = format!("Warning{count}: {first}");

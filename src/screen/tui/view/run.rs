@@ -152,8 +152,7 @@ pub(super) fn status(app: &App, columns: u16) -> String {
 /// `service: stripe-v1`, unless the contract is the default or unknown.
 pub(super) fn contract_label(app: &App, columns: u16) -> Option<String> {
     // The circumstances are named separately.
-    let has_circumstances = !app.grid().circumstances().list().is_empty();
-    let contract = if has_circumstances { &app.grid().base.contract } else { &app.trace().scenario().contract };
+    let contract = &app.spec().plain().contract;
     // A lesson describes its service in its own words.
     if app.lesson().is_some() || !app.trace().knows_contract() || Contract::known().first() == Some(contract) {
         return None;

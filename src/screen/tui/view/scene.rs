@@ -55,8 +55,7 @@ impl<'a> Scene<'a> {
         let until = if app.live.is_some() { app.end_of_run() } else { trace.end() };
         let is_question =
             lesson.is_some_and(|lesson| matches!(lesson.page().kind, PageKind::Question | PageKind::Results));
-        let explored = || app.grid().circumstances().staging(trace.scenario()).unwrap_or(&PLAIN);
-        let staging = lesson.map_or_else(explored, LessonState::staging);
+        let staging = lesson.map_or(&*PLAIN, LessonState::staging);
         Self {
             trace,
             world: Snapshot::at(trace, app.at()),

@@ -40,7 +40,7 @@ struct Choice {
 }
 
 pub(super) fn rows(app: &App) -> u16 {
-    2 + u16::from(!app.grid().circumstances().list().is_empty())
+    2 + u16::from(app.grid().has_circumstances())
 }
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {

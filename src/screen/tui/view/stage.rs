@@ -16,10 +16,9 @@
 //!
 //! # The model's words
 //!
-//! To show that the model rewords its retry, give the scene a [`Staging`](crate::lesson::Staging) whose `model` has one
-//! text for each attempt, such as `description: "March invoice"` and `description: "Bill for March"`. Pass the same
-//! texts for every strategy. If the strategy pins its key, the stage draws its saved [`record`]. Any other strategy
-//! sends the new words only if its scenario has them as `drift`.
+//! The trace has the [`model`]'s calls and the [`harness`]'s steps. Under a rewording, a pinned key's saved [`record`]
+//! is drawn too. A lesson page can replace the model's words with a *script* of its own, which has one text for each
+//! attempt, such as `description: "March invoice"`.
 
 mod agent;
 mod arrows;
@@ -28,6 +27,7 @@ pub(super) mod columns;
 mod diagram;
 mod effect;
 mod gutter;
+mod harness;
 mod label;
 mod ledger;
 mod messages;
@@ -45,12 +45,12 @@ use columns::Columns;
 use diagram::{Diagram, Fit, Request, Row, RowKind, Script};
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
+use retryscope_core::internal::spec::{HasSpec as _, Pin};
 
 use super::Scene;
 use super::lines::{extent, replacing, write};
 use crate::lesson::Pane;
 use crate::model::Time;
-use crate::tui::key_kind::{is_pinned, rewords};
 
 /// The smallest area that shows anything useful.
 const COLUMNS_MIN: u16 = 40;
@@ -93,10 +93,12 @@ impl<'a> Stage<'a> {
         };
         let top = wanted_bottom.min(rows_in_use(&diagram, scene)).saturating_sub(height);
         let gutter = gutter::width(&diagram, scene, area.width);
-        let has_wording = script.calls > 0 || scene.trace.agents().any(|agent| rewords(scene.trace.strategy_of(agent)));
+        let has_wording =
+            script.calls > 0 || scene.trace.agents().any(|agent| model::changes_arguments(scene.trace, agent));
         let columns = if script.has_record {
             Columns::for_record(area, gutter)
-        } else if has_wording {
+        } else if has_wording || scene.trace.spec().key().pin().is_some_and(|pin| pin.key_lifetime != Pin::KEY_LIFETIME)
+        {
             Columns::for_wording(area, gutter)
         } else {
             Columns::new(area, gutter)
@@ -199,8 +201,14 @@ impl<'a> Stage<'a> {
 
 fn script(scene: &Scene<'_>) -> Script {
     let calls = scene.staging.model.len();
-    let is_pinned = scene.trace.observed().is_none() && is_pinned(&scene.trace.scenario().strategy);
-    Script { calls, has_record: calls > 1 && is_pinned, names_operation: false }
+    let spec = scene.trace.spec();
+    let has_retry_of_model = calls > 1 || spec.rewording().is_some();
+    Script {
+        calls,
+        has_retry_of_model,
+        has_record: has_retry_of_model && spec.key().pin().is_some(),
+        names_operation: false,
+    }
 }
 
 /// The rows beyond which the stage does not scroll. A live run, or a part of a long one, has no such end.

@@ -4,14 +4,15 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 use retryscope_core::internal::caveat::{self, Caveat};
-use retryscope_core::internal::circumstance::{Change, Obstacle, Question, Rewording};
+use retryscope_core::internal::circumstance::Rewording;
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::what_if::{Change, Obstacle, Question};
 
 use super::reason;
-use crate::model::{Participants, Scenario};
-use crate::sim::{Simulator, simulate};
+use crate::sim::Simulator;
 use crate::trace::{OutcomeKind, Tally, Trace};
 use crate::tui::compare::{Row, Runs};
-use crate::tui::grid::{Circumstances, Grid};
+use crate::tui::grid::Grid;
 
 #[derive(Clone, Debug)]
 pub(in crate::tui) struct QuestionList {
@@ -32,8 +33,7 @@ pub(in crate::tui) struct QuestionList {
 #[derive(Clone, Debug)]
 pub(in crate::tui) struct Variation {
     pub(in crate::tui) change: Change,
-    pub(in crate::tui) scenario: Scenario,
-    pub(in crate::tui) circumstances: Circumstances,
+    pub(in crate::tui) spec: RunSpec,
     pub(in crate::tui) tally: Tally,
     pub(in crate::tui) kind: OutcomeKind,
     /// The reason why an outcome that looks right or honest is not final.
@@ -66,14 +66,14 @@ impl QuestionList {
         let mut rows = vec![Row::of("original", "the original run", shown.as_ref().unwrap_or(original))];
         self.reason = match &self.answers[index] {
             Ok(variation) => {
-                let changed = Arc::new(simulate(&variation.scenario).expect("the same run was counted"));
+                let changed = Arc::new(variation.spec.simulate().expect("the same run was counted"));
                 rows.push(Row::of("what if", "the changed run", &changed));
                 match variation.caveat {
                     Some(caveat) => caveat.sentences(&changed).join(" "),
                     None => reason::of_run(self.question(), original, &changed),
                 }
             }
-            Err(obstacle) => reason::of_obstacle(self.question(), *obstacle, original),
+            Err(obstacle) => reason::of_obstacle(self.question(), *obstacle),
         };
         let last = rows.len() - 1;
         self.runs = Runs::new(rows, last);
@@ -83,22 +83,21 @@ impl QuestionList {
 /// The original run with the changed run's task, if they differ. A rewording gives words to a task that has none, which
 /// changes its key. Both runs must show that key, or the rewording would seem to have changed it.
 fn with_task_of(variation: &Variation, original: &Trace) -> Option<Arc<Trace>> {
-    let task = &variation.scenario.task;
+    let task = &variation.spec.nearest().task;
     if *task == original.scenario().task {
         return None;
     }
-    let run = simulate(&Scenario { task: task.clone(), ..original.scenario().clone() }).ok()?;
+    let run = original.spec().with(|parts| parts.plain.task = task.clone()).simulate().ok()?;
     (run.kinds() == original.kinds()).then(|| Arc::new(run))
 }
 
 impl Variation {
     fn of(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, Obstacle> {
-        let change = question.change(grid.open(), grid.circumstances().list(), rewording)?;
-        let (scenario, circumstances) = grid.run_after(&change);
-        let tally = Simulator::default().count(&scenario).map_err(|_| Obstacle::TooLarge)?;
-        let kind = tally.worst(&Participants::new(&scenario));
+        let change = question.change(grid.open(), &grid.circumstances(), rewording)?;
+        let spec = grid.run_after(&change);
+        let (tally, kind) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;
         // Only this needs a trace, and a wrong run has no caveat.
-        let caveat = if kind.is_honest() { simulate(&scenario).ok().as_ref().and_then(caveat::of_run) } else { None };
-        Ok(Self { change, scenario, circumstances, tally, kind, caveat })
+        let caveat = if kind.is_honest() { spec.simulate().ok().as_ref().and_then(caveat::of_run) } else { None };
+        Ok(Self { change, spec, tally, kind, caveat })
     }
 }

@@ -3,13 +3,14 @@
 //! Each question has sentences for its usual outcomes. A sentence is used only if the simulated run has the facts that
 //! it states. Any other run gets the explanation that Why gives.
 
-use retryscope_core::internal::circumstance::{Obstacle, Question};
+use retryscope_core::internal::spec::{HasSpec as _, Pin};
+use retryscope_core::internal::steps::StepKind;
+use retryscope_core::internal::what_if::{Obstacle, Question};
 
-use crate::model::strategy::{KeyPolicy, Verify};
-use crate::model::{AgentId, SimDuration};
-use crate::trace::{EventKind, Message, OutcomeKind, Payload, Refusal, Report, Response, Snapshot, Trace};
-use crate::tui::causes::History;
-use crate::tui::key_kind::{is_hashed, is_pinned};
+use super::facts::Facts;
+use crate::model::AgentId;
+use crate::model::strategy::Verify;
+use crate::trace::{EventKind, OutcomeKind, Refusal, Report, Response, Trace};
 
 pub(super) fn of_run(question: Question, original: &Trace, changed: &Trace) -> String {
     let before = Facts(original);
@@ -31,129 +32,19 @@ pub(super) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
     sentence.unwrap_or_else(|| after.explanation())
 }
 
-pub(super) fn of_obstacle(question: Question, obstacle: Obstacle, run: &Trace) -> String {
-    let noun = Facts(run).noun();
+pub(super) fn of_obstacle(question: Question, obstacle: Obstacle) -> String {
     match obstacle {
         Obstacle::AlreadySo if question == Question::Rewording => {
             "In this run, the model already changes its retry.".to_owned()
         }
         Obstacle::AlreadySo => "That is already the case in this run.".to_owned(),
         Obstacle::NoStoredKeys => "This service stores no keys, so none can expire.".to_owned(),
-        Obstacle::HashIncludesId => format!(
-            "Equal arguments give an equal hash, so the second {noun} would be lost. \
-             The simulated hash includes the operation ID, so it cannot show that."
-        ),
+        Obstacle::UndecidedKey => {
+            "The key per-intent could be pinned or hashed. Set the key to \"pinned\" or \"hashed\" to find out."
+                .to_owned()
+        }
         Obstacle::TooLarge => "The changed run would have too many events, faults or agents to simulate.".to_owned(),
         Obstacle::Contradiction => "That change contradicts another setting of this run.".to_owned(),
-    }
-}
-
-/// How a strategy's key differs from one request to the next.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum KeyKind {
-    None,
-    NewPerAttempt,
-    Hashed,
-    Pinned,
-    /// The sentences below do not cover it.
-    Other,
-}
-
-/// What can be said about a finished run. The agent is the first one.
-#[derive(Clone, Copy)]
-struct Facts<'a>(&'a Trace);
-
-impl<'a> Facts<'a> {
-    fn key(self) -> KeyKind {
-        let strategy = &self.0.scenario().strategy;
-        let sdk_drops_key = strategy.transport.as_ref().is_some_and(|sdk| !sdk.repeats_key);
-        match strategy.key {
-            KeyPolicy::None => KeyKind::None,
-            _ if sdk_drops_key => KeyKind::Other,
-            KeyPolicy::PerAttempt => KeyKind::NewPerAttempt,
-            _ if is_hashed(strategy) => KeyKind::Hashed,
-            _ if is_pinned(strategy) => KeyKind::Pinned,
-            _ => KeyKind::Other,
-        }
-    }
-
-    fn noun(self) -> &'a str {
-        &self.0.scenario().task.effect().noun
-    }
-
-    /// The effects of the agent's operation.
-    fn effects(self) -> u16 {
-        self.0.tally().by_task[0]
-    }
-
-    fn is_duplicate(self) -> bool {
-        self.effects() > 1
-    }
-
-    fn kind(self) -> OutcomeKind {
-        self.0.kinds()[0]
-    }
-
-    fn ends_like(self, other: Self) -> bool {
-        (self.effects(), self.kind()) == (other.effects(), other.kind())
-    }
-
-    /// The requests that the agent sent, without the network's copies.
-    fn requests(self) -> impl Iterator<Item = &'a Message> {
-        self.0.messages().filter(|message| {
-            message.agent == AgentId::default() && matches!(message.payload, Payload::Request { copy_of: None, .. })
-        })
-    }
-
-    fn has_retry(self) -> bool {
-        self.requests().nth(1).is_some()
-    }
-
-    /// The agent's attempts that took effect, in the order of the ledger.
-    fn effective_attempts(self) -> Vec<u32> {
-        let own = self.0.ledger().iter().filter(|effect| effect.agent == AgentId::default());
-        let requests = own.filter_map(|effect| Some(self.0.message(effect.request?).payload));
-        requests
-            .filter_map(|sent| if let Payload::Request { attempt, .. } = sent { Some(attempt) } else { None })
-            .collect()
-    }
-
-    /// Whether a retry caused a duplicate, and not only a copy or another agent.
-    fn is_duplicated_by_retry(self) -> bool {
-        let attempts = self.effective_attempts();
-        attempts.iter().any(|attempt| *attempt != attempts[0])
-    }
-
-    fn has_event(self, is_wanted: impl Fn(EventKind) -> bool) -> bool {
-        self.0.events().iter().any(|event| is_wanted(event.what))
-    }
-
-    fn has_replay(self) -> bool {
-        self.0.tally().replays > 0
-    }
-
-    fn has_timeout(self) -> bool {
-        self.0.tally().timeouts > 0
-    }
-
-    /// Whether an agent received such a response while it waited.
-    fn has_received(self, is_wanted: impl Fn(Response) -> bool) -> bool {
-        self.has_event(|event| {
-            let EventKind::Arrived(id) = event else { return false };
-            matches!(self.0.message(id).payload, Payload::Response { answer, .. } if is_wanted(answer))
-        })
-    }
-
-    /// The longest time that a message or the service took.
-    fn longest_delay(self) -> SimDuration {
-        let delays = self.0.messages().filter_map(|message| Some(message.arrives_at()?.since(message.sent_at)));
-        delays.fold(self.0.scenario().contract.processing, SimDuration::max)
-    }
-
-    fn explanation(self) -> String {
-        let world = Snapshot::at(self.0, self.0.end());
-        let explanation = History { trace: self.0, world: &world }.explain();
-        format!("{} {}", explanation.headline, explanation.detail).trim_end().to_owned()
     }
 }
 
@@ -163,47 +54,54 @@ fn restart(run: Facts<'_>) -> Option<String> {
     let is_repeated = attempts.contains(&1) && attempts.contains(&2);
     let verifies = run.0.scenario().strategy.verify != Verify::None;
     let is_prevented = run.effects() == 1 && run.has_replay();
-    Some(match run.key() {
-        KeyKind::None if is_repeated && verifies => {
-            "The restarted agent has forgotten request 1, and it makes no lookup before a first attempt.".to_owned()
-        }
-        KeyKind::None if is_repeated => {
-            format!("The restarted agent has forgotten request 1 and sends it again, which makes another {noun}.")
-        }
-        KeyKind::NewPerAttempt if is_repeated => {
-            "The restarted agent has forgotten request 1, and sends it again with a new key.".to_owned()
-        }
-        KeyKind::Pinned if is_prevented => {
-            "The key was saved before request 1, so the restarted agent sends the same key, and the service acts once."
-                .to_owned()
-        }
-        KeyKind::Hashed if is_prevented => {
-            "The hash survives only because the restarted agent uses the same words as before.".to_owned()
-        }
-        _ => return None,
-    })
+    let sentence = if run.has_no_key() && is_repeated && verifies {
+        "The restarted agent has forgotten request 1, and it makes no lookup before a first attempt.".to_owned()
+    } else if run.has_no_key() && is_repeated {
+        format!("The restarted agent has forgotten request 1 and sends it again, which makes another {noun}.")
+    } else if run.has_key_per_attempt() && is_repeated {
+        "The restarted agent has forgotten request 1, and sends it again with a new key.".to_owned()
+    } else if run.has_hashed_key() && run.has_effects_with(false) {
+        "The restarted model writes the call in other words, so it gets a new hash.".to_owned()
+    } else if run.has_hashed_key() && is_prevented {
+        "The hash survives only because the restarted agent uses the same words as before.".to_owned()
+    } else if run.pin().is_some() && is_prevented {
+        "The key was saved before request 1, so the restarted agent sends the same key, and the service acts once."
+            .to_owned()
+    } else if run.pin().is_some() && run.all_requests() == 1 && run.has_step(|step| step == StepKind::Blocks) {
+        "The call was saved before request 1, so the restarted harness finds it, sends nothing and asks a person."
+            .to_owned()
+    } else {
+        return None;
+    };
+    Some(sentence)
 }
 
 fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
-    let sentence = match after.key() {
-        KeyKind::None => "This strategy sends no key, so the service has none to ignore.",
-        _ if after.effects() == 1 && after.ends_like(before) => {
-            "Only one request reaches the service, so the key has nothing to prevent in this run."
-        }
-        KeyKind::NewPerAttempt | KeyKind::Hashed if after.is_duplicated_by_retry() && after.ends_like(before) => {
-            "The retry has a new key, so it makes no difference whether the service honours keys."
-        }
-        KeyKind::Pinned | KeyKind::Hashed if after.is_duplicated_by_retry() => {
-            "A key helps only if the service honours it. This agent retries anyway, \
-             but the full recipe sends once and asks a person."
-        }
-        _ if after.is_duplicate() && !after.has_retry() && after.0.agents().len() == 1 => {
-            "The network delivers the request twice, and only a service that honours keys can stop that."
-        }
-        _ => return None,
+    if after.has_no_key() {
+        return after
+            .ends_like(before)
+            .then(|| "This strategy sends no key, so the service has none to ignore.".to_owned());
+    }
+    if let Some(pin) = after.pin().filter(|_| after.is_duplicated_by_retry()) {
+        let assumed = format!("The harness assumed that keys last {}, so it resent.", pin.key_lifetime.human());
+        return Some(match after.with_true_lifetime() {
+            Some(result) => format!("{assumed} With a lifetime of 0, it sends once: {result}."),
+            None => format!("{assumed} But a key helps only if the service honours it."),
+        });
+    }
+
+    let sentence = if after.effects() == 1 && after.ends_like(before) && !before.has_replay() {
+        "Only one request reaches the service, so the key has nothing to prevent in this run."
+    } else if after.is_duplicated_by_retry() && after.ends_like(before) && !after.has_effects_with(true) {
+        "The retry has a new key, so it makes no difference whether the service honours keys."
+    } else if after.is_duplicated_by_retry() && after.has_effects_with(true) {
+        "The retry has the same key, but a key helps only if the service honours it."
+    } else if after.is_duplicate() && !after.has_retry() && after.0.agents().len() == 1 {
+        "The network delivers the request twice, and only a service that honours keys can stop that."
+    } else {
+        return None;
     };
-    let is_true = after.key() == KeyKind::None || after.is_duplicate() || !before.has_replay();
-    is_true.then(|| sentence.to_owned())
+    Some(sentence.to_owned())
 }
 
 fn slow_service(run: Facts<'_>) -> Option<String> {
@@ -230,52 +128,68 @@ fn slow_service(run: Facts<'_>) -> Option<String> {
 
 fn rewording(run: Facts<'_>) -> Option<String> {
     const TO_COMPARE: &str = "New words break a hashed key: press Enter and then c.";
-    let strategy = &run.0.scenario().strategy;
-    // The attempts before and after a restart are both first attempts, in the first words.
-    let first_attempts = 1 + u32::from(strategy.crash.is_some());
-    let is_retried =
-        run.requests().any(|sent| matches!(sent.payload, Payload::Request { attempt, .. } if attempt > first_attempts));
-    Some(match run.key() {
-        _ if !is_retried => "The model writes no retry in this run, so it has nothing to reword.".to_owned(),
-        KeyKind::Pinned => {
-            "The harness resends the saved key with the first arguments, so the new words are never sent.".to_owned()
-        }
-        KeyKind::Hashed if run.is_duplicated_by_retry() => {
-            "New words make a new hash, so the service sees a new key.".to_owned()
-        }
-        KeyKind::None if run.is_duplicated_by_retry() => {
-            format!("Without a key, a retry looks new in any words. {TO_COMPARE}")
-        }
-        KeyKind::NewPerAttempt if run.is_duplicated_by_retry() => {
-            format!("With a new key, a retry looks new in any words. {TO_COMPARE}")
-        }
-        _ => return None,
-    })
+    let task = &run.0.scenario().task;
+    if !run.has_step(|step| matches!(step, StepKind::Called(args) if *run.0.args(args) != task.args)) {
+        return Some("The model writes no retry in this run, so it has nothing to reword.".to_owned());
+    }
+
+    let has_new_words =
+        run.is_duplicated_by_retry() && run.0.ledger().iter().any(|effect| *run.0.args_of(effect) != task.args);
+    let sentence = if run.has_step(|step| matches!(step, StepKind::Refuses(_))) {
+        "This harness counts those words as material, so it asks a person. State `material` to let it resend."
+            .to_owned()
+    } else if run.pin().is_some() && run.all_requests() > 1 {
+        "The harness resends the saved key with the first arguments, so the new words are never sent.".to_owned()
+    } else if run.pin().is_some() {
+        "The harness finds the call by its operation ID, whatever its words, and sends nothing more.".to_owned()
+    } else if run.has_hashed_key() && run.has_effects_with(false) {
+        "New words make a new hash, so the service sees a new key.".to_owned()
+    } else if run.has_no_key() && has_new_words {
+        format!("Without a key, a retry looks new in any words. {TO_COMPARE}")
+    } else if run.has_key_per_attempt() && has_new_words {
+        format!("With a new key, a retry looks new in any words. {TO_COMPARE}")
+    } else {
+        return None;
+    };
+    Some(sentence)
 }
 
 fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     let retention = after.0.scenario().contract.retention.limit()?.human();
     let is_same = after.ends_like(before);
-    Some(match after.key() {
-        KeyKind::None => "This strategy sends no key, so none can expire.".to_owned(),
-        _ if is_same && !after.has_retry() && after.has_replay() => {
+    if after.has_no_key() {
+        return Some("This strategy sends no key, so none can expire.".to_owned());
+    }
+    if is_same && !after.has_retry() {
+        return Some(if after.has_replay() {
             format!(
                 "The agent does not retry, and the repeat arrives within the {retention} for which the key is kept."
             )
-        }
-        _ if is_same && !after.has_retry() => "The agent does not retry, so no retry can be too late.".to_owned(),
-        KeyKind::NewPerAttempt | KeyKind::Hashed if is_same && after.is_duplicated_by_retry() => {
-            "The retry has a new key, so it makes no difference how long the first key is kept.".to_owned()
-        }
-        KeyKind::Pinned | KeyKind::Hashed if after.is_duplicated_by_retry() && !before.is_duplicate() => {
-            let is_overtaken = after.effective_attempts().last() == Some(&1);
-            let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
-            format!(
-                "The service forgets the key after {retention}, so {repeat} looks new. \
-                 Unlike this agent, the full recipe stops in time and asks a person."
-            )
-        }
-        _ => return None,
+        } else {
+            "The agent does not retry, so no retry can be too late.".to_owned()
+        });
+    }
+    if !after.is_duplicated_by_retry() {
+        return None;
+    }
+    if is_same && !after.has_effects_with(true) {
+        return Some("The retry has a new key, so it makes no difference how long the first key is kept.".to_owned());
+    }
+    if before.is_duplicate() || !after.has_effects_with(true) {
+        return None;
+    }
+
+    let is_overtaken = after.effective_attempts().last() == Some(&1);
+    let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
+    let forgets = format!("The service forgets the key after {retention}, so {repeat} looks new.");
+    let Some(pin) = after.pin() else { return Some(forgets) };
+    let assumed = pin.key_lifetime.human();
+    Some(match after.with_true_lifetime() {
+        Some(result) => format!(
+            "The harness assumed that keys last {assumed}, but after {retention} {repeat} looks new. With the true \
+             lifetime: {result}."
+        ),
+        None => format!("The harness assumed that keys last {assumed}. {forgets}"),
     })
 }
 
@@ -284,10 +198,19 @@ fn second_operation(run: Facts<'_>) -> Option<String> {
     let second = run.0.agents().last()?;
     let id = &run.0.task_of(second).id;
     let first_id = &run.0.scenario().task.id;
-    if run.0.kinds()[second.index()] != OutcomeKind::Right {
+    let effects = run.0.ledger().iter().filter(|effect| effect.agent == second && effect.request.is_some()).count();
+    if effects == 0 && run.has_hashed_key() && run.has_replay() {
+        return Some(format!(
+            "Equal arguments give an equal hash, so the service takes {id} for a retry of {first_id}, and its {noun} is lost."
+        ));
+    }
+    if effects != 1 {
         return None;
     }
-    Some(if run.key() == KeyKind::Pinned {
+
+    Some(if run.pin().is_some_and(Pin::sends_once) {
+        format!("{id} has its own operation ID, so the harness sends it, although the arguments are equal.")
+    } else if run.pin().is_some() {
         format!(
             "{id} has its own operation ID, so it gets its own key and its own {noun}, although the arguments are equal."
         )
@@ -304,18 +227,20 @@ fn second_worker(run: Facts<'_>) -> Option<String> {
     let worker = run.0.agents().last()?;
     let has_effect = |agent| run.0.ledger().iter().any(|effect| effect.agent == agent && effect.request.is_some());
     let both_have_effect = has_effect(AgentId::default()) && has_effect(worker);
-    let sentence = match run.key() {
-        KeyKind::None if both_have_effect => {
-            "Neither worker knows of the other, and without a key, the service acts for both."
-        }
-        KeyKind::NewPerAttempt if both_have_effect => "Each worker makes its own keys, so the service acts for both.",
-        KeyKind::Pinned if run.effects() == 1 => {
-            "Both workers find the same key under the operation ID, so the service acts only once."
-        }
-        KeyKind::Hashed if run.effects() == 1 => {
-            "The two hashes are equal only because both workers use exactly the same words."
-        }
-        _ => return None,
+    let sentence = if run.has_no_key() && both_have_effect {
+        "Neither worker knows of the other, and without a key, the service acts for both."
+    } else if run.has_key_per_attempt() && both_have_effect {
+        "Each worker makes its own keys, so the service acts for both."
+    } else if run.has_hashed_key() && both_have_effect && run.has_effects_with(false) {
+        "Each worker's model has its own words, so the two hashes differ, and the service acts for both."
+    } else if run.has_hashed_key() && run.effects() == 1 && run.0.spec().rewording().is_none() {
+        "The two hashes are equal only because both workers use exactly the same words."
+    } else if run.pin().is_some() && run.effects() == 1 && run.all_requests() == 1 {
+        "The second worker finds the first one's request in the record, so it waits and sends nothing."
+    } else if run.pin().is_some() && run.effects() == 1 {
+        "Both workers find the same key under the operation ID, so the service acts only once."
+    } else {
+        return None;
     };
     Some(sentence.to_owned())
 }
@@ -394,9 +319,14 @@ fn lost_request(run: Facts<'_>) -> Option<String> {
     }
     let retry = format!("Request 1 never arrives, so the retry makes the only {}.", run.noun());
     let verifies = run.0.scenario().strategy.verify != Verify::None;
-    Some(match run.key() {
-        KeyKind::None if verifies => format!("{retry} But to the lookup, a late request looks the same."),
-        KeyKind::None | KeyKind::NewPerAttempt => format!("{retry} That is luck: a lost response looks the same."),
-        _ => retry,
+    Some(if run.has_no_key() && verifies {
+        format!("{retry} But to the lookup, a late request looks the same.")
+    } else if run.has_no_key()
+        || run.has_key_per_attempt()
+        || (run.has_hashed_key() && run.0.spec().rewording().is_some())
+    {
+        format!("{retry} That is luck: a lost response looks the same.")
+    } else {
+        retry
     })
 }

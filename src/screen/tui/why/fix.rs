@@ -1,5 +1,6 @@
 //! The fix that Why writes and plays.
 
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::internal::{fix, recipe};
 
 use crate::model::{Contract, Scenario, Strategy, Text};
@@ -10,16 +11,16 @@ use crate::tui::causes::History;
 pub(super) struct Fix {
     /// The three lines of `Why::said`.
     pub(super) text: String,
-    pub(super) scenario: Scenario,
+    pub(super) spec: RunSpec,
 }
 
 pub(super) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
     if history.trace.observed().is_some() {
         return for_recording(history, duplicate);
     }
-    let fix = fix::find(history.trace.scenario())?;
+    let fix = fix::find(history.trace.spec())?;
     let text = [&fix.needed.join(" "), &fix.further.join(" "), fix.condition].join("\n");
-    Some(Fix { text, scenario: fix.scenario })
+    Some(Fix { text, spec: fix.spec })
 }
 
 /// A real client's settings are unknown, so it gets the recipe itself, and a simulated client plays that.
@@ -32,21 +33,21 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let name = if same_numbers { pinned.name.clone() } else { Text::new("pinned-key") };
     let strategy =
         Strategy { name, max_attempts: own.max_attempts, timeout: own.timeout, backoff: own.backoff, ..pinned };
-    let fix = fix::find(&Scenario { strategy, ..recorded.clone() })?;
+    let fix = fix::find(&RunSpec::of(Scenario { strategy, ..recorded.clone() }).with_record())?;
     let had_one_key = duplicate.is_some_and(|duplicate| {
         duplicate.key.is_some() && history.original_of(duplicate).is_some_and(|original| original.key == duplicate.key)
     });
     let changes = [fix.needed, fix.further].concat().join(" ");
-    let mut scenario = fix.scenario;
+    let mut spec = fix.spec;
     let [action, rest, condition] = if !recorded.contract.stores_keys() && !fix.changes_service {
         ["Send once.", recipe::STEPS[3], fix.condition]
     } else if !changes.is_empty() {
         [changes.as_str(), if had_one_key { "" } else { recipe::SUMMARY }, fix.condition]
     } else if had_one_key {
-        let own = &scenario.contract;
+        let own = &spec.plain().contract;
         let standard = Contract { processing: own.processing, ledger: own.ledger.clone(), ..Contract::default() };
         let name = if standard == Contract::default() { standard.name.clone() } else { Text::new("fixed") };
-        scenario.contract = Contract { name, ..standard };
+        spec = spec.with(|parts| parts.plain.contract = Contract { name, ..standard });
         [
             "The service must save each key atomically with its effect, and keep it.",
             "",
@@ -57,5 +58,5 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     } else {
         [recipe::SUMMARY, recipe::STEPS[3], fix.condition]
     };
-    Some(Fix { text: [action, rest, condition].join("\n"), scenario })
+    Some(Fix { text: [action, rest, condition].join("\n"), spec })
 }

@@ -11,6 +11,7 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::notes_view;
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::lesson::{challenge_about, quiz_about};
+use retryscope_core::internal::spec::HasSpec as _;
 use serde_json::json;
 
 use super::navigation::QUIZ;
@@ -138,7 +139,7 @@ fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
     ] {
         let mut reworded = 0;
         each_page(start(LessonState::of_talk(Talk::from_json(&full_text(&sms(body))).expect("a lesson"))), |app| {
-            let is_reworded = app.lesson_state().staging().model.len() > 1 && app.at() == app.trace().end();
+            let is_reworded = app.trace().spec().rewording().is_some() && app.at() == app.trace().end();
             for size in [SIZE, (120, 40)].into_iter().filter(|_| is_reworded) {
                 let stage = Stage::of(app, size);
                 let agent = stage.agent();
@@ -170,7 +171,7 @@ fn the_changed_words_of_a_long_rewording_are_visible() {
     let own = retryscope_core::internal::lesson::full_text_with_drift(&sms(&format!("{opening} tomorrow")), &drift);
     let mut pages = 0;
     each_page(start(LessonState::of_talk(Talk::from_json(&own.text).expect("a lesson"))), |app| {
-        if app.lesson_state().staging().model.len() > 1 && app.at() == app.trace().end() {
+        if app.trace().spec().rewording().is_some() && app.at() == app.trace().end() {
             let shown = screen(app);
             assert!(shown.contains("…tomorrow") && shown.contains("…within a day"), "{shown}");
             pages += 1;

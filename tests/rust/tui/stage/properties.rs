@@ -68,8 +68,18 @@ static VOCABULARY: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     let folder = support::repository("src/screen/tui/view/stage");
     let literal = Regex::new(r#""[^"\n]*""#).expect("a pattern");
     let mut vocabulary = BTreeSet::new();
-    let own = ["agent.rs", "arrows.rs", "calls.rs", "effect.rs", "ledger.rs", "messages.rs", "model.rs", "timers.rs"];
-    for file in own.into_iter().chain(["../../../../core/internal/names.rs"]) {
+    let own = [
+        "agent.rs",
+        "arrows.rs",
+        "calls.rs",
+        "effect.rs",
+        "harness.rs",
+        "ledger.rs",
+        "messages.rs",
+        "model.rs",
+        "timers.rs",
+    ];
+    for file in own.into_iter().chain(["../../../../core/trace/names.rs"]) {
         let source = std::fs::read_to_string(folder.join(file)).expect("a source file");
         vocabulary.extend(literal.find_iter(&source).flat_map(|found| words(found.as_str())).map(str::to_owned));
     }

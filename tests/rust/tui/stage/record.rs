@@ -16,7 +16,14 @@ const WORDS: [&str; 2] = ["subject: \"Chairs for Berlin\"", "subject: \"Berlin: 
 fn page(strategy: &Value, fault: &str) -> App {
     let task = json!({ "id": "po-31", "tool": "order", "args": { "quantity": 40, "subject": "Chairs for Berlin" } });
     let run = json!({ "task": task, "strategy": strategy, "fault": fault });
-    present(&json!([{ "run": run, "at": "end", "model": WORDS, "headline": "A page." }]), Appearance::default())
+    let mut beat = json!({ "run": run, "at": "end", "headline": "A page." });
+    if strategy["key"] == "pinned" {
+        beat["run"]["whatIf"] = json!([{ "model-rewords": { "retry": { "subject": "Berlin: chairs" } } }]);
+    } else {
+        // Earlier lessons state the words only in a script.
+        beat["model"] = json!(WORDS);
+    }
+    present(&json!([beat]), Appearance::default())
 }
 
 fn count(entries: &[String], part: &str) -> usize {
@@ -25,7 +32,7 @@ fn count(entries: &[String], part: &str) -> usize {
 
 #[test]
 fn any_strategy_that_pins_its_key_saves_once_and_resends_the_first_words_under_any_fault() {
-    let own = json!({ "name": "mine", "key": "per-intent", "maxAttempts": 2 });
+    let own = json!({ "name": "mine", "key": "pinned", "material": ["quantity"], "maxAttempts": 2 });
     for fault in Fault::all() {
         let app = page(&own, &fault.name);
         let retries = usize::from(Snapshot::at(app.trace(), app.at()).attempts().len() > 1);
@@ -68,7 +75,12 @@ fn the_record_stays_inside_its_column_at_any_size() {
     for columns in (44..=130).step_by(3) {
         for rows in [16, 18, 24, 40] {
             let buffer = paint(&app, (columns, rows));
-            Stage::on(&buffer).assert_borders_intact(&buffer);
+            let stage = Stage::on(&buffer);
+            stage.assert_borders_intact(&buffer);
+            let edges = [['┏', '┓'], ['┗', '┛']];
+            let is_closed =
+                |entry: &String| edges.iter().all(|[left, right]| entry.contains(*left) == entry.contains(*right));
+            assert!(stage.agent().iter().all(is_closed) && count(&stage.agent(), "┛") > 0, "{}", stage.screen);
         }
     }
 }

@@ -6,11 +6,12 @@ use retryscope::trace::{EventKind, Trace};
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::PageKind;
 use retryscope::tui::theme::Appearance;
-use retryscope_core::internal::circumstance::{Circumstance, apply, hashed_key, is_hashed};
+use retryscope_core::internal::circumstance::CircumstanceKind;
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, Policy, RunSpec, is_hashed};
 
 use super::ask;
 use crate::tui::lesson::{each_page, lesson, page_where};
-use crate::tui::paint::{app, case, open, paint, press, press_unchecked, screen, text};
+use crate::tui::paint::{app, case, open, open_spec, paint, press, press_unchecked, screen, text};
 
 fn charges(app: &App) -> Vec<usize> {
     app.visible_runs().iter().map(|run| run.ledger().len()).collect()
@@ -44,12 +45,13 @@ fn the_lessons_rewording_happens_to_every_strategy() {
 
 #[test]
 fn the_pinned_keys_page_keeps_its_rewording_although_nothing_new_is_sent() {
-    let mut app = page_where(|lesson| {
-        let model = &lesson.staging().model;
-        model.len() > 1 && model[0] != model[1] && lesson.beat().scenario.strategy.drift.is_none()
-    });
+    let mut app = lesson();
+    while app.trace().spec().key().pin().is_none() || app.trace().spec().rewording().is_none() {
+        press(&mut app, "→");
+    }
+    press_unchecked(&mut app, "> <");
     press(&mut app, "Esc 5");
-    assert!(is_hashed(&app.trace().scenario().strategy));
+    assert!(*app.trace().spec().key() == KeySource::Hashed);
     assert_eq!(charges(&app), [2]);
 }
 
@@ -101,23 +103,28 @@ fn another_amount_is_no_rewording_and_compare_says_which_run_has_it() {
 }
 
 #[test]
-fn a_second_purchase_leaves_out_the_hashed_key_which_cannot_be_simulated() {
+fn the_hashed_key_loses_a_second_purchase() {
     let mut app = reworded_retry();
     press(&mut app, "Esc 4");
     ask(&mut app, 6);
-    assert_eq!(app.grid().strategies, Strategy::presets());
+    assert_eq!(charges(&app), [2]);
+    press(&mut app, "5");
+    assert_eq!(app.trace().spec().key(), &KeySource::Hashed);
+    assert_eq!(app.trace().charged(), "2/0");
 }
 
 #[test]
 fn a_rewording_goes_by_the_fields_of_a_strategy_and_not_by_its_name() {
+    let lost_response = RunSpec::of(case("03"));
     let [.., pinned] = Strategy::presets();
-    for (strategy, name, charges) in [(pinned, "hashed-key", 1), (hashed_key(), "pinned-intent-key", 2)] {
-        let strategy = Strategy { name: Text::new(name), ..strategy };
-        let scenario = Scenario { strategy, ..case("03") };
-        let rewording = [Circumstance::rewording(&scenario.task)];
-        let reworded = apply(&scenario, &rewording);
-        assert_eq!(open(&reworded, Appearance::default()).trace().ledger().len(), charges, "{name}");
-        assert_eq!(apply(&reworded, &rewording), reworded);
+    let pinned = lost_response.with_column(&pinned).policy();
+    for (mut policy, name, charges) in [(pinned, "hashed-key", 1), (Policy::hashed(), "pinned-intent-key", 2)] {
+        policy.strategy.name = Text::new(name);
+        let reworded = lost_response.with(|parts| {
+            parts.set_policy(policy);
+            parts.add(CircumstanceKind::Rewording.usual(&parts.plain));
+        });
+        assert_eq!(open_spec(&reworded).trace().ledger().len(), charges, "{name}");
     }
 }
 

@@ -9,24 +9,24 @@ use retryscope::trace::{Report, Trace};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::PageKind;
 use retryscope::tui::theme::Appearance;
-use retryscope_core::internal::circumstance::hashed_key;
+use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 
 use super::{ask, select};
 use crate::support::generators::{sensible, times};
 use crate::tui::lesson::{each_page, first_question, lesson};
 use crate::tui::paint::{
-    SIZE, app, open, paint, press, press_in_vain, press_unchecked, row, sampled, screen, text, words,
+    SIZE, app, open, open_spec, paint, press, press_in_vain, press_unchecked, row, sampled, screen, text, words,
 };
 
 /// The charges under lost-ack and late-commit, for naive retry, verify then retry, a new key per attempt, the hashed
-/// key and the pinned key. F is the report "failed", U is "unknown", and a dash is a run that cannot be shown.
+/// key and the pinned key. F is the report "failed", U is "unknown".
 const OUTCOMES: [&str; 12] = [
     "2/2      2/2      2/2      1/1    1/1",
     "2/2      1/2      2/2      2/2    2/2",
     "3F/3F    2/3      3F/3F    1U/1U  1U/1U",
     "2/2      1/2      2/2      2/2    1/1",
     "2/2      1/2      2/2      2/2    2/2",
-    "2+1/2+1  1+1/2+1  2+1/2+1  -/-    1+1/1+1",
+    "2+1/2+1  1+1/2+1  2+1/2+1  1+0/1+0  1+1/1+1",
     "3/3      2/2      3/3      1/1    1/1",
     "2/3      1/2      2/3      1U/1U  1U/1U",
     "2/1      1/1      2/1      1/1    1/1",
@@ -48,28 +48,23 @@ fn outcome(run: &Trace) -> String {
     counts.join("+") + report
 }
 
-fn open_run(strategy: &Strategy, fault: &str) -> App {
-    open(&Scenario::new(strategy.clone(), Fault::preset(fault).expect("a fault")), Appearance::default())
+/// The four columns of the summary, with the hashed key before the pinned one.
+fn columns() -> [RunSpec; 5] {
+    let first = RunSpec::of(Scenario::presets().next().expect("a run"));
+    let [naive, verify, new_key, pinned] = Strategy::presets().map(|strategy| first.with_column(&strategy));
+    [naive, verify, new_key, first.with(|parts| parts.set_policy(Policy::hashed())), pinned]
 }
 
 #[test]
 fn each_question_opens_the_run_that_its_row_announces() {
-    let [naive, verify, new_key, pinned] = Strategy::presets();
-    let strategies = [naive, verify, new_key, hashed_key(), pinned];
     for (expected, number) in OUTCOMES.iter().zip(1..) {
-        for (expected, strategy) in expected.split_whitespace().zip(&strategies) {
+        for (expected, column) in expected.split_whitespace().zip(columns()) {
             for (expected, fault) in expected.split('/').zip(["lost-ack", "late-commit"]) {
-                let mut app = open_run(strategy, fault);
+                let mut app = open_spec(&column.under(Fault::preset(fault).expect("a fault")));
                 select(&mut app, number);
                 let list = screen(&app);
                 let line = list.lines().find(|line| line.starts_with('▸')).expect("a selection");
                 let announced = line.split('│').next().expect("a row").trim_end();
-                if expected == "-" {
-                    assert!(announced.ends_with("not shown") && list.contains("cannot be shown"), "{list}");
-                    press_in_vain(&mut app, "Enter");
-                    continue;
-                }
-
                 let shown = expected.replace('F', ", failed").replace('U', ", unknown");
                 assert!(announced.ends_with(&format!(" {shown}")), "{shown}\n{list}");
                 press(&mut app, "Enter");
@@ -80,7 +75,7 @@ fn each_question_opens_the_run_that_its_row_announces() {
                 );
                 let stage = screen(&app);
                 assert!(!stage.contains("Warning") && !stage.contains("service:"), "{stage}");
-                assert_eq!(app.trace().scenario().check(), Ok(()));
+                assert_eq!(app.trace().spec().check(), Ok(()));
             }
         }
     }
@@ -107,7 +102,7 @@ fn every_answer_about_the_16_runs_is_shown_whole() {
     let mut answers = String::new();
     for scenario in Scenario::presets() {
         writeln!(answers, "{} under {}", scenario.strategy.title(), scenario.fault.name).expect("a string");
-        let mut app = open(&scenario, Appearance::default());
+        let mut app = open_spec(&RunSpec::of(scenario.clone()).with_column(&scenario.strategy));
         press(&mut app, "x");
         for _ in 0..12 {
             let [small, large] = [SIZE, (120, 40)].map(|size| answer(&app, size));
@@ -184,7 +179,7 @@ fn a_rewording_shows_the_same_pinned_key_in_both_runs() {
 
 #[test]
 fn why_plays_the_recipe_if_keys_are_ignored_or_expire() {
-    for (number, fix) in [(2, "Send once."), (5, "Stop after 1 attempt, before the key expires")] {
+    for (number, fix) in [(2, "State the key lifetime: it is 0 s"), (5, "State the key lifetime: after 20 s")] {
         for fault in ["lost-ack", "late-commit"] {
             let mut app = app("pinned-intent-key", fault, Appearance::default());
             ask(&mut app, number);
@@ -206,7 +201,7 @@ fn a_second_question_adds_to_the_first_and_esc_takes_one_back() {
     let first = screen(&app);
     ask(&mut app, 7);
     assert!(screen(&app).contains("the service ignores keys and two workers take the task"), "{}", screen(&app));
-    assert_eq!(outcome(app.trace()), "3");
+    assert_eq!(outcome(app.trace()), "2");
 
     select(&mut app, 2);
     assert!(screen(&app).contains("already so"), "{}", screen(&app));
@@ -267,7 +262,7 @@ fn a_run_that_a_request_after_the_horizon_would_spoil_gets_no_tick() {
 fn a_question_that_makes_the_run_too_long_says_so() {
     let file = r#"{"strategy": {"key": "none", "maxAttempts": 1000, "timeout": "1s"}, "fault": "none"}"#;
     let mut app = open(&Scenario::from_json(file).expect("a scenario"), Appearance::default());
-    for number in [7, 11] {
+    for number in [6, 7] {
         select(&mut app, number);
         assert!(answer(&app, SIZE).contains("too many events, faults or agents"), "{}", screen(&app));
         press(&mut app, "Esc");
@@ -279,10 +274,10 @@ fn assert_every_question_works(scenario: &Scenario) {
     let mut app = open(scenario, Appearance::default());
     for number in 1..=12 {
         select(&mut app, number);
-        let shown = app.visible_runs().get(1).map(|run| run.scenario().clone());
+        let shown = app.visible_runs().get(1).map(|run| run.spec().clone());
         press_unchecked(&mut app, "Enter");
         if let Some(shown) = shown {
-            assert_eq!((app.screen, app.trace().scenario()), (Screen::Run, &shown), "question {number}");
+            assert_eq!((app.screen, app.trace().spec()), (Screen::Run, &shown), "question {number}");
             assert_eq!(shown.check(), Ok(()), "question {number}");
         }
         press(&mut app, "Esc");

@@ -4,9 +4,9 @@ use proptest::prelude::*;
 use proptest::strategy::Strategy as _;
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Fault, Scenario, Strategy, gallery};
-use retryscope::sim::simulate;
 use retryscope::trace::{Event, EventKind, OutcomeKind, Refusal};
 use retryscope::tui::view::caption_text;
+use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use serde_json::{Value, json};
 
 use crate::support::generators::{sensible, times};
@@ -23,15 +23,31 @@ const REACTIONS: [(&str, &str); 5] = [
 fn follow_in_client(fix: &str, strategy: &mut Value) {
     let says = |words: &str| fix.contains(words);
     let mut removed = Vec::new();
-    let is_pinned = strategy["key"] == "per-intent" && strategy["drift"]["keyFollows"] != true;
-    if says("Pin the key") && !is_pinned {
-        strategy["key"] = json!("per-intent");
-        removed.push("drift");
-        if let Some(crash) = strategy.get_mut("crash") {
-            crash["key"] = json!("kept");
+    let sends_once = says("send it once") || says("it is 0 s here");
+    if (says("Pin the key") || says("Save the key") || sends_once) && strategy["key"] != "pinned" {
+        strategy["key"] = json!("pinned");
+        if strategy["drift"]["args"] == json!({}) {
+            removed.push("drift");
+        }
+        for (pointer, value) in [("/drift/keyFollows", json!(false)), ("/crash/key", json!("kept"))] {
+            strategy.pointer_mut(pointer).into_iter().for_each(|field| *field = value.clone());
         }
     }
-    removed.extend((says("Pin the first arguments") || says("Send once")).then_some("drift"));
+    if let Some((_, rest)) = fix.split_once("State the key lifetime: after ") {
+        let parts: Vec<&str> = rest.split(", the harness").next().expect("a time").split(' ').collect();
+        let unit = |unit| {
+            [("ms", 1.0), ("s", 1e3), ("min", 6e4), ("h", 36e5), ("d", 864e5)]
+                .into_iter()
+                .find(|(name, _)| *name == unit)
+        };
+        let ms = parts
+            .chunks(2)
+            .map(|part| part[0].replace(',', "").parse::<f64>().expect("a number") * unit(part[1]).expect(rest).1);
+        strategy["keyLifetime"] = json!(format!("{:.0}ms", ms.sum::<f64>()));
+    }
+    if sends_once {
+        strategy["keyLifetime"] = json!("0s");
+    }
     removed.extend(says("Turn off the SDK").then_some("transport"));
     removed.extend((says("Drop the cache") && strategy["memo"] == "by-arguments").then_some("memo"));
     if says(if strategy["verify"] == "by-key" { "Drop the lookup by key." } else { "Drop the lookup." })
@@ -42,11 +58,8 @@ fn follow_in_client(fix: &str, strategy: &mut Value) {
     let guesses = |value: &Value| *value == "fail" || *value == "completed";
     let edits = [
         (says("SDK's retries send the same key"), "/transport/repeatsKey", json!(true)),
-        (says("Record the call"), "/crash/progress", json!("kept")),
         (says("Back off for only 1 s"), "/backoff", json!("1s")),
-        (says("Send no key"), "/key", json!("none")),
-        (says("Send once"), "/maxAttempts", json!(1)),
-        (says("Send once") || says("After the last attempt, report unknown"), "/onExhausted", json!("escalate")),
+        (sends_once || says("After the last attempt, report unknown"), "/onExhausted", json!("escalate")),
         (
             says("Stop if the key or the arguments are refused") && strategy["onRefused"] == "retry",
             "/onRefused",
@@ -80,14 +93,19 @@ fn follow_in_client(fix: &str, strategy: &mut Value) {
     strategy.as_object_mut().expect("an object").retain(|name, _| !removed.contains(&name.as_str()));
 }
 
-/// The settings of a scenario without their names, after making the changes that `fix` describes.
-fn followed(scenario: &Scenario, fix: &str) -> (Vec<Strategy>, Contract) {
-    let others = scenario.others.iter().filter_map(|other| other.strategy.as_ref());
-    let strategies = std::iter::once(&scenario.strategy).chain(others).map(|strategy| {
-        let mut strategy = serde_json::to_value(strategy).expect("JSON");
+/// The settings of a run without their names and material arguments, after making the changes that `fix` describes.
+fn followed(run: &RunSpec, fix: &str) -> (Vec<Policy>, Contract) {
+    let scenario = run.nearest();
+    let mut file = run.flattened().to_expanded_json();
+    let mut strategies = vec![file["strategy"].take()];
+    strategies
+        .extend(file["others"].as_array().into_iter().flatten().filter_map(|other| other.get("strategy").cloned()));
+    let strategies = strategies.into_iter().map(|mut strategy| {
         follow_in_client(fix, &mut strategy);
         strategy["name"] = json!("any");
-        serde_json::from_value(strategy).expect("a strategy")
+        strategy.as_object_mut().expect("an object").remove("material");
+        let alone = json!({ "task": scenario.task, "strategy": strategy, "fault": "none", "contract": { "reads": { "byKey": true } } });
+        RunSpec::from_json(&alone.to_string()).expect("a strategy").policy()
     });
     let mut contract = serde_json::to_value(&scenario.contract).expect("JSON");
     let duties = [
@@ -122,12 +140,16 @@ fn assert_fix_is_true(scenario: &Scenario) -> bool {
     assert!(fix.lines().take(2).all(|line| shown.contains(line)), "{fix}\n{}", screen(&app));
     press_unchecked(&mut app, "Enter");
     let played = app.trace().scenario();
-    assert_eq!(followed(played, ""), followed(scenario, &fix), "{fix}");
+    assert_eq!(followed(app.trace().spec(), ""), followed(&RunSpec::of(scenario.clone()), &fix), "{fix}");
     assert_eq!((&played.fault.plan, &played.task), (&scenario.fault.plan, &scenario.task));
-    let run = simulate(played).expect("a short run");
+    let run = app.trace().spec().simulate().expect("a short run");
     let passes_check = run.unmet_expectations().is_empty() && run.worst() == OutcomeKind::Right;
     assert!(passes_check || run.worst() == OutcomeKind::HonestUnknown, "{:?} after {fix}", run.worst());
-    assert!(played.warnings().iter().all(|warning| !warning.contains("is called")), "{:?}", played.warnings());
+    assert!(
+        app.trace().spec().warnings().iter().all(|warning| !warning.contains("is called")),
+        "{:?}",
+        app.trace().spec().warnings()
+    );
     true
 }
 

@@ -2,19 +2,18 @@
 
 use std::time::Duration;
 
-use retryscope_core::internal::circumstance::Circumstance;
+use retryscope_core::internal::lesson::versus_run;
+use retryscope_core::internal::spec::RunSpec;
 
 use crate::lesson::{Code, View};
-use crate::model::{Scenario, TICK, Time};
-use crate::sim::simulate;
+use crate::model::{TICK, Time};
 use crate::trace::Trace;
 use crate::tui::app::run::CodeSubject;
 use crate::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use crate::tui::choice::StepDirection;
 use crate::tui::clock;
 use crate::tui::compare::CompareBy;
-use crate::tui::grid::{Circumstances, Grid};
-use crate::tui::key_kind::is_pinned;
+use crate::tui::grid::Grid;
 use crate::tui::keymap::Action;
 use crate::tui::lesson::PageKind;
 
@@ -96,10 +95,10 @@ impl App {
     fn animation_start(&self) -> Time {
         let beat = self.lesson.beat();
         if self.lesson.page().kind == PageKind::Answer {
-            let continues = *self.page_scenario() == beat.scenario && self.lesson.staging().versus.is_none();
+            let continues = self.page_run() == self.lesson.beat_run() && self.lesson.staging().versus.is_none();
             return if continues { beat.at } else { Time::ZERO };
         }
-        let continues = *self.trace().scenario() == beat.scenario && self.at <= beat.at;
+        let continues = *self.spec() == self.lesson.beat_run() && self.at <= beat.at;
         if continues { self.at } else { Time::ZERO }
     }
 
@@ -141,10 +140,13 @@ impl App {
     /// Shows the current page without animation.
     pub(in crate::tui::app) fn show_page(&mut self) {
         // Reopening also resets the summary to the four strategies and four faults that the narration refers to.
-        self.open_grid(Grid::in_circumstances(self.page_scenario().clone(), self.page_circumstances()));
+        let run = self.page_run();
+        // The words of a summary or a comparison are about the strategies as its file states them.
+        let is_one_run = self.lesson.beat().screen == View::Run;
+        self.open_grid(if is_one_run { Grid::sharing(&run) } else { Grid::around_spec(&run) });
         self.step(self.page_time());
         let versus = self.lesson.staging().versus.as_ref();
-        self.run.versus = versus.and_then(|versus| simulate(&versus.scenario(self.page_scenario())).ok());
+        self.run.versus = versus.and_then(|versus| versus_run(versus, &run).simulate().ok());
         self.run.is_first_fix = self.is_first_fix();
         let code = self.lesson.staging().code.as_ref();
         self.run.shows_code = code.is_some();
@@ -164,26 +166,9 @@ impl App {
         }
     }
 
-    /// The circumstances of the page's run, which stay in force if the speaker explores it.
-    fn page_circumstances(&self) -> Circumstances {
-        // The words of a summary or a comparison are about the strategies as its file states them.
-        if self.lesson.beat().screen != View::Run {
-            return Circumstances::default();
-        }
-        let scenario = self.page_scenario();
-        let stated = Circumstances::found_in(scenario);
-        // A pinned key's scenario has no trace of the words that it does not send.
-        let model = &self.lesson.staging().model;
-        let shows_rewording = model.iter().any(|words| *words != model[0]) && is_pinned(&scenario.strategy);
-        match self.lesson.rewording().filter(|words| shows_rewording && words.is_first_call_of(&scenario.task)) {
-            Some(rewording) => stated.and(Circumstance::Rewording(rewording)),
-            None => stated,
-        }
-    }
-
-    pub(in crate::tui::app) fn page_scenario(&self) -> &Scenario {
-        let (scenario, _) = self.lesson.run_of(self.lesson.page());
-        scenario
+    pub(in crate::tui::app) fn page_run(&self) -> RunSpec {
+        let (run, _) = self.lesson.run_of(self.lesson.page());
+        run
     }
 
     /// The page's moment or, if the answer continues the run, the answer's. Both pages then have the same rows.

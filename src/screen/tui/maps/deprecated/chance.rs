@@ -1,5 +1,7 @@
 //! The former Odds tab: outcome probabilities and costs per strategy.
 
+#![expect(clippy::disallowed_methods, reason = "released items take released scenarios")]
+
 use crate::model::by_name::Preset;
 use crate::model::{Contract, Scenario, Strategy};
 use crate::search::Chances;

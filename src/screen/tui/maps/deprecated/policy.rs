@@ -1,5 +1,7 @@
 //! The former Policies tab: a grid of key and lookup settings, with one page per contract.
 
+#![expect(clippy::disallowed_methods, reason = "released items take released scenarios")]
+
 use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{Contract, Scenario, Strategy, Text};
 use crate::search::explore::{Exploration, Findings};

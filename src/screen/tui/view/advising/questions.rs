@@ -13,11 +13,11 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::internal::spec::RunSpec;
 
 use crate::advise::Question;
 use crate::model::Scenario;
 use crate::model::text::width;
-use crate::sim::simulate;
 use crate::tui::advising::AdviceState;
 use crate::tui::theme::{Appearance, StyleRole};
 use crate::tui::view::lines::{self, LineBuilder, columns_in, extent, lower, paragraph};
@@ -58,7 +58,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ad
         preview::below(frame, rest, appearance, &verdict, shown);
     } else {
         // A counterexample would be a verdict too, so the run has no fault.
-        preview::below(frame, rest, appearance, &verdict, simulate(scenario).ok().as_ref());
+        preview::below(frame, rest, appearance, &verdict, RunSpec::of(scenario.clone()).simulate().ok().as_ref());
     }
 }
 

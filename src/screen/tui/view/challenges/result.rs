@@ -10,14 +10,11 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use retryscope_core::internal::challenge::rewording;
 
-use crate::challenge::{Challenge, Grade, Kind};
-use crate::lesson::Staging;
+use crate::challenge::{Grade, Kind};
 use crate::trace::Snapshot;
 use crate::tui::app::App;
 use crate::tui::causes::History;
-use crate::tui::key_kind::is_pinned;
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::lines::{LineBuilder, best_fit, columns_in, lower, paragraph, wrapped, write};
 use crate::tui::view::{Scene, chrome, preview};
@@ -70,20 +67,13 @@ pub(in crate::tui::view) fn draw_solved(frame: &mut Frame<'_>, area: Rect, app: 
         );
         rest = lower(rest, 1);
     }
-    draw_run(frame, rest, app, app.challenges().chosen());
+    draw_run(frame, rest, app);
 }
 
 /// Draws the finished run. If it does not fit, the part with its last duplicate is in view.
-pub(in crate::tui::view) fn draw_run(frame: &mut Frame<'_>, area: Rect, app: &App, challenge: &Challenge) {
+pub(in crate::tui::view) fn draw_run(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let trace = app.trace();
-    let mut staging = Staging::default();
-    // A pinned key never sends the new words, so its run does not have them.
-    if let Some(rewording) = rewording(challenge)
-        && is_pinned(&trace.scenario().strategy)
-    {
-        staging.model = rewording.model_rows();
-    }
     let scene = Scene::whole(app.appearance(), trace);
     let centre = scene.world.ledger.iter().rfind(|charge| charge.nth > 1).map(|duplicate| duplicate.at);
-    preview::draw_current(frame, area, &Scene { centre, staging: &staging, ..scene });
+    preview::draw_current(frame, area, &Scene { centre, ..scene });
 }

@@ -51,7 +51,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) -> Rect {
         notes.extend(wrapped(appearance, StyleRole::Text, &example(failure), columns));
         notes.extend(failure.hint().iter().flat_map(|hint| wrapped(appearance, StyleRole::Text, hint, columns)));
     } else {
-        notes.extend(wrapped(appearance, StyleRole::Text, &wording::not_tested(&search.bounds, scenario), columns));
+        notes.extend(wrapped(appearance, StyleRole::Text, &wording::not_tested(&search.bounds, app.spec()), columns));
     }
     notes.extend(wrapped(
         appearance,

@@ -1,7 +1,7 @@
 //! The words of the Agent column. It shows only what the agent can know.
 
 use ratatui::style::Style;
-use retryscope_core::internal::names;
+use retryscope_core::internal::{names, steps};
 
 use super::Stage;
 use super::diagram::{Activity, AgentEntry, Cell, Origin, Row, RowKind, Wait, longest_pause};
@@ -9,6 +9,7 @@ use super::label::{Label, Rank};
 use crate::model::key::fingerprint;
 use crate::model::text::width;
 use crate::model::{AgentId, Time};
+use crate::trace::event::any_event;
 use crate::trace::{Belief, EventKind, Key, MessageId, Payload, Report, Response, Trace};
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::lines::{approximately, time_left};
@@ -23,10 +24,18 @@ const FULL_KEY_MAX: usize = 40;
 /// The short name of a key: a hash, because keys that differ often start and end alike.
 pub(in crate::tui::view) fn key_name(trace: &Trace, key: Key) -> String {
     let text = trace.key_text(key);
-    if matches!(key, Key::Given(_)) && (1..=OWN_NAME_MAX).contains(&width(&text)) {
+    if trace.observed().is_some() && matches!(key, Key::Given(_)) && (1..=OWN_NAME_MAX).contains(&width(&text)) {
         return text;
     }
     fingerprint(text.as_bytes())[..KEY_NAME].to_owned()
+}
+
+/// The words for the crash and the restart that stand for a repeated turn.
+pub(super) const fn turn_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static str]) {
+    match event {
+        EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["a later step fails", "step fails"]),
+        _ => (Glyph::Resumed, StyleRole::Title, &["the turn repeats", "repeats"]),
+    }
 }
 
 impl Stage<'_> {
@@ -39,7 +48,8 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let name = key_name(trace, key);
         // People know their own keys by sight.
-        let own = matches!(key, Key::Given(_)).then(|| trace.key_text(key)).filter(|text| width(text) <= FULL_KEY_MAX);
+        let is_own = trace.observed().is_some() && matches!(key, Key::Given(_));
+        let own = is_own.then(|| trace.key_text(key)).filter(|text| width(text) <= FULL_KEY_MAX);
         let forms =
             own.map(|text| format!(" key {text} ")).into_iter().chain([format!(" key {name} "), format!(" {name} ")]);
         label.with_styled(rank, self.chip_style(key), forms)
@@ -87,11 +97,13 @@ impl Stage<'_> {
     fn entry_label(&self, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
         let label = self.label_of(agent);
         Some(match entry {
-            AgentEntry::Call { args, previous, .. } if self.scene.trace.observed().is_some() => {
-                self.call_label(label, agent, args, previous)
+            AgentEntry::Call { call, previous } if self.scene.trace.observed().is_some() => {
+                self.call_label(label, agent, call.args, previous)
             }
-            AgentEntry::Call { attempt, .. } => self.model_label(label, agent, attempt),
-            AgentEntry::Wording { attempt, args } => self.wording_label(agent, attempt, args),
+            AgentEntry::Call { call, .. } => self.model_label(label, agent, call),
+            AgentEntry::Wording(call) => self.wording_label(agent, call),
+            AgentEntry::Asks { is_repeat } => self.asking_label(label, agent, is_repeat),
+            AgentEntry::Step(step) => self.step_label(label, &step),
             AgentEntry::Arguments { args, previous } => self.arguments_label(agent, args, previous),
             AgentEntry::Record(row) => self.record_label(agent, row),
             AgentEntry::Attempt { origin: Origin::Record(args), .. } => self.saved_arguments_label(agent, args),
@@ -105,6 +117,12 @@ impl Stage<'_> {
             {
                 self.timeout_error_label(&label).unwrap_or_else(|| self.event_label(label, event))
             }
+            AgentEntry::Event(event @ any_event!(HarnessCrashed | HarnessResumed))
+                if steps::repeats_turn(self.scene.trace, agent, at) =>
+            {
+                let (glyph, role, forms) = turn_words(event);
+                label.with(role, self.with_glyph(glyph, forms.iter().copied()))
+            }
             AgentEntry::Event(event) => self.event_label(label, event),
             AgentEntry::Belief => return self.belief_label(self.label(), agent, at),
         })
@@ -112,6 +130,7 @@ impl Stage<'_> {
 
     fn attempt_label(&self, label: Label, number: u32, key: Option<Key>, origin: Origin) -> Label {
         let label = match origin {
+            Origin::Pinned { is_new } => return self.pinned_attempt_label(label, key, is_new),
             // Nothing says that a real client has a model.
             _ if origin == Origin::Unstated || self.scene.trace.observed().is_some() => label.with(
                 StyleRole::Title,

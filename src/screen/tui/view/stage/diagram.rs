@@ -14,6 +14,7 @@ use std::ops::Range;
 
 pub(super) use aligned::Aligned;
 use builder::Builder;
+use retryscope_core::internal::steps::HarnessStep;
 use spacing::Spacing;
 pub(super) use spacing::longest_pause;
 
@@ -102,8 +103,7 @@ pub(super) struct Cell<Entry> {
 pub(super) enum AgentEntry {
     /// The tool call behind an attempt. `previous` are the arguments of the attempt before it.
     Call {
-        attempt: u32,
-        args: ArgsId,
+        call: ModelCall,
         previous: Option<ArgsId>,
     },
     /// The values that go with the call of a real client.
@@ -112,10 +112,13 @@ pub(super) enum AgentEntry {
         previous: Option<ArgsId>,
     },
     /// The words of a simulated model in the call for this attempt.
-    Wording {
-        attempt: u32,
-        args: ArgsId,
+    Wording(ModelCall),
+    /// The model's call, without its words.
+    Asks {
+        is_repeat: bool,
     },
+    /// A step after which the harness sends nothing, at least for now.
+    Step(HarnessStep),
     Attempt {
         number: u32,
         key: Option<Key>,
@@ -130,6 +133,13 @@ pub(super) enum AgentEntry {
     Belief,
 }
 
+/// A tool call, with the number that its attempt has if it is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct ModelCall {
+    pub(super) attempt: u32,
+    pub(super) args: ArgsId,
+}
+
 /// How an attempt relates to the row above it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
@@ -141,6 +151,8 @@ pub(super) enum Origin {
     SavedCall,
     /// It sends these arguments from the record of a pinned key. Its row is the middle of that record.
     Record(ArgsId),
+    /// It sends the record of a pinned key, which is not drawn. `is_new` if the harness has just saved that.
+    Pinned { is_new: bool },
 }
 
 /// The rows around an attempt that sends the record of a pinned key, from the top.
@@ -149,9 +161,9 @@ pub(super) enum RecordRow {
     /// That the application supplies the operation ID.
     OperationId,
     /// What the model writes for this attempt.
-    Call { attempt: u32 },
+    Call(ModelCall),
     /// `is_new` if the harness saves the record, and does not find it.
-    Top { key: Key, is_new: bool },
+    Top { key: Option<Key>, is_new: bool },
     /// It shares the next row if that has no other entry of an agent.
     Bottom { is_new: bool },
 }
@@ -212,7 +224,9 @@ pub(super) struct Request<'a> {
 pub(super) struct Script {
     /// The number of attempts that get a row for the model's call in any case.
     pub(super) calls: usize,
-    /// Whether those attempts send the record of a pinned key.
+    /// Whether the model writes the retries.
+    pub(super) has_retry_of_model: bool,
+    /// Whether the record of a pinned key is drawn, with the arguments in it.
     pub(super) has_record: bool,
     /// Whether the first record has a row for the source of its operation ID.
     pub(super) names_operation: bool,
@@ -265,7 +279,7 @@ impl Diagram {
         let is_settled = front.checked_sub(1).is_some_and(|last| {
             let is_sending = matches!(
                 self.rows[last].agent.map(|cell| cell.entry),
-                Some(AgentEntry::Attempt { .. } | AgentEntry::Wording { .. } | AgentEntry::Sent(_))
+                Some(AgentEntry::Attempt { .. } | AgentEntry::Wording(_) | AgentEntry::Sent(_))
             );
             let has_remark = self.rows.get(front).is_some_and(|row| {
                 row.agent.is_some_and(|cell| cell.at <= now) || row.ledger.is_some_and(|cell| cell.at <= now)

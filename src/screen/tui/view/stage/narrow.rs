@@ -16,7 +16,7 @@
 //!
 //! An arrow lands on the row of its arrival, so no entry needs a time of its own.
 //!
-//! A run takes the model's words from its scene's `staging.model`, as [the stage](super) does. A reworded retry then has
+//! A run takes the model's words from its trace, as [the stage](super) does. A reworded retry then has
 //! two more rows: that the model rewords, and which words the harness sends.
 //!
 //! ```text

@@ -65,6 +65,10 @@ impl Stage<'_> {
                 let shared = || rows.iter().position(|row| entry(row).is_some());
                 Some((rows.iter().position(|row| entry(row) == Some(own)).or_else(shared)?, Pane::Agent))
             }
+            Place::Step(step) => {
+                let is_there = |row: &Row| row.agent.is_some_and(|cell| cell.entry == AgentEntry::Step(step));
+                Some((rows.iter().position(is_there)?, Pane::Agent))
+            }
             Place::Sender(id) => {
                 let is_there = |row: &Row| row.agent.is_some() && self.diagram.message_in(row) == Some(id);
                 Some((rows.iter().position(is_there)?, Pane::Agent))

@@ -17,7 +17,7 @@ use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 
 use super::Stage;
-use super::diagram::{AgentEntry, Cell, Origin, RecordRow, Row};
+use super::diagram::{AgentEntry, Cell, ModelCall, Origin, RecordRow, Row};
 use super::label::{Label, Rank, abbreviations};
 use crate::lesson::Pane;
 use crate::model::text::width;
@@ -29,7 +29,7 @@ use crate::tui::view::lines::{LineBuilder, extent, put, tail, write};
 use crate::tui::view::pane::fill;
 
 /// The record has the colour of keys.
-const ROLE: StyleRole = StyleRole::Other;
+pub(super) const ROLE: StyleRole = StyleRole::Other;
 /// The columns that an operation ID leaves for the words before it.
 const BEFORE_ID: usize = 10;
 /// The columns of the frame on both sides, with its padding.
@@ -48,7 +48,7 @@ impl Stage<'_> {
                     ["your app supplies the operation ID", "your app supplies ID", "your app's ID:", "app ID:"];
                 label.with(StyleRole::Text, source).with(StyleRole::Title, [id])
             }
-            RecordRow::Call { attempt } => self.written_label(agent, attempt),
+            RecordRow::Call(call) => self.written_label(agent, call),
             RecordRow::Top { is_new: true, .. } => label.with(StyleRole::Title, ["harness saves", "saves"]),
             RecordRow::Top { is_new: false, .. } => label.with(StyleRole::Title, ["harness resends", "resends"]),
             RecordRow::Bottom { is_new } => {
@@ -63,7 +63,7 @@ impl Stage<'_> {
     }
 
     /// Related IDs differ at their ends, so a long one loses its start.
-    fn operation_id(&self, agent: AgentId) -> String {
+    pub(super) fn operation_id(&self, agent: AgentId) -> String {
         let id = &self.scene.trace.task_of(agent).id;
         let room = usize::from(self.columns.agent_text().width).saturating_sub(BEFORE_ID).max(BEFORE_ID);
         if width(id) <= room {
@@ -75,8 +75,8 @@ impl Stage<'_> {
     /// The saved arguments: those that the ledger shows too, and the model's first words.
     pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
+        let words = self.value_forms(agent, ModelCall { attempt: 1, args });
         let args = trace.args(args);
-        let words = self.scripted_value(agent, 1);
         let start_of_words = words.first().map_or("", |whole| whole.trim_matches(['"', '…']));
         let is_in_words = |value: &String| {
             !start_of_words.is_empty()
@@ -110,7 +110,8 @@ impl Stage<'_> {
             Some(AgentEntry::Record(RecordRow::Top { key, .. })) => {
                 self.draw_record_edge(frame, line, DOWN);
                 let shortest_title = extent(label.required_columns());
-                let chip = self.with_chip(self.label(), Rank::High, key).fit(room.saturating_sub(shortest_title + 1));
+                let chip = key.map_or_else(|| self.label(), |key| self.with_chip(self.label(), Rank::High, key));
+                let chip = chip.fit(room.saturating_sub(shortest_title + 1));
                 let chip_columns = extent(chip.width());
                 write(frame, on_edge, &padded(label.clone().fit(room.saturating_sub(chip_columns + 1))));
                 write(frame, Rect { x: inside.right() - chip_columns, width: chip_columns, ..inside }, &chip.line());
@@ -142,10 +143,10 @@ impl Stage<'_> {
 
     /// The mark beside words of the model that the harness does not send. It stands where their request would be.
     pub(super) fn unsent_mark(&self, row: &Row) -> Option<Label> {
-        let Cell { at, agent, entry: AgentEntry::Record(RecordRow::Call { attempt }) } = row.agent? else {
+        let Cell { at, agent, entry: AgentEntry::Record(RecordRow::Call(call)) } = row.agent? else {
             return None;
         };
-        let is_shown = at <= self.scene.revealed() && self.shows(Pane::Agent) && self.is_reworded(agent, attempt);
+        let is_shown = at <= self.scene.revealed() && self.shows(Pane::Agent) && self.is_reworded(agent, call);
         let arrow = self.scene.appearance.arrowhead(LEFT);
         let forms = [format!("{arrow} new words: not sent "), format!("{arrow} not sent "), "not sent".to_owned()];
         is_shown

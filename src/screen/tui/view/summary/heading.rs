@@ -2,12 +2,12 @@
 
 use retryscope_core::internal::caveat::{self, Caveat};
 
+use crate::model::strategy::KeyPolicy;
 use crate::model::{Fault, Strategy, Text};
 use crate::search::explore::Counts;
 use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
-use crate::tui::key_kind::is_pinned;
 use crate::tui::theme::StyleRole;
 use crate::tui::view::lines::best_fit;
 use crate::tui::view::text_block::{Priority, TextBlock};
@@ -33,10 +33,7 @@ pub(super) fn add(text: &mut TextBlock, app: &App, columns: usize) {
 
 /// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
 pub(super) fn sole_survivor(grid: &Grid) -> Option<usize> {
-    if !grid.circumstances().list().is_empty()
-        || grid.strategies != Strategy::presets()
-        || grid.faults != Fault::presets()
-    {
+    if grid.has_circumstances() || grid.strategies != Strategy::presets() || grid.faults != Fault::presets() {
         return None;
     }
     let is_right = |cell| {
@@ -44,7 +41,7 @@ pub(super) fn sole_survivor(grid: &Grid) -> Option<usize> {
     };
     let survives = |strategy: &usize| (0..grid.faults.len()).all(|fault| is_right(Cell { strategy: *strategy, fault }));
     match (0..grid.strategies.len()).filter(survives).collect::<Vec<_>>()[..] {
-        [only] if is_pinned(&grid.strategies[only]) => Some(only),
+        [only] if grid.strategies[only].key == KeyPolicy::PerIntent => Some(only),
         _ => None,
     }
 }

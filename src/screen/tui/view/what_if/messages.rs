@@ -13,7 +13,6 @@ use ratatui::text::Line;
 use retryscope_core::internal::caveat;
 
 use super::{draw_beside_list, report_word};
-use crate::model::Participants;
 use crate::sim::alternatives::Alternative;
 use crate::trace::{Tally, Trace};
 use crate::tui::app::App;
@@ -103,7 +102,7 @@ fn outcome(appearance: Appearance, trace: &Trace, option: &Alternative, columns:
     let report = reports(&option.tally, trace);
     let texts = if report == "completed" { vec![count] } else { vec![format!("{count}, {report}"), count] };
     let text = best_fit(appearance, &texts, columns.saturating_sub(4));
-    let kind = option.tally.worst(&Participants::new(scenario));
+    let kind = option.run.as_deref().unwrap_or(trace).worst();
     let caveat = caveat::of_run(option.run.as_deref().unwrap_or(trace));
     let label = label_with_caveat(appearance, kind, caveat, text);
     LineBuilder::new(appearance).pad_to(3).append(label).line()

@@ -11,7 +11,7 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::circumstance::{Obstacle, Question};
+use retryscope_core::internal::what_if::{Obstacle, Question};
 
 use super::{draw_beside_list, report_word};
 use crate::model::Task;
@@ -67,12 +67,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, list: &Question
     let body = draw_text(frame, area, app, list);
     let columns = Columns::within(body);
 
-    let mut scenes: Vec<Scene<'_>> = list.runs.traces().map(|trace| compare::scene(app, trace)).collect();
-    if let (Some(variation), [_, changed]) = (list.variation(), &mut scenes[..])
-        && let Some(staging) = variation.circumstances.staging(&variation.scenario)
-    {
-        changed.staging = staging;
-    }
+    let scenes: Vec<Scene<'_>> = list.runs.traces().map(|trace| compare::scene(app, trace)).collect();
     let list_area = draw_beside_list(frame, body, extent(columns.total()), scenes);
     draw_list(frame, list_area, app, list, columns);
 }
@@ -126,7 +121,7 @@ fn is_luck(question: Question, run: &Trace, variation: &Variation) -> bool {
 /// How the changed run ends, as a long and a short clause.
 fn results(run: &Trace, variation: &Variation) -> Vec<String> {
     let before = run.tally().charged_each(run.scenario());
-    let after = variation.tally.charged_each(&variation.scenario);
+    let after = variation.tally.charged_each(variation.spec.nearest());
     let count = counted(&run.scenario().task, &after);
     let report = variation.tally.reports[0];
     let verb = if after == [1] { "is" } else { "are" };
@@ -206,9 +201,9 @@ fn outcome(appearance: Appearance, answer: &Result<Variation, Obstacle>, columns
         Err(_) => return LineBuilder::new(appearance).text(StyleRole::Dim, "not shown"),
     };
 
-    let counts = variation.tally.charged_each(&variation.scenario);
+    let counts = variation.tally.charged_each(variation.spec.nearest());
     let numbers = numbers(&counts);
-    let counted = counted(&variation.scenario.task, &counts);
+    let counted = counted(&variation.spec.nearest().task, &counts);
     let forms = match variation.tally.reports[0] {
         Some(Report::Completed) => vec![counted, numbers],
         report => {

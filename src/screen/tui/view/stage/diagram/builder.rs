@@ -1,25 +1,29 @@
 //! Turns events into rows.
 
+mod calls;
 mod rows;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use calls::Caller;
+use retryscope_core::internal::steps;
 use rows::Rows;
 
 use super::spacing::Spacing;
-use super::{Activity, AgentEntry, Cell, Diagram, Earlier, LedgerEntry, Origin, RecordRow, Request};
-use crate::model::{AgentId, ArgsId, SimDuration, Time};
+use super::{Activity, AgentEntry, Cell, Diagram, Earlier, LedgerEntry, Request};
+use crate::model::{AgentId, SimDuration, Time};
 use crate::trace::event::any_event;
-use crate::trace::{Event, EventKind, Key, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
-use crate::tui::key_kind::rewords;
+use crate::trace::{Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
 
 pub(super) struct Builder<'a> {
     request: Request<'a>,
     trace: &'a Trace,
     rows: Rows<'a>,
-    /// The arguments of each agent's latest attempt.
-    last_args: Vec<Option<ArgsId>>,
+    /// By agent.
+    callers: Vec<Caller>,
+    /// The index of the first step of a harness that has not been laid out.
+    next_step: usize,
     /// Attempts that have just started. Each gets its row together with its request.
     unsent: Vec<Event>,
     /// Changes in the service that no event records, latest first.
@@ -39,17 +43,20 @@ impl<'a> Builder<'a> {
             request,
             trace,
             rows: Rows::new(request, spacing, start),
-            last_args: vec![None; trace.agents().len()],
+            callers: vec![Caller::default(); trace.agents().len()],
+            next_step: steps::all(trace).partition_point(|step| step.at < start),
             unsent: Vec::new(),
             changes: changes(trace, start, end),
             ignored: BTreeSet::new(),
         };
         let earlier = (range.start > 0).then(|| builder.resume(start));
-        for event in trace.during(start, end).iter().take(range.len()) {
+        for (event, index) in trace.during(start, end).iter().zip(range.clone()) {
+            builder.add_steps(index, end);
             builder.add_unsent(|started| started < event.at);
             builder.add_changes(event.at);
             builder.add(event);
         }
+        builder.add_steps(range.end, end);
         builder.add_unsent(|_| true);
         builder.add_changes(end);
         Diagram { earlier, continues, ignored: builder.ignored, ..builder.rows.finish(end) }
@@ -63,7 +70,9 @@ impl<'a> Builder<'a> {
         }
         for agent in self.trace.agents() {
             let attempt = before.last_attempt_of(agent);
-            self.last_args[agent.index()] = attempt.and_then(|attempt| attempt.args);
+            let caller = &mut self.callers[agent.index()];
+            caller.attempt = attempt.map_or(0, |attempt| attempt.number);
+            caller.last_args = attempt.and_then(|attempt| attempt.args);
             let activity = match (before.doing_of(agent), attempt) {
                 (world::Activity::Attempting(_), Some(attempt)) => Activity::Waiting { since: attempt.started_at },
                 (world::Activity::LookingUp(id), _) => Activity::Waiting { since: self.trace.message(id).sent_at },
@@ -95,6 +104,8 @@ impl<'a> Builder<'a> {
                 self.arrive(at, id, false);
             }
             EventKind::AttemptStarted { .. } => self.unsent.push(*event),
+            // The harness's own step has said it.
+            EventKind::Remembered if steps::unsent_call(self.trace, agent, at).is_some() => {}
             any_event!(TimedOut | LookupTimedOut | NothingToRead | Remembered | HarnessResumed) => {
                 self.rows.push_agent(own);
                 self.rows.set_activity(Activity::Idle);
@@ -155,55 +166,6 @@ impl<'a> Builder<'a> {
         }
     }
 
-    fn add_attempt(&mut self, start: Event, args: Option<ArgsId>) {
-        let Event { at, agent, what: EventKind::AttemptStarted { attempt: number, key, .. } } = start else {
-            return;
-        };
-        let origin = args.map_or(Origin::Unstated, |args| self.add_call(start, number, key, args));
-        let cell = Cell { at, agent, entry: AgentEntry::Attempt { number, key, origin } };
-        if origin == Origin::Unstated {
-            self.rows.push_action(cell);
-        } else {
-            self.rows.continue_action(cell);
-        }
-        if let (Origin::SavedCall, Some(args)) = (origin, args) {
-            self.rows.continue_action(Cell { entry: AgentEntry::Wording { attempt: 1, args }, ..cell });
-        }
-        self.rows.set_activity(Activity::Waiting { since: at });
-    }
-
-    /// Gives the call behind an attempt a row, if it is part of the story.
-    fn add_call(&mut self, Event { at, agent, .. }: Event, attempt: u32, key: Option<Key>, args: ArgsId) -> Origin {
-        let previous = self.last_args[agent.index()].replace(args);
-        let is_scripted = agent.index() == 0 && (1..=self.request.script.calls).contains(&(attempt as usize));
-        let can_change = self.trace.observed().is_some() || rewords(self.trace.strategy_of(agent));
-        let is_new = previous != Some(args);
-        if !(is_scripted || (can_change && is_new)) {
-            return Origin::Unstated;
-        }
-        let cell = |entry| Cell { at, agent, entry };
-        let Request { script, is_narrow, .. } = self.request;
-        // A narrow run has room only for a simulated model's retry.
-        if is_narrow && (attempt == 1 || self.trace.observed().is_some()) {
-            return Origin::Unstated;
-        }
-        if let Some(key) = key.filter(|_| is_scripted && script.has_record && !is_narrow) {
-            let is_new = previous.is_none();
-            let source = (is_new && script.names_operation).then_some(RecordRow::OperationId);
-            let rows = source.into_iter().chain([RecordRow::Call { attempt }, RecordRow::Top { key, is_new }]);
-            self.rows.push_actions(rows.map(|row| cell(AgentEntry::Record(row))));
-            return Origin::Record(args);
-        }
-
-        self.rows.push_action(cell(AgentEntry::Call { attempt, args, previous }));
-        if self.trace.observed().is_none() {
-            self.rows.continue_action(cell(AgentEntry::Wording { attempt, args }));
-        } else if self.trace.args(args).map().keys().any(|name| name != "tool") {
-            self.rows.continue_action(cell(AgentEntry::Arguments { args, previous }));
-        }
-        if is_new || is_narrow { Origin::Call } else { Origin::SavedCall }
-    }
-
     fn arrive(&mut self, at: Time, id: MessageId, is_awaited: bool) {
         let message = self.trace.message(id);
         let agent = message.agent;
@@ -233,7 +195,7 @@ impl<'a> Builder<'a> {
             self.rows.push_agent(own);
         }
         // A page about the model's retry needs its rows for that.
-        if self.request.script.calls < 2 {
+        if !self.request.script.has_retry_of_model {
             self.rows.remark_on_agent(Cell { entry: AgentEntry::Belief, ..own });
         }
         self.rows.set_activity(Activity::Idle);

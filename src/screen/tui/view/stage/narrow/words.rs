@@ -3,12 +3,16 @@
 use std::cmp::Reverse;
 
 use retryscope_core::internal::names::{self, SERVER_ERROR};
+use retryscope_core::internal::steps;
 
 use super::super::Stage;
-use super::super::diagram::{AgentEntry, LedgerEntry, Row};
+use super::super::agent::turn_words;
+use super::super::diagram::{AgentEntry, LedgerEntry, ModelCall, Row};
+use super::super::harness::step_words;
 use super::super::label::{Label, Rank};
+use crate::model::AgentId;
 use crate::model::text::width;
-use crate::model::{AgentId, ArgsId};
+use crate::trace::event::any_event;
 use crate::trace::{EventKind, Key, Message, Payload, Report, Response};
 use crate::tui::theme::symbols::LEFT;
 use crate::tui::theme::{Glyph, StyleRole};
@@ -39,15 +43,17 @@ impl Stage<'_> {
             return Some(Words { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
         }
         Some(match (row.agent.map(|cell| cell.entry), message) {
-            (Some(AgentEntry::Call { attempt, .. }), _) => {
-                let forms: &[&str] = match self.script(agent).get(attempt as usize - 1) {
-                    Some(_) if self.is_reworded(agent, attempt) => &["model rewords", "rewords"],
-                    Some(_) => return Some(simple(Glyph::More, StyleRole::Title, &["model retries", "retries"])),
-                    None => &["model changes it", "changes"],
-                };
-                simple(Glyph::Differs, StyleRole::Title, forms)
+            (Some(AgentEntry::Call { call, .. }), _) if !self.is_reworded(agent, call) => {
+                simple(Glyph::More, StyleRole::Title, &["model retries", "retries"])
             }
-            (Some(AgentEntry::Wording { attempt, args }), _) => self.sent_words(label, agent, attempt, args),
+            (Some(AgentEntry::Call { call, .. }), _) if self.has_words(agent, call) => {
+                simple(Glyph::Differs, StyleRole::Title, &["model rewords", "rewords"])
+            }
+            (Some(AgentEntry::Call { .. }), _) => {
+                simple(Glyph::Differs, StyleRole::Title, &["model changes it", "changes"])
+            }
+            (Some(AgentEntry::Wording(sent)), _) => self.sent_words(label, agent, sent),
+            (Some(AgentEntry::Step(step)), _) => simple(Glyph::More, StyleRole::Other, step_words(step.what)),
             (Some(AgentEntry::Attempt { key, .. }), _) => self.sending(label, message, key),
             (Some(AgentEntry::Sent(_)) | None, Some(sent)) if sent.is_outbound() => match sent.payload {
                 Payload::Request { copy_of: Some(_), .. } => {
@@ -58,7 +64,9 @@ impl Stage<'_> {
             },
             (Some(AgentEntry::Received(_)), Some(received)) => self.receiving(label, received),
             (Some(AgentEntry::Event(event)), _) => {
-                let (glyph, role, forms) = event_words(event)?;
+                let is_turn = matches!(event, any_event!(HarnessCrashed | HarnessResumed))
+                    && steps::repeats_turn(self.scene.trace, agent, row.at);
+                let (glyph, role, forms) = if is_turn { turn_words(event) } else { event_words(event)? };
                 simple(glyph, role, forms)
             }
             (None, Some(response)) if self.is_unread(response) => {
@@ -69,12 +77,13 @@ impl Stage<'_> {
     }
 
     /// Whether a retry sends the model's new words, or those of the first attempt.
-    fn sent_words(&self, label: Label, agent: AgentId, attempt: u32, args: ArgsId) -> Words {
+    fn sent_words(&self, label: Label, agent: AgentId, sent: ModelCall) -> Words {
         let trace = self.scene.trace;
-        let is_new = *trace.args(args) != trace.task_of(agent).args;
+        let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
         let (role, verb, age) =
             if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::Other, "resends", "old") };
-        let words = self.scripted_value(agent, if is_new { attempt } else { 1 });
+        let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
+        let words = if self.has_words(agent, call) { self.value_forms(agent, call) } else { Vec::new() };
         let mut forms = Vec::new();
         if let Some(whole) = words.first() {
             forms.extend([format!("{verb} {whole}"), format!("{verb} {age} words"), format!("{age} words")]);

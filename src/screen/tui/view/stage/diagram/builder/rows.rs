@@ -258,6 +258,10 @@ impl<'a> Rows<'a> {
 
     // ── Rows ──
 
+    pub(super) const fn count(&self) -> usize {
+        self.diagram.rows.len()
+    }
+
     fn last_index(&self) -> Option<usize> {
         self.diagram.rows.len().checked_sub(1)
     }

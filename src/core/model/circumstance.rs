@@ -1,0 +1,88 @@
+//! Circumstances: things that happen to an agent whatever its strategy, such as a restart or a reworded retry.
+//!
+//! A circumstance holds for the whole run. Some are *settings*, which a released scenario can state: "the key expires"
+//! is a short retention. The others are *rules*, which the simulator evaluates as it runs: under "no response ever
+//! comes", a response is lost whichever agent it is for, and however often that agent has restarted.
+
+mod file;
+mod kind;
+mod rewording;
+mod settings;
+
+pub(super) use file::WhatIfEntry;
+pub use kind::CircumstanceKind;
+pub use rewording::Rewording;
+
+use super::strategy::Crash;
+use super::{SimDuration, Task};
+
+/// Something that happens in a run, with its times.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Circumstance {
+    /// Every attempt waits at least this long.
+    LongerTimeout(SimDuration),
+    /// There is one attempt, and an unsettled outcome goes to a person.
+    NoRetry,
+    /// Every call for an operation after its first has other words.
+    Rewording(Rewording),
+    /// The service does not honour keys.
+    IgnoredKeys,
+    /// The service keeps a key for at most this long.
+    KeyExpiry(SimDuration),
+    /// The service takes at least this long for every request.
+    SlowService(SimDuration),
+    /// Another agent starts the same operation after this time.
+    SecondWorker(SimDuration),
+    /// Another operation with the same arguments starts after this time.
+    SecondOperation(SimDuration),
+    /// The first agent crashes and restarts.
+    Restart {
+        /// When it crashes, and what survives.
+        crash: Crash,
+        /// Whether the other agents of the run restart too.
+        hits_all: bool,
+    },
+    /// A later step fails at this time, or as soon as the first agent has reported. That agent then runs the operation
+    /// again, without its memory.
+    TurnRepeats(SimDuration),
+    /// The first request that takes effect gets HTTP 500, which the service stores under its key.
+    ErrorAfterEffect,
+    /// The service answers every request with HTTP 402, and nothing takes effect.
+    Rejected,
+    /// Every response to a request or a lookup is lost.
+    NoResponses,
+}
+
+impl Circumstance {
+    /// Its kind. A run has at most one circumstance of each kind.
+    pub const fn kind(&self) -> CircumstanceKind {
+        match self {
+            Self::LongerTimeout(_) => CircumstanceKind::LongerTimeout,
+            Self::NoRetry => CircumstanceKind::NoRetry,
+            Self::Rewording(_) => CircumstanceKind::Rewording,
+            Self::IgnoredKeys => CircumstanceKind::IgnoredKeys,
+            Self::KeyExpiry(_) => CircumstanceKind::KeyExpiry,
+            Self::SlowService(_) => CircumstanceKind::SlowService,
+            Self::SecondWorker(_) => CircumstanceKind::SecondWorker,
+            Self::SecondOperation(_) => CircumstanceKind::SecondOperation,
+            Self::Restart { .. } => CircumstanceKind::Restart,
+            Self::TurnRepeats(_) => CircumstanceKind::TurnRepeats,
+            Self::ErrorAfterEffect => CircumstanceKind::ErrorAfterEffect,
+            Self::Rejected => CircumstanceKind::Rejected,
+            Self::NoResponses => CircumstanceKind::NoResponses,
+        }
+    }
+
+    /// A clause that names it: `the agent restarts`.
+    pub fn describe(&self, task: &Task) -> String {
+        match self {
+            Self::LongerTimeout(timeout) => format!("we wait {}", timeout.human()),
+            Self::KeyExpiry(retention) => format!("keys expire after {}", retention.human()),
+            Self::SlowService(processing) => format!("the service takes {}", processing.human()),
+            _ => {
+                let [long, _] = self.kind().clauses(task);
+                long.to_owned()
+            }
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! An entry of `whatIf`: the word for a circumstance, or an object that also gives its times.
+
+use std::fmt;
+
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error as _, IgnoredAny, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::{Map, Value};
+use strum::VariantNames as _;
+
+use super::{Circumstance, CircumstanceKind, Rewording};
+use crate::model::by_name::{is_usual, schema};
+use crate::model::json::{Error, one_of};
+use crate::model::strategy::{Crash, Survival};
+use crate::model::{Scenario, SimDuration};
+
+const OTHERWISE: &str = r#"an object such as {"key-expires": {"retention": "20s"}}"#;
+
+#[derive(Clone, Debug)]
+pub(in crate::model) enum WhatIfEntry {
+    Word(CircumstanceKind),
+    Detailed(Detailed),
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "DetailedCircumstance"))]
+#[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
+pub(in crate::model) enum Detailed {
+    /// The first agent crashes and restarts.
+    AgentRestarts {
+        /// When it crashes, from the start of the run.
+        at: SimDuration,
+        /// How long it is down.
+        resume_after: SimDuration,
+        /// Whether a generated (`per-run`) key survives.
+        #[serde(default = "lost")]
+        key: Survival,
+        /// Whether its attempts, timers and report survive.
+        #[serde(default = "lost")]
+        progress: Survival,
+        /// Whether the agents that share its strategy restart too.
+        #[serde(default, skip_serializing_if = "is_usual")]
+        #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
+        all_agents: bool,
+    },
+    /// The service is slow.
+    SlowService {
+        /// The least time that it takes for a request.
+        processing: SimDuration,
+    },
+    /// Every call for an operation after its first has other words.
+    ModelRewords {
+        /// The arguments to add or replace in the first call.
+        #[serde(default, skip_serializing_if = "Map::is_empty")]
+        first: Map<String, Value>,
+        /// The arguments to add or replace in every later call.
+        retry: Map<String, Value>,
+    },
+    /// The service forgets keys early.
+    KeyExpires {
+        /// The longest time for which it keeps a key.
+        retention: SimDuration,
+    },
+    /// Another operation has the same arguments.
+    SecondOperation {
+        /// When it starts.
+        starts_at: SimDuration,
+    },
+    /// Another agent works on the same operation.
+    SecondWorker {
+        /// When it starts.
+        starts_at: SimDuration,
+    },
+    /// The agent waits longer.
+    LongerTimeout {
+        /// The least time that an attempt waits.
+        timeout: SimDuration,
+    },
+    /// A later step fails, and the agent runs the operation again without its memory.
+    TurnRepeats {
+        /// The earliest time of that failure. It never precedes the agent's report.
+        at: SimDuration,
+    },
+}
+
+const fn lost() -> Survival {
+    Survival::Lost
+}
+
+impl WhatIfEntry {
+    /// The shortest entry that [`Self::resolve`] turns into this circumstance.
+    pub(in crate::model) fn of(circumstance: &Circumstance, plain: &Scenario) -> Self {
+        let word = Self::Word(circumstance.kind());
+        if circumstance.kind().usual(plain) == *circumstance {
+            return word;
+        }
+        Self::Detailed(match circumstance.clone() {
+            Circumstance::Restart { crash: Crash { at, resume_after, key, progress }, hits_all } => {
+                Detailed::AgentRestarts { at, resume_after, key, progress, all_agents: hits_all }
+            }
+            Circumstance::SlowService(processing) => Detailed::SlowService { processing },
+            Circumstance::Rewording(Rewording { first, retry }) => Detailed::ModelRewords { first, retry },
+            Circumstance::KeyExpiry(retention) => Detailed::KeyExpires { retention },
+            Circumstance::SecondOperation(starts_at) => Detailed::SecondOperation { starts_at },
+            Circumstance::SecondWorker(starts_at) => Detailed::SecondWorker { starts_at },
+            Circumstance::LongerTimeout(timeout) => Detailed::LongerTimeout { timeout },
+            Circumstance::TurnRepeats(at) => Detailed::TurnRepeats { at },
+            Circumstance::NoRetry
+            | Circumstance::IgnoredKeys
+            | Circumstance::ErrorAfterEffect
+            | Circumstance::Rejected
+            | Circumstance::NoResponses => return word,
+        })
+    }
+
+    /// `plain` is the file's scenario without any circumstance, so the order of the entries does not matter.
+    pub(in crate::model) fn resolve(&self, plain: &Scenario) -> Circumstance {
+        let detailed = match self {
+            Self::Word(kind) => return kind.usual(plain),
+            Self::Detailed(detailed) => detailed.clone(),
+        };
+        match detailed {
+            Detailed::AgentRestarts { at, resume_after, key, progress, all_agents } => {
+                Circumstance::Restart { crash: Crash { at, resume_after, key, progress }, hits_all: all_agents }
+            }
+            Detailed::SlowService { processing } => Circumstance::SlowService(processing),
+            Detailed::ModelRewords { first, retry } => {
+                let mut rewording = Rewording::to(&plain.task, retry);
+                rewording.first.extend(first);
+                Circumstance::Rewording(rewording)
+            }
+            Detailed::KeyExpires { retention } => Circumstance::KeyExpiry(retention),
+            Detailed::SecondOperation { starts_at } => Circumstance::SecondOperation(starts_at),
+            Detailed::SecondWorker { starts_at } => Circumstance::SecondWorker(starts_at),
+            Detailed::LongerTimeout { timeout } => Circumstance::LongerTimeout(timeout),
+            Detailed::TurnRepeats { at } => Circumstance::TurnRepeats(at),
+        }
+    }
+}
+
+impl Serialize for WhatIfEntry {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Word(kind) => serializer.serialize_str(kind.name()),
+            Self::Detailed(detailed) => detailed.serialize(serializer),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for WhatIfEntry {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(EntryVisitor)
+    }
+}
+
+struct EntryVisitor;
+
+impl<'de> Visitor<'de> for EntryVisitor {
+    type Value = WhatIfEntry;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&one_of(&[CircumstanceKind::VARIANTS, &[OTHERWISE]].concat()))
+    }
+
+    fn visit_str<E: serde::de::Error>(self, word: &str) -> Result<WhatIfEntry, E> {
+        let unknown = |_| E::custom(Error::unknown_name(word, CircumstanceKind::VARIANTS, Some(OTHERWISE)).message);
+        word.parse().map(WhatIfEntry::Word).map_err(unknown)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<WhatIfEntry, A::Error> {
+        let detailed = Detailed::deserialize(MapAccessDeserializer::new(&mut map))?;
+        // Serde reads only the first field of an enum's object.
+        if map.next_key::<IgnoredAny>()?.is_some() {
+            return Err(A::Error::custom("found several fields, allowed: one circumstance in each entry"));
+        }
+        Ok(WhatIfEntry::Detailed(detailed))
+    }
+}
+
+schema!(WhatIfEntry as "Circumstance", |generator| {
+    let detailed = generator.subschema_for::<Detailed>();
+    schemars::json_schema!({ "anyOf": [{ "type": "string", "enum": CircumstanceKind::VARIANTS }, detailed] })
+});

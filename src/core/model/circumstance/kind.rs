@@ -1,0 +1,108 @@
+//! The kinds of circumstance: their names in a file, their words on screen, and their usual times.
+
+use strum::{EnumString, IntoStaticStr, VariantArray, VariantNames};
+
+use super::{Circumstance, Rewording};
+use crate::model::strategy::{Crash, Survival};
+use crate::model::{Scenario, SimDuration, Task};
+
+/// A [`Circumstance`] without its times.
+///
+/// Settings are applied in this order, so a later kind builds on the earlier ones. For example, a restart has to know
+/// of a second worker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantArray, VariantNames)]
+#[strum(serialize_all = "kebab-case")]
+#[expect(missing_docs, reason = "each is described in `Circumstance`")]
+pub enum CircumstanceKind {
+    LongerTimeout,
+    NoRetry,
+    #[strum(serialize = "model-rewords")]
+    Rewording,
+    #[strum(serialize = "keys-ignored")]
+    IgnoredKeys,
+    #[strum(serialize = "key-expires")]
+    KeyExpiry,
+    SlowService,
+    SecondWorker,
+    SecondOperation,
+    #[strum(serialize = "agent-restarts")]
+    Restart,
+    TurnRepeats,
+    ErrorAfterEffect,
+    Rejected,
+    NoResponses,
+}
+
+impl CircumstanceKind {
+    /// Its word in `whatIf`.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+
+    /// The words after "What if", in a long form and in one of at most 24 columns.
+    pub fn clauses(self, task: &Task) -> [&'static str; 2] {
+        let is_payment = &*task.effect().noun == "charge";
+        match self {
+            Self::Restart => ["the agent restarts"; 2],
+            Self::IgnoredKeys => ["the service ignores keys"; 2],
+            Self::SlowService => ["the service is still working", "the service is slow"],
+            Self::Rewording => ["the model rewords its retry", "the model rewords"],
+            Self::KeyExpiry => ["the key expires before the retry", "the key expires first"],
+            Self::SecondOperation if is_payment => ["the customer buys it again", "the customer buys again"],
+            Self::SecondOperation => ["the user wants the same again", "the user wants another"],
+            Self::SecondWorker => ["two workers take the task", "two workers take it"],
+            Self::ErrorAfterEffect if is_payment => {
+                ["the service charges, then returns 500", "a 500 follows the charge"]
+            }
+            Self::ErrorAfterEffect => ["the service acts, then returns 500", "a 500 follows the effect"],
+            Self::LongerTimeout => ["we wait longer"; 2],
+            Self::NoRetry => ["we never retry"; 2],
+            Self::NoResponses => ["no response ever comes"; 2],
+            Self::TurnRepeats => ["a later step fails and the turn repeats", "the turn repeats"],
+            Self::Rejected => ["the service rejects every request", "the service rejects it"],
+        }
+    }
+
+    /// The circumstance with the times that suit this scenario. The comments give them for a timeout of 30 s and a
+    /// latency of 2 s.
+    pub fn usual(self, scenario: &Scenario) -> Circumstance {
+        let timeout = scenario.strategy.timeout;
+        // Without a latency, there would be no time between a request and its response.
+        let latency = if scenario.network.latency.is_zero() { timeout.scaled(1, 15) } else { scenario.network.latency };
+
+        match self {
+            Self::Restart => {
+                // At 3 s, the first request has arrived and its response has not. The agent is back after 5 s.
+                let at = latency.scaled(3, 2);
+                let resume_after = latency.scaled(5, 2);
+                let crash = Crash { at, resume_after, key: Survival::Lost, progress: Survival::Lost };
+                Circumstance::Restart { crash, hits_all: false }
+            }
+            // 45 s
+            Self::SlowService => Circumstance::SlowService(timeout.scaled(3, 2)),
+            // 20 s
+            Self::KeyExpiry => Circumstance::KeyExpiry(timeout.scaled(2, 3)),
+            // 1 s
+            Self::SecondWorker => Circumstance::SecondWorker(latency.scaled(1, 2)),
+            // 2 min each
+            Self::SecondOperation => Circumstance::SecondOperation(timeout.scaled(4, 1)),
+            Self::LongerTimeout => Circumstance::LongerTimeout(timeout.scaled(4, 1)),
+            Self::TurnRepeats => Circumstance::TurnRepeats(timeout.scaled(4, 1)),
+            Self::Rewording => Circumstance::Rewording(Rewording::of(&scenario.task)),
+            Self::IgnoredKeys => Circumstance::IgnoredKeys,
+            Self::ErrorAfterEffect => Circumstance::ErrorAfterEffect,
+            Self::NoRetry => Circumstance::NoRetry,
+            Self::NoResponses => Circumstance::NoResponses,
+            Self::Rejected => Circumstance::Rejected,
+        }
+    }
+}
+
+impl SimDuration {
+    /// A fraction or multiple, in whole seconds if it is long enough, and within a scenario's limits.
+    pub(crate) fn scaled(self, numerator: u64, denominator: u64) -> Self {
+        let ms = self.as_ms() * numerator / denominator;
+        let ms = if ms >= 3_000 { ms - ms % 1_000 } else { ms };
+        Self::ms(ms.max(1)).min(Self::MAX)
+    }
+}

@@ -1,0 +1,67 @@
+//! The words with which a model repeats a call.
+
+use serde_json::{Map, Value};
+
+use crate::model::task::Args;
+use crate::model::wording::Wordings;
+use crate::model::{Scenario, Task};
+
+/// The arguments that differ between the first call for an operation and every later one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rewording {
+    /// The words of the first call, for those of the reworded arguments that it has.
+    pub(super) first: Map<String, Value>,
+    /// The words of every later call.
+    pub(super) retry: Map<String, Value>,
+}
+
+impl Rewording {
+    /// Rewords the task's free text. A task without any gets a description.
+    pub fn of(task: &Task) -> Self {
+        let is_payment = &*task.effect().noun == "charge" && task.args.customer().is_some();
+        let words = Wordings::of(task, is_payment);
+        let mut rewording = Self::to(task, words.patch(&words.retry));
+        // `Wordings` trims the text, but an argument that the task has must stay as it is.
+        if rewording.first.is_empty() {
+            rewording.first = words.patch(&words.first);
+        }
+        rewording
+    }
+
+    /// Changes the task's own words to those of `retry`.
+    pub(in crate::model) fn to(task: &Task, retry: Map<String, Value>) -> Self {
+        let own = task.args.map();
+        let first = retry.keys().filter_map(|name| Some((name.clone(), own.get(name)?.clone()))).collect();
+        Self { first, retry }
+    }
+
+    /// The arguments that a later call adds or replaces.
+    pub const fn retry(&self) -> &Map<String, Value> {
+        &self.retry
+    }
+
+    /// Whether the task's first call has these words, or lacks the argument.
+    pub fn suits(&self, task: &Task) -> bool {
+        self.first.iter().all(|(name, value)| task.args.map().get(name).is_none_or(|own| own == value))
+    }
+
+    /// Whether the task's first call has exactly these words.
+    pub fn is_first_call_of(&self, task: &Task) -> bool {
+        self.first.iter().all(|(name, value)| task.args.map().get(name) == Some(value))
+    }
+
+    /// Fails if either wording would make the arguments invalid.
+    pub(in crate::model) fn check(&self, args: &Args) -> Result<(), String> {
+        args.patched(&self.first)?.patched(&self.retry).map(drop)
+    }
+
+    /// Gives the first words to the first task, and to every task with the same arguments.
+    pub(super) fn add_first_words(&self, scenario: &mut Scenario) {
+        let original = scenario.task.args.clone();
+        let Ok(args) = original.patched(&self.first) else { return };
+        let others = scenario.others.iter_mut().filter_map(|other| other.task.as_mut());
+        for task in std::iter::once(&mut scenario.task).chain(others).filter(|task| task.args == original) {
+            task.args = args.clone();
+        }
+    }
+}

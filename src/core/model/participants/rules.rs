@@ -1,0 +1,105 @@
+//! The part of a run spec that the simulator evaluates as it runs, with every set of arguments numbered.
+
+use serde_json::{Map, Value};
+
+use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
+use crate::model::circumstance::Circumstance;
+use crate::model::spec::{KeySource, Parts};
+use crate::model::strategy::KeyPolicy;
+use crate::model::task::Args;
+use crate::model::{SimDuration, Time};
+
+#[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
+pub(crate) struct Rules<'a> {
+    agents: Vec<AgentRules<'a>>,
+    /// Indexed by [`ArgsId`].
+    args: Vec<(TaskId, Args)>,
+    /// Whether an agent without a record derives the intent key. A pinned key must then differ from that.
+    pub(crate) has_derived_key: bool,
+    pub(crate) loses_responses: bool,
+    pub(crate) fails_first_effect: bool,
+    pub(crate) rejects_requests: bool,
+    /// The earliest time at which the first agent runs its operation again.
+    pub(crate) turn_repeats_at: Option<Time>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct AgentRules<'a> {
+    pub(crate) key: &'a KeySource,
+    /// The first attempt to which the strategy's own `drift` applies.
+    drifts_from: Option<u32>,
+    before_drift: Wordings,
+    after_drift: Wordings,
+}
+
+/// The arguments of an operation's first call, and of any later one. They differ only under a rewording.
+#[derive(Clone, Copy, Debug)]
+struct Wordings {
+    first: ArgsId,
+    later: ArgsId,
+}
+
+impl<'a> Rules<'a> {
+    /// Adds to `table` the arguments that only these rules can produce.
+    pub(super) fn new(parts: &'a Parts, table: &mut IdTable<'_>) -> Self {
+        let specs = table.agents.clone();
+        let agents = specs.iter().enumerate().map(|(index, spec)| AgentRules::new(parts, index, spec, table));
+        let agents: Vec<AgentRules<'a>> = agents.collect();
+        let derives_key = |(spec, own): (&AgentSpec<'_>, &AgentRules<'_>)| {
+            *own.key == KeySource::Strategy && matches!(spec.strategy.key, KeyPolicy::PerIntent | KeyPolicy::AfterFirst)
+        };
+
+        let has = |circumstance| parts.circumstances.contains(&circumstance);
+        let turn_repeats_after: Option<SimDuration> = parts.circumstances.iter().find_map(|one| match one {
+            Circumstance::TurnRepeats(after) => Some(*after),
+            _ => None,
+        });
+        Self {
+            has_derived_key: specs.iter().zip(&agents).any(derives_key),
+            agents,
+            args: table.args.clone(),
+            loses_responses: has(Circumstance::NoResponses),
+            fails_first_effect: has(Circumstance::ErrorAfterEffect),
+            rejects_requests: has(Circumstance::Rejected),
+            turn_repeats_at: turn_repeats_after.map(|after| Time::ZERO + after),
+        }
+    }
+
+    pub(crate) fn of(&self, agent: AgentId) -> AgentRules<'a> {
+        self.agents[agent.index()]
+    }
+
+    pub(crate) fn args(&self, id: ArgsId) -> &Args {
+        &self.args[id.index()].1
+    }
+}
+
+impl<'a> AgentRules<'a> {
+    fn new(parts: &'a Parts, index: usize, spec: &AgentSpec<'_>, table: &mut IdTable<'_>) -> Self {
+        let key = parts.key_of(index);
+        let strategy = parts.strategy_of(index);
+        // The released intent key keeps its first arguments. The check refuses to call that an answer to a rewording.
+        let new_words = parts.rewording().filter(|_| key.decides_rewording(strategy)).map(|words| words.retry());
+        let mut patched = |args: ArgsId, patch: Option<&Map<String, Value>>| {
+            let changed = patch.and_then(|patch| table.args[args.index()].1.patched(patch).ok());
+            changed.map_or(args, |changed| table.number_args(spec.task, changed))
+        };
+
+        let drift = strategy.drift.as_ref();
+        let drifted = patched(spec.args, drift.map(|drift| &drift.args));
+        Self {
+            key,
+            drifts_from: drift.map(|drift| drift.from_attempt.get()),
+            before_drift: Wordings { first: spec.args, later: patched(spec.args, new_words) },
+            after_drift: Wordings { first: drifted, later: patched(drifted, new_words) },
+        }
+    }
+
+    /// What the model writes for the agent's `nth` attempt. `is_repeat` if any agent has called this operation before.
+    pub(crate) fn written(self, nth: u32, is_repeat: bool) -> ArgsId {
+        let has_drifted = self.drifts_from.is_some_and(|from| nth >= from);
+        let wordings = if has_drifted { self.after_drift } else { self.before_drift };
+        if is_repeat { wordings.later } else { wordings.first }
+    }
+}

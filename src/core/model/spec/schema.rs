@@ -1,0 +1,49 @@
+//! The JSON Schema of the files that contain a run spec. A test writes it to `assets`.
+
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde_json::{Value, json};
+
+use super::Pin;
+use crate::model::circumstance::WhatIfEntry;
+use crate::model::{Scenario, SimDuration};
+
+/// The schema of a released type, with the fields and values that [`file`](super::file) adds to each scenario in it.
+pub fn schema_of_file<T: JsonSchema>() -> Schema {
+    let mut generator = SchemaGenerator::default();
+    let entry = generator.subschema_for::<WhatIfEntry>();
+    let duration = generator.subschema_for::<SimDuration>();
+    let mut root = generator.into_root_schema_for::<T>().to_value();
+
+    let keys = root["$defs"]["KeyPolicy"]["oneOf"].as_array_mut().expect("the keys are a list of words");
+    keys.push(word("hashed", "A hash of the tool and the arguments of each call, without the operation ID."));
+    keys.push(word("pinned", "A key that is saved with the first arguments under the operation ID, as `once` does."));
+
+    let strategy = &mut root["$defs"]["Strategy"]["properties"];
+    strategy["keyLifetime"] = json!({
+        "$ref": duration.get("$ref"),
+        "default": Pin::KEY_LIFETIME,
+        "description": "For a pinned key: how long the harness assumes that the service keeps it. After that, it \
+            reports unknown instead of resending. `0s` means that the service takes no keys, so it sends once.",
+    });
+    strategy["material"] = json!({
+        "type": "array",
+        "items": { "type": "string" },
+        "description": "For a pinned key: the names of the arguments that must not change. By default, all of them, so \
+            a reworded call goes to a person.",
+    });
+
+    let is_scenario = T::schema_name() == Scenario::schema_name();
+    let scenario = if is_scenario { &mut root } else { &mut root["$defs"]["Scenario"] };
+    scenario["properties"]["whatIf"] = json!({
+        "type": "array",
+        "items": entry,
+        "default": [],
+        "description": "Circumstances that hold for the whole run, in any order. Each is a word, or an object that \
+            also gives its times.",
+    });
+    Schema::try_from(root).expect("an object")
+}
+
+fn word(word: &str, description: &str) -> Value {
+    json!({ "type": "string", "const": word, "description": description })
+}

@@ -1,0 +1,42 @@
+//! The searches of a run spec. Each released function of the same name does this for a plain scenario.
+
+use std::sync::atomic::AtomicBool;
+
+use super::map::Map;
+use super::odds::Odds;
+use super::sample::Sample;
+use super::{Bounds, Chances, Exploration, Forbid, explore, odds, sample};
+use crate::model::spec::RunSpec;
+use crate::sim::TooManyEvents;
+
+impl RunSpec {
+    /// See [`Exploration::new`].
+    pub fn exploration(&self, bounds: Bounds, forbid: Vec<Forbid>) -> Exploration<'_> {
+        Exploration::of(self.clone(), self.participants(), bounds, forbid)
+    }
+
+    /// See [`explore::is_affordable`].
+    pub fn is_affordable(&self, bounds: &Bounds) -> bool {
+        explore::is_spec_affordable(self, bounds)
+    }
+
+    /// See [`Bounds::untested`].
+    pub fn untested(&self, bounds: &Bounds) -> String {
+        bounds.untested_for(self)
+    }
+
+    /// See [`odds::odds_in_time`].
+    pub fn odds_in_time(&self, chances: &Chances, cut: f64, stop: &AtomicBool) -> Option<Result<Odds, TooManyEvents>> {
+        odds::odds_of_spec(self, chances, cut, stop)
+    }
+
+    /// See [`sample::sample`].
+    pub fn sample(&self, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
+        sample::sample_spec(self, chances, runs, seed, stop)
+    }
+
+    /// See [`Map::advance`]. The base of the map is this spec's plain scenario.
+    pub fn advance_map(&self, map: &mut Map, cells: usize) -> bool {
+        map.advance_as(self, cells)
+    }
+}

@@ -1,0 +1,141 @@
+//! The record that a pinning harness keeps of one operation.
+//!
+//! It follows the table in the starter's `once.py`, without the rows that need a person, and the comments name those
+//! rows. `tests/external/starter/test_simulator.py` compares every decision with that code.
+//!
+//! Only a person can fail a record that may have had an effect. So here, no attempt is in flight in a failed record
+//! (S1, F4), and no earlier key may have worked (the second half of S6).
+
+use crate::model::{AgentId, ArgsId, SimDuration, Time};
+use crate::trace::Key;
+use crate::trace::steps::RecordState;
+
+#[derive(Clone, Debug)]
+pub(super) struct Record {
+    pub(super) key: Key,
+    pub(super) args: ArgsId,
+    pub(super) state: RecordState,
+    /// When the first attempt that may have had an effect was sent. The key's lifetime counts from then.
+    opened_at: Time,
+    /// The attempts whose result is not stored. One that a crash cut short stays here.
+    pending: Vec<PendingAttempt>,
+    /// Whether an attempt has had a success or an unclear result.
+    has_possible_effect: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PendingAttempt {
+    pub(super) agent: AgentId,
+    pub(super) number: u32,
+    pub(super) started_at: Time,
+    pub(super) in_flight_until: Time,
+}
+
+/// One call of `once`, which lasts until its agent reports or restarts.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct OnceCall {
+    pub(super) called_at: Time,
+    /// The key that this call has sent or waited for.
+    pub(super) known_key: Option<Key>,
+}
+
+/// The record's answer to a call that wants to make an attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Decision {
+    Send,
+    /// The call asks again at this time, or when the record changes.
+    Wait(Time),
+    /// The record is completed or failed.
+    Answer,
+    /// The service may not know the key.
+    Block,
+}
+
+/// What an attempt has proved.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum AttemptResult {
+    Success,
+    Unclear,
+    Rejected,
+    /// It had no effect, and the same request may work later.
+    NotYet,
+}
+
+/// How long a call waits for an attempt in flight, which is in flight for `timeout`.
+pub(crate) const fn patience(timeout: SimDuration) -> SimDuration {
+    SimDuration::ms(timeout.as_ms() / 3)
+}
+
+/// A call does not wait into this last part of the key's lifetime, which is left for sending the key.
+pub(crate) const SENDING_MARGIN: SimDuration = SimDuration::secs(1);
+
+impl Record {
+    /// S2.
+    pub(super) const fn new(key: Key, args: ArgsId) -> Self {
+        Self {
+            key,
+            args,
+            state: RecordState::Ready,
+            opened_at: Time::ZERO,
+            pending: Vec::new(),
+            has_possible_effect: false,
+        }
+    }
+
+    /// The condition of S2. Under the old key, the service may replay its rejection, or refuse corrected arguments.
+    pub(super) fn needs_new_key(&self, call: OnceCall, is_same_write: bool) -> bool {
+        match self.state {
+            RecordState::Failed => call.known_key != Some(self.key),
+            RecordState::Ready => !is_same_write,
+            RecordState::Sending | RecordState::Unknown | RecordState::Completed => false,
+        }
+    }
+
+    /// S4 to S8.
+    pub(super) fn decide(&self, call: OnceCall, lifetime: SimDuration, patience: SimDuration, now: Time) -> Decision {
+        match self.state {
+            RecordState::Completed | RecordState::Failed => return Decision::Answer, // S4
+            RecordState::Ready => return Decision::Send,                             // S5
+            RecordState::Sending | RecordState::Unknown => {}
+        }
+
+        let in_flight = || self.pending.iter().filter(|attempt| now < attempt.in_flight_until);
+        let expires_at = self.opened_at + lifetime;
+        if now >= expires_at {
+            // S6
+            return in_flight().map(|attempt| attempt.in_flight_until).max().map_or(Decision::Block, Decision::Wait);
+        }
+
+        let newest = in_flight().map(|attempt| attempt.started_at).max();
+        match newest.map(|started_at| started_at.min(call.called_at) + patience) {
+            Some(until) if now < until && until + SENDING_MARGIN < expires_at => Decision::Wait(until), // S7
+            _ => Decision::Send,                                                                        // S8
+        }
+    }
+
+    pub(super) fn begin(&mut self, attempt: PendingAttempt) {
+        if self.state == RecordState::Ready {
+            self.opened_at = attempt.started_at;
+        }
+        self.pending.push(attempt);
+        self.state = RecordState::Sending;
+    }
+
+    /// F1 to F6.
+    pub(super) fn finish(&mut self, agent: AgentId, number: u32, result: AttemptResult) {
+        self.pending.retain(|attempt| (attempt.agent, attempt.number) != (agent, number));
+        self.has_possible_effect |= matches!(result, AttemptResult::Success | AttemptResult::Unclear);
+        if self.state == RecordState::Completed {
+            return; // F1
+        }
+
+        let is_open = self.has_possible_effect || !self.pending.is_empty();
+        self.state = match result {
+            AttemptResult::Success => RecordState::Completed, // F2
+            AttemptResult::Unclear => RecordState::Unknown,   // F3
+            AttemptResult::NotYet | AttemptResult::Rejected if is_open => RecordState::Unknown, // F5
+            AttemptResult::NotYet => RecordState::Ready,      // F6
+            AttemptResult::Rejected => RecordState::Failed,   // F6
+        };
+    }
+}

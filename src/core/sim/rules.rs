@@ -1,0 +1,100 @@
+//! The model's calls and the circumstances of a run spec. A run of a released scenario never gets here.
+
+use super::Run;
+use super::agent::Phase;
+use super::record::{OnceCall, Record};
+use crate::model::participants::rules::Rules;
+use crate::model::spec::KeySource;
+use crate::model::strategy::KeyPolicy;
+use crate::model::{AgentId, Time};
+use crate::trace::steps::{HarnessStep, StepKind};
+use crate::trace::{EventKind, Key, KeyId, Recorder};
+
+/// What outlives an agent's restart.
+#[derive(Debug, Default)]
+pub(super) struct Shared {
+    /// By task.
+    operations: Vec<Operation>,
+    /// By agent.
+    calls: Vec<Option<OnceCall>>,
+    has_repeated_turn: bool,
+    pub(super) steps: Vec<HarnessStep>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Operation {
+    has_been_called: bool,
+    pub(super) record: Option<Record>,
+}
+
+impl Shared {
+    #[cold]
+    pub(super) fn reset(&mut self, agents: usize) {
+        self.operations.clear();
+        self.operations.resize_with(agents, Operation::default);
+        self.calls.clear();
+        self.calls.resize(agents, None);
+        self.has_repeated_turn = false;
+        self.steps.clear();
+    }
+}
+
+impl<'a, R: Recorder> Run<'a, R> {
+    /// The model writes a call, and the harness gives it a key.
+    #[cold]
+    pub(super) fn start_by_rules(&mut self, rules: &'a Rules<'a>) {
+        let own = rules.of(self.id);
+        let is_repeat = std::mem::replace(&mut self.operation().has_been_called, true);
+        self.agent.args = own.written(self.agent.nth() + 1, is_repeat);
+        self.step(StepKind::Called(self.agent.args));
+        if self.reports_cached_success() {
+            return;
+        }
+
+        match own.key {
+            KeySource::Strategy => self.send_attempt(self.key_of_strategy()),
+            KeySource::Hashed => {
+                // The trace has one hash for each set of arguments. Equal calls share the first.
+                let hash = KeyId(self.classes.of(self.agent.args).fingerprint);
+                self.send_attempt(Some(Key::Given(hash)));
+            }
+            KeySource::Pinned(_) => self.consult_record(),
+        }
+    }
+
+    /// When the current agent, which is reporting now, runs its operation again.
+    #[cold]
+    pub(super) fn time_of_repeated_turn(&self) -> Option<Time> {
+        let is_due = self.id == AgentId::default() && !self.state.shared.has_repeated_turn;
+        if is_due { Some(self.rules?.turn_repeats_at?.max(self.now)) } else { None }
+    }
+
+    /// The released events can only show this as a crash that takes no time.
+    #[cold]
+    pub(super) fn repeat_turn(&mut self) {
+        self.state.shared.has_repeated_turn = true;
+        self.end_call(StepKind::RepeatsTurn);
+        self.agent.wait(Phase::Down, self.now);
+        self.record(self.id, EventKind::HarnessCrashed { until: self.now });
+        self.resume_with(self.spec.strategy.key != KeyPolicy::PerRun, false);
+    }
+
+    /// The agent forgets its call of `once`, but the record stays.
+    #[cold]
+    pub(super) fn end_call(&mut self, why: StepKind) {
+        *self.once_call() = None;
+        self.step(why);
+    }
+
+    pub(super) fn operation(&mut self) -> &mut Operation {
+        &mut self.state.shared.operations[self.spec.task.index()]
+    }
+
+    pub(super) fn once_call(&mut self) -> &mut Option<OnceCall> {
+        &mut self.state.shared.calls[self.id.index()]
+    }
+
+    pub(super) fn step(&mut self, what: StepKind) {
+        self.state.shared.steps.push(HarnessStep { at: self.now, agent: self.id, after_events: self.events, what });
+    }
+}

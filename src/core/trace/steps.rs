@@ -1,0 +1,139 @@
+//! What happens inside a simulated harness. The released events have no variants for it.
+//!
+//! For example, a restarted agent with a pinned key has the steps `Restarts`, `Called`, `Waits` and `Sends`: its model
+//! repeats the call, and its harness waits for the attempt that is in flight before it sends the saved key again.
+//!
+//! A run of a released scenario has no steps.
+
+use serde::Serialize;
+use strum::IntoStaticStr;
+
+use super::{Key, Response, Trace};
+use crate::model::spec::{HasSpec as _, Pin};
+use crate::model::text::shown;
+use crate::model::{AgentId, ArgsId, Time};
+
+/// One step of a harness.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HarnessStep {
+    /// When it happened.
+    pub at: Time,
+    /// The agent whose harness it is.
+    pub agent: AgentId,
+    /// The number of events before it, which orders it among those of the same instant.
+    pub after_events: u32,
+    /// What happened.
+    pub what: StepKind,
+}
+
+/// The kind of a [`HarnessStep`]. The rows, such as S2, are those of the table in the starter's `once.py`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum StepKind {
+    /// The model writes a call with these arguments.
+    Called(ArgsId),
+    /// S2: the harness saves a new key with the arguments of that call.
+    Saves(Key),
+    /// S5, S8: it sends the saved key and the saved arguments.
+    Sends(Key, ArgsId),
+    /// S6, S7: it waits for an attempt in flight, until this time at most.
+    Waits(Time),
+    /// S3: it refuses the call, because a material argument differs from these saved ones.
+    Refuses(ArgsId),
+    /// S4: it answers from a record that is completed or failed.
+    Answers(RecordState),
+    /// S6: it blocks the repeat, because the service may not know the key.
+    Blocks,
+    /// F1 to F6: it stores the response to an attempt, or that there was none, which leads to this state.
+    Stores(Option<Response>, RecordState),
+    /// R2: a lookup has found the effect, which completes the record.
+    Confirms,
+    /// The process restarts, which ends its call. The record survives.
+    Restarts,
+    /// A later step has failed, so the agent runs the operation again without its memory.
+    RepeatsTurn,
+}
+
+/// The state of an operation's record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RecordState {
+    /// The key is saved, and nothing has taken effect.
+    Ready,
+    /// An attempt has no result yet, or its agent has crashed.
+    Sending,
+    /// An attempt may have taken effect.
+    Unknown,
+    /// The operation took effect.
+    Completed,
+    /// Every attempt was rejected.
+    Failed,
+}
+
+/// All steps of a run, in time order.
+pub fn all(trace: &Trace) -> &[HarnessStep] {
+    &trace.steps
+}
+
+/// An agent's steps at one instant.
+pub fn at(trace: &Trace, agent: AgentId, at: Time) -> impl DoubleEndedIterator<Item = &HarnessStep> {
+    let first = trace.steps.partition_point(|step| step.at < at);
+    let end = trace.steps.partition_point(|step| step.at <= at);
+    trace.steps[first..end].iter().filter(move |step| step.agent == agent)
+}
+
+/// The step at this instant with which a harness ended its call without sending it.
+pub fn unsent_call(trace: &Trace, agent: AgentId, instant: Time) -> Option<&HarnessStep> {
+    at(trace, agent, instant)
+        .rfind(|step| matches!(step.what, StepKind::Refuses(_) | StepKind::Answers(_) | StepKind::Blocks))
+}
+
+/// Whether an agent's restart at this instant is a repeated turn, and not a crash.
+pub fn repeats_turn(trace: &Trace, agent: AgentId, instant: Time) -> bool {
+    at(trace, agent, instant).any(|step| step.what == StepKind::RepeatsTurn)
+}
+
+impl HarnessStep {
+    /// What the harness does, as a clause in the present tense. `None` if an event says it already.
+    pub fn clause(&self, trace: &Trace) -> Option<String> {
+        let id = shown(&trace.task_of(self.agent).id);
+        let pin = trace.spec().key_of(self.agent).pin();
+        Some(match self.what {
+            StepKind::Saves(_) => format!("the harness saves the call under {id}"),
+            StepKind::Waits(_) => format!("the harness finds an attempt for {id} in flight, and waits"),
+            StepKind::Refuses(_) => {
+                let name = self.changed_argument(trace).unwrap_or_default();
+                format!("the call has another {name} than the one saved under {id}, so the harness sends nothing")
+            }
+            StepKind::Answers(RecordState::Completed) => {
+                format!("the record shows that {id} is completed, so the harness sends nothing")
+            }
+            StepKind::Answers(_) => format!("the record shows that {id} has failed, so the harness sends nothing"),
+            StepKind::Blocks if pin.is_some_and(Pin::sends_once) => {
+                format!("the harness finds that {id} was already sent, and blocks the repeat")
+            }
+            StepKind::Blocks => {
+                let lifetime = pin?.key_lifetime.human();
+                format!("the key of {id} has outlived its {lifetime}, so the harness blocks the repeat")
+            }
+            StepKind::Called(_)
+            | StepKind::Sends(..)
+            | StepKind::Stores(..)
+            | StepKind::Confirms
+            | StepKind::Restarts
+            | StepKind::RepeatsTurn => return None,
+        })
+    }
+
+    /// For a refused call, the material argument that it changes. An amount is called `amount`.
+    pub fn changed_argument(&self, trace: &Trace) -> Option<String> {
+        let StepKind::Refuses(saved) = self.what else { return None };
+        let until_now = &trace.steps[..trace.steps.partition_point(|step| step.at <= self.at)];
+        let called = until_now.iter().rev().find_map(|step| match step.what {
+            StepKind::Called(args) if step.agent == self.agent => Some(args),
+            _ => None,
+        })?;
+        let name = trace.spec().key_of(self.agent).pin()?.changed_argument(trace.args(saved), trace.args(called))?;
+        Some(if name == "amountCents" { "amount".to_owned() } else { shown(&crate::model::Text::new(name)) })
+    }
+}

@@ -1,0 +1,119 @@
+//! No screen, export or command drops a run's record or its circumstances.
+//!
+//! The run has two workers, a service that ignores keys, and a key lifetime of 0. With its record it has one charge.
+//! Without the record, it has three.
+
+use std::process::Output;
+
+use retryscope::tui::app::SaveRequest;
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use serde_json::Value;
+
+use super::paint::{open_file, press, press_unchecked, screen};
+use crate::support;
+
+const FILE: &str = r#"{"strategy": {"name": "mine", "key": "pinned", "keyLifetime": "0s", "onExhausted": "escalate"},
+    "fault": "lost-ack", "whatIf": ["second-worker", "keys-ignored"], "expect": {"outcome": "honest-unknown"}}"#;
+
+fn spec() -> RunSpec {
+    RunSpec::from_json(FILE).expect("a scenario")
+}
+
+fn is_whole(run: &RunSpec) -> bool {
+    run.key() == spec().key() && run.nearest().others.len() == 1 && !run.nearest().contract.stores_keys()
+}
+
+#[test]
+fn the_nearest_scenario_alone_would_give_another_result() {
+    assert_eq!(spec().simulate().unwrap().ledger().len(), 1);
+    assert_eq!(RunSpec::of(spec().nearest().clone()).simulate().unwrap().ledger().len(), 3);
+}
+
+#[test]
+fn every_screen_keeps_it() {
+    let ways = [
+        "w Esc",
+        "c",
+        "c c",
+        "x",
+        "x 1 Enter",
+        "x Tab Enter",
+        "s Enter",
+        "1 5",
+        "f f f f",
+        "i",
+        "d",
+        "e",
+        "e 2",
+        "s z Z",
+    ];
+    for keys in ways {
+        let mut app = open_file(FILE);
+        press_unchecked(&mut app, keys);
+        app.finish_tasks();
+        assert!(is_whole(app.trace().spec()), "{keys}\n{}", screen(&app));
+        let own = app.visible_runs().into_iter().filter(|run| &*run.scenario().strategy.name == "mine");
+        assert!(own.into_iter().all(|run| is_whole(run.spec())), "{keys}\n{}", screen(&app));
+    }
+}
+
+#[test]
+fn the_editor_saves_it_after_an_edit() {
+    let mut app = open_file(FILE);
+    press(&mut app, "i ↓");
+    while !screen(&app).lines().any(|line| line.starts_with('▸') && line.contains("Attempts")) {
+        press(&mut app, "↓");
+    }
+    press(&mut app, "→ Ctrl-S");
+    assert_eq!(app.take_save(), Some(SaveRequest::Scenario));
+    let saved = serde_json::to_string(retryscope_screen::internal::edited_spec(app.edit().unwrap())).unwrap();
+    let saved = RunSpec::from_json(&saved).unwrap();
+    assert!(is_whole(&saved) && saved.plain().strategy.max_attempts.get() == 4, "{saved:?}");
+}
+
+fn run(words: &str) -> Output {
+    let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("whole-spec");
+    std::fs::create_dir_all(&folder).unwrap();
+    let file = folder.join(format!("{}.json", words.replace([' ', ',', '-'], "")));
+    std::fs::write(&file, FILE).unwrap();
+    let words = words.split(' ').map(|word| if word == "FILE" { file.to_str().unwrap() } else { word });
+    support::program().args(words).output().unwrap()
+}
+
+fn json(words: &str) -> Value {
+    serde_json::from_slice(&run(&format!("{words} --format json")).stdout).expect(words)
+}
+
+#[test]
+fn every_command_keeps_it() {
+    for result in [json("run FILE"), json("check FILE"), json("summary FILE")["runs"][9].take()] {
+        assert_eq!((&result["charges"], &result["strategy"]), (&1.into(), &"mine".into()), "{result}");
+        assert!(is_whole(&RunSpec::from_json(&result["scenario"].to_string()).unwrap()), "{result}");
+    }
+    assert_eq!(json("explore FILE --outcomes response-lost,request-late")["certificate"], true);
+    let copied = json("explore FILE --outcomes copied");
+    assert!(is_whole(&RunSpec::from_json(&copied["counterexample"]["scenario"].to_string()).unwrap()), "{copied}");
+
+    // Without the record, two workers always charge twice.
+    for words in ["odds FILE", "odds FILE --samples 2000"] {
+        let text = String::from_utf8(run(words).stdout).unwrap();
+        assert!(text.lines().any(|line| line.trim_start().starts_with("right") && line.contains(" 9")), "{text}");
+    }
+}
+
+#[test]
+fn every_export_keeps_it() {
+    for format in ["html", "svg", "cast", "txt", "ansi", "mermaid", "perfetto", "otlp", "csv", "jsonl"] {
+        let text = String::from_utf8(run(&format!("export FILE --format {format}")).stdout).unwrap();
+        assert!(text.contains("ch_1") && !text.contains("ch_2"), "{format}: {text}");
+    }
+}
+
+#[test]
+fn a_command_that_cannot_keep_it_says_so() {
+    for words in ["advise FILE", "lab --port 0 --scenario FILE"] {
+        let output = run(words);
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.code() == Some(2) && error.contains("cannot use `whatIf`"), "{words}: {error}");
+    }
+}
