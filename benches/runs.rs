@@ -1,5 +1,7 @@
 //! Simulation throughput over the 16 preset runs, and the cost of drawing.
 
+#![expect(clippy::disallowed_methods, reason = "it measures the released entry points")]
+
 use std::sync::Arc;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
@@ -12,6 +14,7 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Canvas;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::view;
+use retryscope_core::internal::spec::RunSpec;
 
 #[global_allocator]
 static ALLOCATIONS: divan::AllocProfiler = divan::AllocProfiler::system();
@@ -28,6 +31,18 @@ fn counting(bencher: Bencher) {
     bencher.counter(ItemsCount::new(scenarios.len())).bench_local(|| {
         for scenario in &scenarios {
             divan::black_box(simulator.count(divan::black_box(scenario))).ok();
+        }
+    });
+}
+
+/// Like [`counting`], but the fourth column has its record, as on screen.
+#[divan::bench]
+fn counting_with_records(bencher: Bencher) {
+    let specs: Vec<RunSpec> = Scenario::presets().map(|scenario| RunSpec::of(scenario).with_record()).collect();
+    let mut simulator = Simulator::default();
+    bencher.counter(ItemsCount::new(specs.len())).bench_local(|| {
+        for spec in &specs {
+            divan::black_box(divan::black_box(spec).outcome_with(&mut simulator)).ok();
         }
     });
 }

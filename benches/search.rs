@@ -1,5 +1,7 @@
 //! Throughput of runs, maps and searches, with a straightforward simulator as the baseline.
 
+#![expect(clippy::disallowed_methods, reason = "it measures the released entry points")]
+
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use rayon::prelude::*;

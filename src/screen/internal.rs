@@ -7,6 +7,8 @@ use std::sync::atomic::AtomicBool;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::RunSpec;
 
+use crate::model::Fault;
+use crate::tui::app::App;
 use crate::tui::ballot::Phones;
 use crate::tui::challenges::{Challenges, Progress};
 use crate::tui::edit::Edit;
@@ -61,4 +63,19 @@ pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
 /// The run that the editor holds.
 pub fn edited_spec(edit: &Edit) -> &RunSpec {
     edit.spec()
+}
+
+/// The sentences that a summary page adds to its own, from its runs.
+pub fn summary_sentences(app: &App) -> Vec<String> {
+    tui::view::summary::sentences(app)
+}
+
+/// A plain description of one of the summary's four faults.
+pub fn fault_description(fault: &Fault) -> Option<&'static str> {
+    tui::wording::main_fault(fault).map(|[long, _]| long)
+}
+
+/// Whether a summary states the reported status once, above its table, and not in each cell.
+pub fn states_common_report(app: &App) -> bool {
+    tui::view::summary::states_report(app)
 }

@@ -34,7 +34,7 @@ pub mod theme;
 pub mod view;
 pub mod what_if;
 pub mod why;
-mod wording;
+pub(crate) mod wording;
 
 use std::fmt;
 use std::io;

@@ -10,13 +10,15 @@ use crate::recipe::STEPS;
 /// `once`.
 pub fn outline() -> &'static Listing {
     static OUTLINE: LazyLock<Listing> = LazyLock::new(|| {
-        let is_recipe = |listing: &Listing| listing.steps.iter().map(|step| step.text.as_str()).eq(STEPS);
         let listing = Talk::built_in().staging.into_iter().find_map(|beat| match beat.page.code {
-            Some(Code::Own(listing)) if is_recipe(&listing) => Some(listing),
+            Some(Code::Own(listing)) if !listing.decisions.is_empty() => Some(listing),
             _ => None,
         });
         let mut listing = listing.expect("the built-in lesson has a page for the recipe");
-        // It is shown for any task, so a blank line replaces the comment with the lesson's example, an amount.
+        // It is shown for any task, so it loses the lesson's examples: an ID in a step, and an amount in a comment.
+        for (step, text) in listing.steps.iter_mut().zip(STEPS) {
+            step.text = Text::new(text);
+        }
         if let Some(index) = listing.lines.iter().position(|line| line.trim_start().starts_with('#')) {
             listing.lines[index] = Text::new("");
             listing.lines.swap(index, index + 1);

@@ -1,6 +1,6 @@
 //! Reads the parts of a page that its released types keep private.
 
-use super::staging::{Bar, Step};
+use super::staging::{Bar, Decision, Step};
 use crate::lesson::{BeatStaging, Code, Listing, Staging, Versus};
 use crate::model::spec::RunSpec;
 use crate::model::wording::Wordings;
@@ -11,6 +11,14 @@ pub fn steps(code: &Code) -> &[Step] {
     match code {
         Code::Own(Listing { steps, .. }) => steps,
         Code::Harness | Code::Service => &[],
+    }
+}
+
+/// The decisions of a recipe's slide. Empty on any other page.
+pub fn decisions(page: &Staging) -> &[Decision] {
+    match &page.code {
+        Some(Code::Own(Listing { decisions, .. })) => decisions,
+        _ => &[],
     }
 }
 

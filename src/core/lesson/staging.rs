@@ -149,6 +149,45 @@ pub struct Listing {
     /// Explanations of single lines, which are numbered in this order.
     #[serde(default)]
     pub(crate) steps: Vec<Step>,
+    /// What follows each kind of response. A slide that has these shows them and the steps, and its code on request.
+    #[serde(default)]
+    pub(crate) decisions: Vec<Decision>,
+}
+
+/// What a harness does after one kind of response.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Decision {
+    /// The response.
+    pub after: Text,
+    /// The rest of that phrase, which a narrow screen leaves out.
+    #[serde(default)]
+    pub detail: Text,
+    /// What follows.
+    pub then: NextStep,
+}
+
+/// What follows an attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum NextStep {
+    Completed,
+    Failed,
+    Resend,
+    Unknown,
+}
+
+impl NextStep {
+    /// Its words, and a shorter form of them.
+    pub const fn labels(self) -> [&'static str; 2] {
+        match self {
+            Self::Completed => ["report \"completed\"", "completed"],
+            Self::Failed => ["report \"failed\"", "failed"],
+            Self::Resend => ["resend the pinned key", "resend"],
+            Self::Unknown => ["unknown: ask a person", "ask a person"],
+        }
+    }
 }
 
 /// A numbered explanation of one line of a listing.

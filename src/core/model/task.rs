@@ -1,6 +1,7 @@
 //! The task: the intent that should take effect exactly once.
 
 use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
 
 pub use super::args::{Args, money, payee};
 use super::by_name::{present, schema};
@@ -101,6 +102,34 @@ pub(crate) fn successor(name: &str) -> String {
     }
 }
 
-pub(crate) fn next_id(id: &Name) -> Name {
-    Name::new(&successor(id)).or_else(|_| Name::new("next-operation")).expect("a short name")
+impl Task {
+    /// The operation after this one. It has the next ID, also in each argument that holds the ID.
+    pub(crate) fn next_operation(&self) -> Self {
+        let id = Name::new(&successor(&self.id)).or_else(|_| Name::new("next-operation")).expect("a short name");
+        let arguments = self.args.map().iter().filter(|(name, _)| *name != "amountCents");
+        let changes = arguments.filter_map(|(name, value)| Some((name.clone(), self.with_next_id(value)?))).collect();
+        Self { args: self.args.patched(&changes).unwrap_or_else(|_| self.args.clone()), id, ..self.clone() }
+    }
+
+    /// `None` if the value does not hold the ID.
+    fn with_next_id(&self, value: &Value) -> Option<Value> {
+        let changed = |value: &Value| self.with_next_id(value).unwrap_or_else(|| value.clone());
+        let next = match value {
+            Value::String(text) if self.is_id(text) => successor(text).into(),
+            Value::Number(number) if self.is_id(&number.to_string()) => number.as_u64()?.checked_add(1)?.into(),
+            Value::Array(items) => items.iter().map(changed).collect(),
+            Value::Object(fields) => fields.iter().map(|(name, value)| (name.clone(), changed(value))).collect(),
+            _ => return None,
+        };
+        Some(next).filter(|next| next != value)
+    }
+
+    /// Whether the text is the ID, or its last part: `5521` and `order-5521` both are for `ship:order-5521`.
+    fn is_id(&self, text: &str) -> bool {
+        /// A shorter part, such as a quantity, could match by chance.
+        const PART_MIN: usize = 3;
+        self.id.strip_suffix(text).is_some_and(|start| {
+            start.is_empty() || (text.len() >= PART_MIN && !start.ends_with(char::is_alphanumeric))
+        })
+    }
 }

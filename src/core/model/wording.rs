@@ -9,8 +9,21 @@ use crate::model::Task;
 use crate::model::text::{capital, fit, width};
 
 /// Endings of the names of arguments that hold a message, and of those that hold a heading or a remark.
-const MESSAGES: [&str; 5] = ["body", "text", "message", "content", "comment"];
-const HEADINGS: [&str; 8] = ["title", "subject", "summary", "description", "note", "notes", "reason", "memo"];
+const MESSAGES: [&str; 7] = ["body", "text", "message", "content", "comment", "instructions", "prompt"];
+const HEADINGS: [&str; 12] = [
+    "title",
+    "subject",
+    "summary",
+    "description",
+    "note",
+    "notes",
+    "reason",
+    "memo",
+    "instruction",
+    "remarks",
+    "details",
+    "comments",
+];
 
 /// The argument that a task without free text gets.
 const ADDED_NAME: &str = "description";

@@ -54,8 +54,8 @@ pub(crate) fn ready_to_send_once(run: &Scenario) -> (Scenario, Vec<String>) {
     let spec = RunSpec::of(run.clone());
     let changes = client::beside_sending_once(&spec);
     let sentences = changes.iter().map(|change| change.sentence(&spec)).collect();
-    let changed = spec.with(|parts| changes.iter().for_each(|change| change.apply(parts)));
-    (changed.plain().clone(), sentences)
+    let ready = spec.with(|parts| changes.iter().for_each(|change| change.apply(parts)));
+    (ready.plain().clone(), sentences)
 }
 
 fn of_client(changes: Vec<ClientChange>) -> Vec<Change> {
@@ -105,7 +105,7 @@ fn patience_is_enough(run: &RunSpec, changes: &[Change]) -> bool {
     let own: Vec<Change> = changes.iter().copied().filter(|change| matches!(change, Change::Client(_))).collect();
     let with_timeout = |spec: &RunSpec, timeout: SimDuration| {
         spec.with(|parts| {
-            parts.plain.strategies_mut().for_each(|strategy| strategy.timeout = strategy.timeout.max(timeout))
+            parts.plain.strategies_mut().for_each(|strategy| strategy.timeout = strategy.timeout.max(timeout));
         })
     };
 

@@ -91,6 +91,6 @@ fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contr
     row.counts = Some(counts);
     let delays = super::Delays::Listed(vec![LATE]);
     let bounds = super::Bounds { calls: CALLS, faults: CALLS, delays, pauses: 0, ..super::Bounds::default() };
-    super::explore::every_plan(&scenario, &bounds, |_, _, _| row.distinct += 1);
+    super::explore::every_plan(scenario, &bounds, |_, _, _| row.distinct += 1);
     row
 }

@@ -1,6 +1,6 @@
 //! The code that a page of a lesson talks about.
 
-use retryscope_core::internal::lesson::Step;
+use retryscope_core::internal::lesson::{Decision, NextStep, Step};
 
 use crate::export::markup::{Element, element};
 use crate::tui::code::{Change, CodeLine, CodeView};
@@ -19,6 +19,26 @@ pub(super) fn listing(code: &CodeView, steps: &[Step]) -> Element {
         .child(element("figcaption").text(caption))
         .child(element("pre").children(lines))
         .children((!steps.is_empty()).then(|| element("ol").children(explanations)))
+}
+
+/// The steps and the decisions of a recipe. Its code is folded away below them.
+pub(super) fn recipe(steps: &[Step], decisions: &[Decision], listing: Option<Element>) -> Element {
+    let row = |Decision { after, detail, then }: &Decision| {
+        let (class, mark) = match then {
+            NextStep::Completed => ("good", "✓"),
+            NextStep::Failed => ("", "-"),
+            NextStep::Resend => ("", "▷"),
+            NextStep::Unknown => ("other", "?"),
+        };
+        let response = element("dt").child(element("b").text(after)).text(detail);
+        element("div").child(response).child(element("dd").class(class).text(format!("{mark} {}", then.labels()[0])))
+    };
+    element("div")
+        .class("steps decisions")
+        .child(element("ol").children(steps.iter().map(|step| element("li").prose(&step.text))))
+        .child(element("h3").text("After each attempt"))
+        .child(element("dl").children(decisions.iter().map(row)))
+        .children(listing.map(|listing| element("details").child(element("summary").text("Code")).child(listing)))
 }
 
 fn line(line: &CodeLine, is_diff: bool) -> Element {

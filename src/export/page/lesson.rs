@@ -1,10 +1,10 @@
 //! A whole lesson, with a section for each of its pages and for each run of its summaries.
 
-use retryscope_core::internal::lesson::{Bar, bars, steps};
+use retryscope_core::internal::lesson::{Bar, bars, decisions, steps};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self as harness, StepKind};
-use retryscope_screen::internal::{advanced_heading, offers_next_steps};
+use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences};
 
 use super::clips::{Clips, discussed_code};
 use super::summary::Summaries;
@@ -14,7 +14,7 @@ use crate::export::markup::{Element, element};
 use crate::lesson::{Chat, Pane, Roles, Slide};
 use crate::model::Text;
 use crate::model::text::fit;
-use crate::trace::Snapshot;
+use crate::trace::{Message, Payload, Snapshot};
 use crate::tui::app::{App, Medium, Screen};
 use crate::tui::choice::StepDirection;
 use crate::tui::keys::Action;
@@ -74,8 +74,7 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
     let lesson = app.lesson_state();
     let (number, _) = lesson.progress();
     let id = if lesson.is_advanced() { format!("advanced-{number}") } else { number.to_string() };
-    let figure =
-        if is_summary { Some(summaries.table(film, app.grid(), &lesson.beat().mark, &id)) } else { figure(app) };
+    let figure = if is_summary { Some(summaries.table(film, app, &id)) } else { figure(app) };
     let kind = match (lesson.page().kind, app.slide()) {
         (PageKind::Question, _) => "question",
         (PageKind::Answer, _) => "answer",
@@ -91,8 +90,10 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
         PageKind::Question => question::options(asked),
         _ => question::answers(asked, lesson.staging().headline.is_some()),
     });
+    let facts = if is_summary { summary_sentences(app) } else { Vec::new() };
+    let facts = facts.into_iter().map(|sentence| element("p").text(sentence));
     let hint = is_summary.then(|| element("p").class("hint").text("Select a cell to step through its run."));
-    section.child(text(app).children(hint)).children(figure).children(options).children(ending(lesson))
+    section.child(text(app).children(facts).children(hint)).children(figure).children(options).children(ending(lesson))
 }
 
 /// The chapter, the headline, the sentences and the source.
@@ -121,6 +122,11 @@ fn speech(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
     if let Some(Chat { user, agent, .. }) = &staging.chat {
         return Some(element("p").class("unseen").text(format!("User: {user} Agent: {agent}")));
+    }
+    let is_copy = |message: &Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+    if staging.hide.is_empty() && app.trace().messages().any(|message| is_copy(message) && message.sent_at <= app.at())
+    {
+        return Some(element("p").class("model").text("A copy has a c after the number of its request, as in 1c."));
     }
     let attempts = Snapshot::at(app.trace(), app.at()).attempts().len();
     let scripted = staging.model.iter().take(attempts).map(ToString::to_string);
@@ -171,7 +177,11 @@ fn figure(app: &App) -> Option<Element> {
         _ => {
             let source = lesson.staging().source.as_deref().filter(|_| lesson.page().kind != PageKind::Question);
             let steps = lesson.staging().code.as_ref().map_or(&[][..], steps);
-            discussed_code(app).map(|code| code::listing(&code, steps)).or_else(|| link::qr_code(source?))
+            let listing = discussed_code(app).map(|code| code::listing(&code, steps));
+            match decisions(lesson.staging()) {
+                [] => listing.or_else(|| link::qr_code(source?)),
+                decisions => Some(code::recipe(steps, decisions, listing)),
+            }
         }
     }
 }

@@ -1,27 +1,36 @@
 //! The summary as a table: the ledger and the reported status for every strategy under every fault.
 
 use retryscope_core::internal::caveat;
+use retryscope_screen::internal::fault_description;
 
 use crate::export::markup::{Element, element};
-use crate::model::Fault;
 use crate::trace::{OutcomeKind, Report};
 use crate::tui::grid::{Cell, Grid};
 
 /// `link` gives the section that a cell leads to.
-pub(super) fn table(grid: &Grid, is_marked: impl Fn(Cell) -> bool, link: impl Fn(Cell) -> Option<String>) -> Element {
+pub(super) fn table(
+    grid: &Grid,
+    has_reports: bool,
+    is_marked: impl Fn(Cell) -> bool,
+    link: impl Fn(Cell) -> Option<String>,
+) -> Element {
     let heading = |scope, name: &str| element("th").attribute("scope", scope).text(name);
     let strategies = grid.strategies.iter().map(|strategy| heading("col", &strategy.title()));
-    let rows = grid.faults.iter().enumerate().map(|(fault, Fault { name, .. })| {
+    let rows = grid.faults.iter().enumerate().map(|(fault, row)| {
         let cells = (0..grid.strategies.len()).map(|strategy| Cell { strategy, fault }).map(|cell| {
             let content = match link(cell) {
                 Some(section) => element("a").attribute("href", format!("#{section}")),
                 None => element("div"),
             };
-            element("td")
-                .optional_attribute("class", is_marked(cell).then_some("marked"))
-                .child(outcome(content, grid, cell))
+            element("td").optional_attribute("class", is_marked(cell).then_some("marked")).child(outcome(
+                content,
+                grid,
+                cell,
+                has_reports,
+            ))
         });
-        element("tr").child(heading("row", name)).children(cells)
+        let description = fault_description(row).map(|words| element("small").text(words));
+        element("tr").child(heading("row", &row.name).children(description)).children(cells)
     });
     element("table")
         .class("outcomes")
@@ -29,8 +38,8 @@ pub(super) fn table(grid: &Grid, is_marked: impl Fn(Cell) -> bool, link: impl Fn
         .child(element("tbody").children(rows))
 }
 
-/// `× 2 charges, reported: completed`.
-fn outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
+/// `✓ 1 charge, reported: completed`. A duplicate has no mark, which would read as "times".
+fn outcome(content: Element, grid: &Grid, cell: Cell, has_report: bool) -> Element {
     let Some((tally, kind)) = grid.outcome(cell) else { return content.class("other").text("too long") };
     let has_caveat = grid.run(cell).is_some_and(|run| caveat::of_run(run).is_some());
     let (class, mark) = match kind {
@@ -38,7 +47,8 @@ fn outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
         OutcomeKind::Right => ("good", "✓"),
         OutcomeKind::HonestUnknown => ("other", "?"),
         OutcomeKind::HonestFailure | OutcomeKind::FalseFailure => ("other", "!"),
-        OutcomeKind::LoudDuplicate | OutcomeKind::FalseSuccess | OutcomeKind::QuietDuplicate => ("bad", "×"),
+        OutcomeKind::FalseSuccess => ("bad", "○"),
+        OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate => ("bad", ""),
     };
     let counts = tally.charged_each(&grid.base);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
@@ -49,7 +59,7 @@ fn outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
     let reports: Vec<String> = tally.said(&grid.base).into_iter().map(describe).collect();
     content
         .class(class)
-        .child(element("b").text(format!("{mark} {number} ")))
+        .child(element("b").text(format!("{mark} {number} ").trim_start()))
         .child(element("span").text(format!("{noun} ")))
-        .child(element("small").child(element("i").text("reported: ")).text(reports.join(" / ")))
+        .children(has_report.then(|| element("small").child(element("i").text("reported: ")).text(reports.join(" / "))))
 }

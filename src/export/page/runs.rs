@@ -49,7 +49,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let grid = Grid::around(runs[0].clone());
     let (all, quiet) = report::duplicates(&runs);
     let totals = format!("{all} of {} runs charge twice, and {quiet} of these report success.", runs.len());
-    let table = outcomes::table(&grid, |_| false, |cell| Some(section_id(&grid.scenario(cell))));
+    let table = outcomes::table(&grid, true, |_| false, |cell| Some(section_id(&grid.scenario(cell))));
     let aside = element("nav").attribute("id", "runs").attribute("aria-label", "Runs");
     let page = Page {
         kind: "matrix",

@@ -1,11 +1,13 @@
 //! The summaries of a lesson, and the runs that their cells open.
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_screen::internal::states_common_report;
 
 use super::{outcomes, runs};
 use crate::export::film::Film;
 use crate::export::markup::{Element, element};
 use crate::lesson::MarkedRun;
+use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 
 /// The runs of all summaries so far. Summaries that show the same run share its section.
@@ -22,7 +24,9 @@ impl Summaries {
     }
 
     /// Records the runs of a summary, and returns its table. `page` is the ID of the summary's section.
-    pub(super) fn table(&mut self, film: &mut Film, grid: &Grid, marked: &[MarkedRun], page: &str) -> Element {
+    pub(super) fn table(&mut self, film: &mut Film, app: &App, page: &str) -> Element {
+        let grid = app.grid();
+        let marked = &app.lesson_state().beat().mark;
         for cell in grid.cells() {
             self.record(film, grid, cell, page);
         }
@@ -30,7 +34,9 @@ impl Summaries {
             let strategy = grid.strategies[strategy].name.clone();
             marked.contains(&MarkedRun { strategy, fault: grid.faults[fault].name.clone() })
         };
-        outcomes::table(grid, is_marked, |cell| self.index(grid.run(cell)?.spec()).map(section_id))
+        outcomes::table(grid, !states_common_report(app), is_marked, |cell| {
+            self.index(grid.run(cell)?.spec()).map(section_id)
+        })
     }
 
     pub(super) fn into_sections(self) -> Vec<Element> {

@@ -22,6 +22,7 @@ mod summary;
 mod talk_summary;
 mod timing;
 mod type_size;
+mod way_back;
 mod what_if;
 
 use std::time::Duration;
@@ -79,6 +80,8 @@ pub struct App {
     is_talk: bool,
     /// The index of the page from whose summary a prepared question was opened, if that is not the summary's own page.
     page_before_questions: Option<usize>,
+    /// The lesson before the last action, if that jumped to another page.
+    before_jump: Option<Box<LessonState>>,
     mode: Mode,
     run: RunState,
     pub notes: bool,
@@ -257,6 +260,7 @@ impl App {
             suspended_lesson: None,
             is_talk: false,
             page_before_questions: None,
+            before_jump: None,
             mode: Mode::Free,
             run: RunState::default(),
             notes: false,

@@ -72,8 +72,11 @@ impl<'a> History<'a> {
         let Some(original) = self.original_of(duplicate) else {
             return Explanation::of(format!("{} repeats an earlier entry.", self.trace.effect_id(duplicate.id)));
         };
-        let mut explanation = self.explain_repeat(original, duplicate);
-        let unrecognised = self.why_unrecognised(original, duplicate);
+        let earlier = self.world.ledger[..duplicate.id.index()].iter().filter(|other| other.task == duplicate.task);
+        let repeated = self.repeated_by(duplicate, earlier).unwrap_or(original);
+        let mut explanation = self.explain_repeat(repeated, duplicate);
+        let has_same_key = duplicate.key.is_some() && original.key == duplicate.key;
+        let unrecognised = self.why_unrecognised(if has_same_key { original } else { repeated }, duplicate);
         explanation.detail.clone_from(&unrecognised.sentence);
         explanation.causes.truncate(CAUSES_MAX - 1);
         explanation.causes.push(unrecognised);
@@ -86,6 +89,13 @@ impl<'a> History<'a> {
         let mut of_task = earlier.filter(|other| other.task == duplicate.task);
         let with_same_key = duplicate.key.and_then(|key| of_task.clone().find(|other| other.key == Some(key)));
         with_same_key.or_else(|| of_task.next())
+    }
+
+    /// The effect that best explains why this one's request exists: the last of `others` that came from the same
+    /// request, or else from the same agent, or else from anyone.
+    fn repeated_by<'c>(self, effect: &Charge, others: impl Iterator<Item = &'c Charge>) -> Option<&'c Charge> {
+        let sent = |charge: &Charge| charge.request.map(|id| self.as_sent(id).id);
+        others.max_by_key(|other| (sent(other).is_some() && sent(other) == sent(effect), other.agent == effect.agent))
     }
 
     /// The request that the agent sent, of which this may be a copy.

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use circumstances::Circumstances;
 use columns::{Column, ColumnKey};
+use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, Pin, Policy, RunSpec};
 
 use super::clock;
@@ -14,7 +15,7 @@ use crate::model::by_name::Preset;
 use crate::model::number;
 use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time};
 use crate::sim::Simulator;
-use crate::trace::{OutcomeKind, Tally, Trace};
+use crate::trace::{OutcomeKind, Report, Tally, Trace};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
@@ -67,6 +68,8 @@ pub struct Grid {
     own_runs: [RunSpec; 2],
     circumstances: Circumstances,
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
+    /// See [`Self::reworded_retry`]. It is simulated on first use.
+    reworded_retry: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
     /// Full traces, simulated on first use.
     runs: Vec<OnceLock<Option<Arc<Trace>>>>,
     /// The requested time and the actual one. They differ in a shorter run, so that switching back restores the clock.
@@ -156,6 +159,7 @@ impl Grid {
             shows_seen: false,
             circumstances,
             outcomes: Vec::new(),
+            reworded_retry: OnceLock::new(),
             runs: vec![OnceLock::new(); all],
             clock: [Time::ZERO; 2],
         };
@@ -235,12 +239,37 @@ impl Grid {
         self.spec(cell).nearest().clone()
     }
 
+    /// The outcomes of a hashed and of a pinned key, if a response is lost and the model rewords its retry.
+    pub(super) fn reworded_retry(&self) -> Option<&[(Tally, OutcomeKind); 2]> {
+        let simulate = || {
+            let [.., pinned] = Strategy::presets();
+            let reworded = self.plain(self.chosen).under(Fault::preset("lost-ack")?).with(|parts| {
+                parts.add(CircumstanceKind::Rewording.usual(&parts.plain));
+            });
+            let runs = [reworded.with(|parts| parts.set_policy(Policy::hashed())), reworded.with_column(&pinned)];
+            let [hashed, pinned] = runs.map(|run| run.outcome_with(&mut Simulator::default()).ok());
+            Some([hashed?, pinned?])
+        };
+        self.reworded_retry.get_or_init(simulate).as_ref()
+    }
+
+    /// The status that every agent reports in every run, if there is one.
+    pub(crate) fn common_report(&self) -> Option<Report> {
+        let mut reports = self.outcomes.iter().map(|outcome| outcome.as_ref()?.0.reports[0]);
+        let first = reports.next()??;
+        let is_alone = self.open().agents().len() == 1;
+        (is_alone && reports.all(|report| report == Some(first))).then_some(first)
+    }
+
     /// A cell's run, in the circumstances that are in force.
     pub(super) fn spec(&self, cell: Cell) -> RunSpec {
         self.in_circumstances(&self.plain(cell), cell, &self.circumstances)
     }
 
     fn in_circumstances(&self, plain: &RunSpec, cell: Cell, circumstances: &Circumstances) -> RunSpec {
+        if circumstances.is_empty() {
+            return plain.clone();
+        }
         plain.with(|parts| {
             circumstances.add_to(parts);
             if self.keys.get(cell.strategy) == Some(&ColumnKey::Recipe) {
@@ -252,8 +281,21 @@ impl Grid {
     /// A cell's run without the circumstances.
     fn plain(&self, cell: Cell) -> RunSpec {
         self.origin.with(|parts| {
-            let strategy = self.strategies[cell.strategy].clone();
-            parts.plain = Scenario { strategy, fault: self.faults[cell.fault].clone(), ..self.base.clone() };
+            // The base's own strategy may be large, so it is not copied.
+            let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
+            parts.plain = Scenario {
+                strategy: self.strategies[cell.strategy].clone(),
+                fault: self.faults[cell.fault].clone(),
+                name: name.clone(),
+                task: task.clone(),
+                contract: contract.clone(),
+                network: *network,
+                horizon: *horizon,
+                seed: *seed,
+                others: others.clone(),
+                about: about.clone(),
+                expect: expect.clone(),
+            };
             parts.circumstances.clear();
             parts.key = match self.keys.get(cell.strategy) {
                 Some(ColumnKey::Recipe) => KeySource::Pinned(Pin::for_run(parts)),

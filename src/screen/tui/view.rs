@@ -38,7 +38,7 @@ mod selectors;
 mod slide;
 mod stage;
 mod status;
-mod summary;
+pub(crate) mod summary;
 mod text_block;
 mod versus;
 mod what_if;

@@ -1,5 +1,6 @@
 //! Plain terms for outcomes, settings and fault plans, shared by the screens around the lesson.
 
+use crate::model::by_name::Preset as _;
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
 use retryscope_core::internal::{caveat, outcome};
 
@@ -68,6 +69,24 @@ pub(super) fn faults(plan: &FaultPlan) -> String {
         None => entry.to_owned(),
     });
     clauses.collect::<Vec<_>>().join("; ")
+}
+
+/// What one of the summary's four faults does, in a long and a short form.
+pub(crate) fn main_fault(fault: &Fault) -> Option<[&'static str; 2]> {
+    const WORDS: [[&str; 2]; 4] = [
+        ["nothing fails", "no fault"],
+        ["response is lost", "no response"],
+        ["request is slow", "it is slow"],
+        ["it arrives twice", "comes twice"],
+    ];
+    Fault::presets().iter().zip(WORDS).find(|(main, _)| main.plan == fault.plan).map(|(_, words)| words)
+}
+
+/// A strategy's title as the head of a column. A key decides the column's outcomes, so the head must not omit it.
+pub(super) fn column_title(strategy: &Strategy) -> String {
+    let title = strategy.title();
+    let omits_key = strategy.key != KeyPolicy::None && !title.contains("key") && Strategy::known().contains(strategy);
+    if omits_key { format!("{title} with key") } else { title }
 }
 
 /// The circumstances that all runs of a grid meet, each as a clause: `the agent restarts`.

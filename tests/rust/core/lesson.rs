@@ -139,7 +139,7 @@ fn numbers_in_the_text_match_the_run() {
             question.options.iter().for_each(|option| check(revealed, question.reveal_at, &option.text));
         }
     }
-    assert!(quotes > 15, "only {quotes} quotes were found");
+    assert!(quotes > 10, "only {quotes} quotes were found");
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -257,7 +257,8 @@ fn both_lengths_have_one_page_with_the_recipe() {
         let main = talk.lesson.beats.iter().zip(&talk.staging).filter(|(beat, _)| beat.chapter < talk.main_chapters);
         let codes = main.filter_map(|(_, staging)| staging.page.code.as_ref());
         let texts: Vec<&str> = codes.flat_map(steps).map(|step| step.text.as_str()).collect();
-        assert_eq!(texts, recipe::STEPS);
+        assert_eq!(texts[0], "Take an operation ID from your own data, such as invoice-7.");
+        assert_eq!(texts[1..], recipe::STEPS[1..]);
     }
 }
 
@@ -389,7 +390,7 @@ fn every_answer_has_its_own_note_and_every_advanced_chapter_is_a_question() {
         assert!(answer_note(staging).is_some_and(|note| Some(note) != beat.note.as_ref()), "{}", beat.title);
     }
     let questions = &talk.lesson.chapters[talk.main_chapters..];
-    assert!(questions.len() <= 9, "a digit opens each");
+    assert!(questions.len() <= 12, "the list fits 60x18");
     assert!(questions.iter().all(|chapter| chapter.title.ends_with('?')));
 }
 

@@ -4,6 +4,7 @@
 
 mod banners;
 mod final_pane;
+mod last_pages;
 mod navigation;
 mod own_talk;
 mod pages;
@@ -13,6 +14,7 @@ mod released;
 mod schedule;
 mod slides;
 mod story;
+mod stray_keys;
 
 use std::time::Duration;
 
@@ -325,7 +327,7 @@ fn the_last_page_shows_the_score_the_recipe_and_the_way_to_the_questions() {
     let score = format!("You got {all} of {all} right.");
     for size in [(60, 18), SIZE, (200, 60)] {
         let shown = text(&paint(&app, size));
-        for part in ["] questions", "Pin the key: ", "retryscope starter", &score] {
+        for part in ["] questions", "Pin the key. ", &score] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
     }

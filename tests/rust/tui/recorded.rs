@@ -123,7 +123,7 @@ fn esc_restores_the_previous_run() {
         "o Enter e Enter Esc Esc Esc Esc",
         "j Enter o Enter Esc Esc Esc Esc",
         // The lesson has runs of its own.
-        "l ] ] Esc Esc",
+        "l ] ] Esc Esc Esc",
         "o Enter l Esc Esc Esc",
     ] {
         let mut app = open(&own, Appearance::default());

@@ -110,7 +110,8 @@ fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
         terminal.draw(|frame| runtime.draw(frame)).expect("a buffer");
         text(terminal.backend().buffer())
     };
-    press("l ]");
+    press("l → .");
+    press(".");
     save("18");
     let left = press("Esc");
     assert!(left.contains("The scenario file was saved meanwhile."), "{left}");

@@ -125,7 +125,7 @@ fn selectors_and_cells_are_clickable() {
         click(&mut runtime, "4 pinned", "[4 pinned intent key]");
         click(&mut runtime, "redelivery", "pinned intent key × redelivery");
         runtime.key(key("s"));
-        click(&mut runtime, "2 charges", "Explore  naive retry × lost-ack");
+        click(&mut runtime, "CHARGES", "Explore  naive retry × lost-ack");
         runtime.key(key("o"));
         assert!(!runtime.wants_mouse(), "the sources of the cases can be selected and copied");
     }

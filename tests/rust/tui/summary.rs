@@ -125,7 +125,7 @@ fn the_lesson_summary_always_has_16_runs() {
     press(&mut app, "l End");
     let shown = screen(&app);
     assert_eq!((app.screen, app.grid().cells().count()), (Screen::Summary, 16));
-    assert_eq!((shown.matches("× 2 charges").count(), shown.matches("✓ 1 charge").count()), (7, 9), "{shown}");
+    assert_eq!((shown.matches("2 CHARGES").count(), shown.matches("✓ 1 charge").count()), (7 + 1, 9 + 1), "{shown}");
 }
 
 /// The areas that are filled red, as rectangles.
@@ -160,10 +160,17 @@ fn the_cells_of_duplicates_are_filled_red_at_every_size() {
             let areas = red_areas(&buffer);
             let cells = || buffer.area.positions();
             let is_filled = |at: Position| areas.iter().any(|area| area.contains(at));
-            let duplicates: Vec<Position> = cells().filter(|at| buffer[*at].symbol() == "×").collect();
+            // Below the table, a sentence has a count too.
+            let footnotes = shown.lines().position(|line| line.contains("eword")).unwrap_or(usize::from(size.1));
+            let footnotes = u16::try_from(footnotes).expect("a row");
+            let is_duplicate = |at: Position| {
+                let rest = (at.x..size.0).take(7).map(|x| buffer[(x, at.y)].symbol());
+                rest.collect::<String>() == "CHARGES"
+            };
+            let duplicates: Vec<Position> = cells().filter(|at| at.y < footnotes && is_duplicate(*at)).collect();
             assert!(!duplicates.is_empty() && duplicates.into_iter().all(is_filled), "{keys}\n{shown}");
             assert!(!cells().filter(|at| buffer[*at].symbol() == "✓").any(is_filled), "{keys}\n{shown}");
-            assert!(size.0 < 60 || size.1 < 18 || shown.matches('×').count() == 7, "{keys}\n{shown}");
+            assert!(size.0 < 60 || size.1 < 18 || shown.matches("CHARGES").count() == 7 + 1, "{keys}\n{shown}");
         }
     }
 }
@@ -198,7 +205,7 @@ fn the_summary_leads_to_the_recipe_if_the_service_stores_keys() {
     press(&mut app, "s");
     for size in [(60, 18), SIZE, (120, 40)] {
         let shown = words(&text(&paint(&app, size)));
-        assert!(shown.contains(recipe::SUMMARY) && shown.contains(recipe::COMMAND), "{shown}");
+        assert!(shown.contains("Pin the key.") && shown.contains(recipe::COMMAND), "{shown}");
     }
     press(&mut app, "P P");
     let shown = words(&text(&paint(&app, (120, 40))));

@@ -2,6 +2,7 @@
 
 mod circumstances;
 mod messages;
+mod pairs;
 mod questions;
 
 use retryscope::tui::app::App;

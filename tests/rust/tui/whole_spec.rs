@@ -64,7 +64,8 @@ fn the_editor_saves_it_after_an_edit() {
     while !screen(&app).lines().any(|line| line.starts_with('▸') && line.contains("Attempts")) {
         press(&mut app, "↓");
     }
-    press(&mut app, "→ Ctrl-S");
+    press(&mut app, "→");
+    press_unchecked(&mut app, "Ctrl-S");
     assert_eq!(app.take_save(), Some(SaveRequest::Scenario));
     let saved = serde_json::to_string(retryscope_screen::internal::edited_spec(app.edit().unwrap())).unwrap();
     let saved = RunSpec::from_json(&saved).unwrap();

@@ -2,7 +2,7 @@
 
 use super::Resolver;
 use crate::lesson::form::{Beat, ChapterOutline, ScreenName};
-use crate::lesson::staging::Step;
+use crate::lesson::staging::{Decision, Step};
 use crate::lesson::{BeatStaging, Code, Finding, Listing, Pane, Slide, Staging, Versus, limits};
 use crate::model::Text;
 use crate::model::text::width;
@@ -12,6 +12,7 @@ const CODE_LINES_MAX: usize = 200;
 const STEPS_MAX: usize = 9;
 const TEXT_PARAGRAPHS_MAX: usize = 20;
 const BARS_MAX: usize = 4;
+const DECISIONS_MAX: usize = 4;
 
 impl Resolver {
     pub(super) fn staging(&mut self, path: &str, chapter: &ChapterOutline, beat: &Beat) -> BeatStaging {
@@ -197,8 +198,24 @@ impl Resolver {
         }
     }
 
+    fn check_decisions(&mut self, path: &str, decisions: &[Decision], steps: &[Step]) {
+        let path = format!("{path}.decisions");
+        if decisions.len() > DECISIONS_MAX {
+            return self.error(path, format!("found {} decisions, allowed: at most {DECISIONS_MAX}", decisions.len()));
+        }
+        if !decisions.is_empty() && steps.is_empty() {
+            return self.error(path, "found decisions without steps, allowed: together with steps");
+        }
+        for (n, Decision { after, detail, .. }) in decisions.iter().enumerate() {
+            self.check_text(format!("{path}[{n}].after"), after, limits::TITLE);
+            if !detail.is_empty() {
+                self.check_length(format!("{path}[{n}].detail"), detail);
+            }
+        }
+    }
+
     fn check_code(&mut self, path: &str, code: Option<&Code>, screen: ScreenName) {
-        let Some(Code::Own(Listing { title, language, lines, highlight, steps })) = code else { return };
+        let Some(Code::Own(Listing { title, language, lines, highlight, steps, decisions })) = code else { return };
         let path = format!("{path}.code");
         for (field, text) in [("title", title), ("language", language)] {
             if let Some(text) = text {
@@ -224,6 +241,7 @@ impl Resolver {
             return self.error(format!("{path}.steps"), message);
         }
         self.check_steps(&path, steps, count);
+        self.check_decisions(&path, decisions, steps);
         let mut limit = if screen == ScreenName::Code { limits::CODE_PAGE } else { limits::CODE_PANE };
         limit.rows = limit.rows.saturating_sub(steps.len());
         let columns = lines.iter().map(|line| width(line)).max().unwrap_or(0);

@@ -4,7 +4,7 @@ use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
-use crate::model::task::{Args, Name, next_id, successor};
+use crate::model::task::{Args, Name, successor};
 use crate::model::text::{capital, fit, width};
 use crate::model::wording::{Wordings, excerpt, last_word};
 use crate::model::{Strategy, Task, Text};
@@ -58,7 +58,9 @@ pub(super) type Placeholders = Vec<(&'static str, Filling)>;
 
 /// Without a rewording of the author's `own`, the task gets a generated one.
 pub(super) fn placeholders(task: &Task, own: Option<Wordings>) -> Placeholders {
-    let steps = ["step 1", "step 2", "step 3", "step 4"].into_iter().zip(recipe::STEPS.map(words)).collect();
+    let steps = ["step 2", "step 3", "step 4"].into_iter().zip(recipe::STEPS[1..].iter().map(|step| words(step)));
+    let example = format!("{}, such as {}.", recipe::STEPS[0].trim_end_matches('.'), short_id(&operation_id(task)));
+    let steps = steps.chain([("step 1", words(&example))]).collect();
     let varied = &own.unwrap_or_else(|| Wordings::of(task, payer(task).is_some()));
     [
         vocabulary(task),
@@ -187,16 +189,31 @@ fn short_id(id: &Name) -> String {
     fit(id, ID_COLUMNS, "…")
 }
 
-/// The task under its operation ID, and a second operation with the same arguments.
+/// The task under its operation ID, and the next operation, whose arguments differ at most in that ID.
 fn operations(task: &Task, rewording: &Wordings) -> Placeholders {
-    let first = operation_id(task);
-    let second = next_id(&first);
+    let first = Task { id: operation_id(task), ..with_free_text(task, rewording) };
+    let second = first.next_operation();
+    let job = if *task == Task::default() { "invoice" } else { "operation" };
+    let second_id = short_id(&second.id);
+    let [reason, result] = if second.args == first.args {
+        [
+            format!("Because a second {job} can have exactly the same arguments."),
+            format!("Here {second_id} is reported as completed, and never sent."),
+        ]
+    } else {
+        [
+            "Here the arguments hold the ID, so a second operation looks different.".to_owned(),
+            "But so does a reworded retry, and this rule would send it.".to_owned(),
+        ]
+    };
     vec![
-        ("job", words(if *task == Task::default() { "invoice" } else { "operation" })),
-        ("operation ID", words(&short_id(&first))),
-        ("second ID", words(&short_id(&second))),
-        ("operation", Filling::Task(Task { id: first, ..with_free_text(task, rewording) })),
-        ("second operation", Filling::Task(Task { id: second, ..with_free_text(task, rewording) })),
+        ("job", words(job)),
+        ("operation ID", words(&short_id(&first.id))),
+        ("second ID", words(&second_id)),
+        ("why not skip", words(&reason)),
+        ("result of skipping", words(&result)),
+        ("operation", Filling::Task(first)),
+        ("second operation", Filling::Task(second)),
     ]
 }
 

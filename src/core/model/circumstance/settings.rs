@@ -4,7 +4,6 @@ use super::Circumstance;
 use crate::model::contract::{Keys, Retention, StoredOutcomes};
 use crate::model::scenario::Agent;
 use crate::model::strategy::{Attempts, Crash, KeyPolicy, OnExhausted, Survival};
-use crate::model::task::next_id;
 use crate::model::{Scenario, SimDuration, Strategy, Task};
 
 impl Circumstance {
@@ -71,14 +70,14 @@ fn add_worker(scenario: &mut Scenario, starts_at: SimDuration) {
 fn add_operation(scenario: &mut Scenario, starts_at: SimDuration) {
     let first = &scenario.task;
     let tasks = scenario.tasks();
-    if tasks.iter().any(|task| task.id != first.id && task.args == first.args) {
+    let second = first.next_operation();
+    if tasks.iter().any(|task| task.id != first.id && [&first.args, &second.args].contains(&&task.args)) {
         return;
     }
 
-    let ids = std::iter::successors(Some(next_id(&first.id)), |id| Some(next_id(id)));
-    if let Some(id) = ids.take(Scenario::AGENTS_MAX).find(|id| tasks.iter().all(|task| task.id != *id)) {
-        let task = Task { id, ..first.clone() };
-        add_agent(scenario, starts_at, Some(task));
+    let operations = std::iter::successors(Some(second), |task| Some(task.next_operation()));
+    if let Some(new) = operations.take(Scenario::AGENTS_MAX).find(|new| tasks.iter().all(|task| task.id != new.id)) {
+        add_agent(scenario, starts_at, Some(new));
     }
 }
 

@@ -4,6 +4,7 @@ use serde_json::{Map, Value};
 
 use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
 use crate::model::circumstance::Circumstance;
+use crate::model::circumstance::Rewording;
 use crate::model::spec::{KeySource, Parts};
 use crate::model::strategy::KeyPolicy;
 use crate::model::task::Args;
@@ -80,7 +81,7 @@ impl<'a> AgentRules<'a> {
         let key = parts.key_of(index);
         let strategy = parts.strategy_of(index);
         // The released intent key keeps its first arguments. The check refuses to call that an answer to a rewording.
-        let new_words = parts.rewording().filter(|_| key.decides_rewording(strategy)).map(|words| words.retry());
+        let new_words = parts.rewording().filter(|_| key.decides_rewording(strategy)).map(Rewording::retry);
         let mut patched = |args: ArgsId, patch: Option<&Map<String, Value>>| {
             let changed = patch.and_then(|patch| table.args[args.index()].1.patched(patch).ok());
             changed.map_or(args, |changed| table.number_args(spec.task, changed))

@@ -2,13 +2,14 @@
 //!
 //! Only this module infers a key's source or a circumstance from a scenario's fields.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{KeySource, Parts, Pin, RunSpec};
 use crate::model::circumstance::{Circumstance, Rewording};
+use crate::model::fault::{Call, MessageDelivery};
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted};
 use crate::model::wording::is_free_text;
-use crate::model::{Scenario, Strategy};
+use crate::model::{Fault, Scenario, Strategy, Text};
 
 /// Whether the strategy computes its intent key again from the arguments of every call.
 pub fn is_hashed(strategy: &Strategy) -> bool {
@@ -69,11 +70,10 @@ impl RunSpec {
             }
         }
         if self.circumstances().contains(&Circumstance::NoResponses) && scenario.fault.plan.is_empty() {
-            let calls =
-                (1..=scenario.strategy.max_attempts.get()).map(|call| json!({ "call": call, "response": "lose" }));
-            let fault = json!({ "name": "all-responses-lost", "plan": calls.collect::<Vec<_>>() });
-            // A plan with too many entries is refused.
-            scenario.fault = serde_json::from_value(fault).unwrap_or(scenario.fault);
+            scenario.fault.name = Text::new("all-responses-lost");
+            for call in (1..=scenario.strategy.max_attempts.get()).take(Fault::LONGEST_PLAN) {
+                scenario.fault.plan.call_mut(Call::new(call)).response = MessageDelivery::Lost;
+            }
         }
         scenario
     }

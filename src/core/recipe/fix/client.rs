@@ -89,8 +89,8 @@ const fn honest_reports(instead: Reaction) -> [ClientChange; 6] {
 fn lacking(run: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
     let mut so_far = run.clone();
     changes.retain(|change| {
-        let changed = so_far.with(|parts| change.apply(parts));
-        std::mem::replace(&mut so_far, changed) != so_far
+        let next = so_far.with(|parts| change.apply(parts));
+        std::mem::replace(&mut so_far, next) != so_far
     });
     changes
 }

@@ -1,11 +1,13 @@
 //! Turns key presses into actions and routes them to the active layer.
 
-use crossterm::event::{KeyCode, KeyEvent};
+use crossterm::event::KeyEvent;
 
+use super::way_back::WayBack;
 use super::{App, Layer, Mode, Overlay, SaveRequest, Screen, StatusMessage};
 use crate::model::Time;
 use crate::tui::choice::StepDirection;
 use crate::tui::keymap::{self, Action, Context};
+use crate::tui::lesson::LessonState;
 use crate::tui::{ControlFlow, clock};
 
 impl App {
@@ -18,9 +20,15 @@ impl App {
 
         let context = if matches!(self.layer(), Layer::Help { .. }) { Context::Help } else { self.context() };
         let is_listening = self.overlay.is_none() && !self.is_kiosk();
-        let is_clicker = matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
-        let resumes_lesson = is_clicker && is_listening && self.page_keys_resume();
-        let action = if resumes_lesson { Some(Action::Lesson) } else { keymap::action(context, &key) };
+        let action = keymap::action(context, &key);
+        let action = match self.way_back(key.code, action) {
+            Some(WayBack::UndoJump) => {
+                self.undo_jump();
+                return ControlFlow::Continue;
+            }
+            Some(WayBack::Resume) => Some(Action::Lesson),
+            None => action,
+        };
 
         let flow = self.apply(action);
         if action.is_none() && is_listening && !self.is_locked() {
@@ -41,6 +49,7 @@ impl App {
             return ControlFlow::Continue;
         }
 
+        let before = self.state_before(action);
         let flow = action.map_or(ControlFlow::Continue, Action::control_flow);
         // A key that stops autoplay does nothing else.
         if !stops_autoplay && flow == ControlFlow::Continue {
@@ -49,6 +58,9 @@ impl App {
                 self.route(action);
             }
         }
+
+        let has_jumped = |before: &LessonState| self.lesson().is_some_and(|now| now.index() != before.index());
+        self.before_jump = before.filter(has_jumped).map(Box::new);
 
         self.update_tasks();
         self.sync_phones();
@@ -70,7 +82,9 @@ impl App {
 
     /// Applies an action to the bottom layer or, if that has no use for it, to the app as a whole.
     pub(super) fn act(&mut self, action: Action) {
-        if self.page_keys_resume() && !matches!(action, Action::Blank | Action::Close | Action::Code) {
+        // In the middle of a talk, an arrow after a stray Esc is meant as a page turn, and not as exploring.
+        let is_stray = matches!(action, Action::Tick(_)) && self.is_mid_talk();
+        if self.page_keys_resume() && !is_stray && !matches!(action, Action::Blank | Action::Close | Action::Code) {
             self.mode = Mode::Free;
         }
         if self.act_on_observed(action)

@@ -7,7 +7,7 @@ mod unsaved;
 
 use std::time::Duration;
 
-use retryscope_core::internal::lesson::quiz_about;
+use retryscope_core::internal::lesson::{decisions, quiz_about};
 
 pub(super) use unsaved::QuizSave;
 
@@ -33,6 +33,11 @@ impl App {
     /// The slide that covers the run screen, if the lesson is on one.
     pub fn slide(&self) -> Option<&Slide> {
         self.lesson()?.staging().slide.as_ref()
+    }
+
+    /// Whether the page is a recipe, which shows its code only on request.
+    pub(in crate::tui) fn is_on_recipe(&self) -> bool {
+        self.lesson().is_some_and(|lesson| !decisions(lesson.staging()).is_empty())
     }
 
     pub const fn is_kiosk(&self) -> bool {
@@ -287,7 +292,7 @@ impl App {
     }
 
     /// Whether quitting would lose the speaker's place: the lesson is past its first page, and not on its last.
-    fn is_mid_talk(&self) -> bool {
+    pub(super) fn is_mid_talk(&self) -> bool {
         let lesson = self.main_lesson();
         let is_on_last_page = lesson.is_at_end() && !lesson.is_advanced();
         lesson.begun && !lesson.has_results_page() && !lesson.is_first_page() && !is_on_last_page

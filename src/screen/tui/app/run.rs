@@ -99,9 +99,10 @@ impl App {
         self.step(at.min(self.end_of_run()));
     }
 
-    /// Whether the current screen can show the strategy's code.
+    /// Whether the current screen can show and hide code.
     pub(in crate::tui) fn has_code(&self) -> bool {
-        let is_covered = self.slide().is_some() || matches!(self.context(), Context::Details | Context::Menu);
+        let is_covered = (self.slide().is_some() && !self.is_on_recipe())
+            || matches!(self.context(), Context::Details | Context::Menu);
         self.screen == Screen::Run && !self.is_observed() && !is_covered
     }
 

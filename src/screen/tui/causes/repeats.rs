@@ -12,10 +12,13 @@ impl History<'_> {
         let of_run = self.world.ledger.iter().filter(|charge| charge.nth > 0);
         let mut effects: Vec<&Charge> = of_run.take(EFFECTS_COMPARED).collect();
         let is_partial = effects.last().map(|charge| charge.id) != self.world.ledger.last().map(|charge| charge.id);
-        // In sending order, each request explains why the next one exists.
+        // In sending order, an earlier request explains why a later one exists.
         effects.sort_by_key(|charge| (charge.task, charge.request.map(|id| (self.as_sent(id).id, id))));
-        let pairs = effects.windows(2).filter(|pair| pair[0].task == pair[1].task);
-        let mut reasons: Vec<String> = pairs.map(|pair| self.explain_repeat(pair[0], pair[1]).headline).collect();
+        let reason = |(index, effect): (usize, &&Charge)| {
+            let earlier = effects[..index].iter().copied().filter(|other| other.task == effect.task);
+            Some(self.explain_repeat(self.repeated_by(effect, earlier)?, effect).headline)
+        };
+        let mut reasons: Vec<String> = effects.iter().enumerate().filter_map(reason).collect();
         if reasons.len() < 2 {
             return latest.to_owned();
         }

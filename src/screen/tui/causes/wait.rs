@@ -105,7 +105,13 @@ impl<'a> History<'a> {
                 EventKind::ServiceCrashed { .. } => at_service("the service crashed before it responded".to_owned()),
                 EventKind::Unheard { .. } => at_service(format!("the service was down when {name} arrived")),
                 EventKind::Began { .. } | EventKind::Held { .. } => {
-                    let clause = format!("the service needed more than {waited} for {name}");
+                    let clause = match request.arrives_at().filter(|_| !self.trace.is_on_time(request)) {
+                        Some(at) => {
+                            let delay = at.since(request.sent_at).human();
+                            format!("{name} took {delay} to arrive, and the service was still working on it")
+                        }
+                        None => format!("the service was still working on {name} after {waited}"),
+                    };
                     Some((deadline, Place::Agent(*timeout), clause))
                 }
                 _ => continue,

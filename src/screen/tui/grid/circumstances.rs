@@ -36,6 +36,11 @@ impl Circumstances {
         self.stated.iter().filter(move |stated| !is_listed(stated)).chain(&self.listed)
     }
 
+    /// Whether they leave every run as it is.
+    pub(super) fn is_empty(&self) -> bool {
+        !self.has_question && self.all().next().is_none()
+    }
+
     pub(super) fn has_rewording(&self) -> bool {
         self.all().any(|circumstance| matches!(circumstance, Circumstance::Rewording(_)))
     }

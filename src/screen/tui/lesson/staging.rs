@@ -99,6 +99,11 @@ impl LessonState {
         Some(if self.has_introduced_keys() { code } else { code.without_flaws() })
     }
 
+    /// Whether one of the pages is a recipe.
+    pub(in crate::tui) fn has_recipe(&self) -> bool {
+        self.staging.iter().any(|beat| !lesson::decisions(&beat.page).is_empty())
+    }
+
     /// The run of the current beat.
     pub(in crate::tui) fn beat_run(&self) -> RunSpec {
         self.run_of_beat(self.page().beat)

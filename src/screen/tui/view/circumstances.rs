@@ -11,9 +11,13 @@ use crate::tui::wording;
 /// The circumstances as a clause that fits in `columns`. `None` if there are none.
 pub(super) fn clause(app: &App, columns: usize) -> Option<String> {
     let all = wording::circumstances(app.grid());
+    let task = &app.grid().base.task;
+    let circumstances = app.grid().circumstances();
+    let short: Vec<String> = circumstances.iter().map(|one| one.kind().clauses(task)[1].to_owned()).collect();
+
     // The newest are named first, because the audience has just asked about them.
-    let shorter = (1..all.len()).map(|older| format!("{}, and {older} more", all[older..].join(", ")));
-    let forms: Vec<String> = std::iter::once(wording::listed(&all)).chain(shorter).collect();
+    let shorter = (1..all.len()).map(|older| format!("{}, and {older} more", short[older..].join(", ")));
+    let forms: Vec<String> = [wording::listed(&all), wording::listed(&short)].into_iter().chain(shorter).collect();
     (!all.is_empty()).then(|| best_fit(app.appearance(), &forms, columns))
 }
 

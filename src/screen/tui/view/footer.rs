@@ -109,6 +109,7 @@ fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str>
         },
         // Outside the lesson, Esc is the way back.
         (Action::PageBack, Context::Summary) if app.lesson().is_none() => None,
+        (Action::Close, _) if app.undoes_jump() => binding.footer,
         (Action::Close, Context::Summary) if app.is_on_final_pane() => None,
         (Action::Move(_), Context::Summary) => binding.footer.and(Some("select")),
         (Action::Code, _) if app.shows_code() => Some("hide"),
@@ -140,8 +141,8 @@ fn is_offered(app: &App, context: Context, action: Action, screen: Rect) -> bool
         (Action::Summary | Action::Lesson, _) if app.is_on_screen_of(action) => false,
         (Action::Code, _) if layout::always_shows_code(screen, app) => false,
         // A lesson shows code on the pages that are about it.
-        (Action::Code, Context::Lesson | Context::Question) => false,
-        (Action::Tick(_), Context::Lesson) if !app.has_code() => false,
+        (Action::Code, Context::Lesson | Context::Question) => app.is_on_recipe() && !app.is_locked(),
+        (Action::Tick(_), Context::Lesson) if !app.has_code() || app.is_on_recipe() => false,
         _ => app.refusal(action).is_none() && (!app.is_locked() || action.works_while_locked()),
     }
 }
@@ -157,12 +158,13 @@ fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
         | (Action::WhatIf | Action::Compare | Action::Summary, Run)
         | (Action::WhatIf, Lesson | Context::Summary)
         | (Action::PageForward | Action::PageBack | Action::Nth(_), Lesson | Question)
-        | (Action::Tick(_) | Action::Chapter(_), Lesson)
+        | (Action::Tick(_) | Action::Chapter(_) | Action::Code, Lesson)
         | (Action::Move(_) | Action::Open | Action::PageBack | Action::Chapter(_), Context::Summary)
         | (Action::Move(_) | Action::Open, FixIt | FaultPicker)
         | (Action::Check, Edit) => Rank::Core,
         // The way back from a question of the audience.
         (Action::Summary, Lesson | Question) if app.lesson_state().is_advanced() => Rank::Core,
+        (Action::Lesson, Run) if app.lesson_state().begun && !app.takes_question_back() => Rank::Exit,
         (Action::Menu, Run | Recorded | Lesson | Question) => Rank::Menu,
         (Action::Menu, _) | (Action::Tick(_), Context::WhatIf) => Rank::Screen,
         _ if binding.contexts == [Anywhere] || (binding.contexts[0] == Clock && !matches!(context, Run | Live)) => {

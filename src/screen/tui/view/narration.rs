@@ -11,9 +11,17 @@ use crate::model::text::width;
 use crate::tui::app::{App, Medium, StatusMessage};
 use crate::tui::theme::StyleRole;
 
+const COLUMNS_OF_SMALL_TERMINAL: usize = 78;
+
 pub(super) fn text(app: &App, scene: &Scene<'_>, columns: usize, screen_rows: u16) -> TextBlock {
     let mut text = TextBlock::for_screen(screen_rows);
-    let rows = if screen_rows < 22 || app.is_observed() && screen_rows < 30 { 2 } else { 3 };
+    let rows = match screen_rows {
+        ..22 => 2,
+        ..30 if app.is_observed() => 2,
+        // Beside the code, the text is narrower than in a small terminal, and must not say less.
+        30.. if columns < COLUMNS_OF_SMALL_TERMINAL && app.lesson().is_none() && !app.is_observed() => 4,
+        _ => 3,
+    };
     // An export has its own text.
     if app.medium == Medium::Page {
         return text;
@@ -105,6 +113,7 @@ fn hint(app: &App, is_alone: bool) -> Option<String> {
     Some(match app.at() {
         _ if is_waiting(app) => "Press ] to jump to the next event.".to_owned(),
         _ if !is_alone || app.is_observed() || app.lesson().is_some() => return None,
+        at if app.page_keys_resume() && at >= app.end_of_run() => "PgDn or F5 returns to the lesson.".to_owned(),
         _ if app.page_keys_resume() => format!("{right} steps the clock. PgDn or F5 returns to the lesson."),
         at if at >= app.end_of_run() => {
             format!("This is the end of the run. {right} opens the summary, and w explains it.")

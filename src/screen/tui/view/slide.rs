@@ -1,15 +1,16 @@
-//! The pages of a lesson that show no run: text, charts, code and the checklist.
+//! The pages of a lesson that show no run: text, charts, code, the recipe and the checklist.
 
 mod chart;
 mod checklist;
 mod listing;
+mod recipe;
 mod text;
 
 pub(super) use listing::Listing;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::{Bar, bars, steps};
+use retryscope_core::internal::lesson::{Bar, bars, decisions, steps};
 pub(super) use text::link_lines;
 
 use super::lines::{columns_in, cut, extent, lower, paragraph};
@@ -58,6 +59,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, slide: &Slide) 
         _ => {
             let Some(code) = app.code() else { return };
             let steps = app.lesson_state().staging().code.as_ref().map_or(&[][..], steps);
+            if app.is_on_recipe() && !app.shows_code() {
+                return recipe::draw(frame, body, app, steps, decisions(app.lesson_state().staging()));
+            }
             let listing = Listing::new(app.appearance(), &code, steps, body.width);
             let area = draw_narration(frame, body, app, listing.boxed_rows());
             listing.draw(frame, area);
@@ -88,11 +92,16 @@ fn draw_text(frame: &mut Frame<'_>, area: Rect, text: &TextBlock) -> Rect {
 
 /// Draws the page's headline and sentences, and returns the area of the figure below them.
 fn draw_narration(frame: &mut Frame<'_>, area: Rect, app: &App, figure_rows: u16) -> Rect {
+    // The audience has just read a recipe's headline, so its code gets those rows if it needs them.
+    if app.is_on_recipe() && figure_rows > area.height {
+        return area;
+    }
     let mut text = TextBlock::for_screen(frame.area().height);
     text.add_space();
-    lesson::narration(&mut text, app, columns_in(area));
-    // A headline brings its own space.
-    if !app.lesson_state().narration().is_empty() {
+    if app.is_on_recipe() || app.lesson_state().narration().is_empty() {
+        lesson::add_headline(&mut text, app, columns_in(area));
+    } else {
+        lesson::narration(&mut text, app, columns_in(area));
         text.add_space();
     }
     text.fit(area.height.saturating_sub(figure_rows));

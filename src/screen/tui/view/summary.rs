@@ -1,19 +1,20 @@
 //! The summary: the ledger and the reported status for every strategy under every fault.
 //!
 //! ```text
-//!  Of these four, only the pinned key survives …          headline and totals, or the lesson's text
-//!  7 of 16 runs end in a duplicate …
+//!  Of these four strategies, only the pinned key …        headline and totals, or the lesson's text
+//!  All 16 runs report "completed", and 7 end in …
 //!                naive retry     verify then retry  …
 //!              ╭───────────────┬───────────────┬──
-//!  lost-ack    │  × 2 charges  │  ✓ 1 charge   │         table
-//!              │   completed   │   completed   │
+//!  lost-ack    │   2 CHARGES   │  ✓ 1 charge   │         table
+//!  no response │               │               │
 //!              ╰───────────────┴───────────────┴──
-//!  Pin the key: save it and the first arguments …         footnotes
+//!  If the model rewords: …                                footnotes
 //! ```
 
 mod cell;
 mod footnotes;
 mod heading;
+mod rewording;
 mod table;
 
 use ratatui::Frame;
@@ -42,6 +43,20 @@ fn is_large(screen: Rect, app: &App) -> bool {
     app.type_size(screen.as_size()) != TypeSize::Normal
 }
 
+/// Whether all runs have the same report, and a sentence above the table says so. The cells then leave it out.
+pub(crate) fn states_report(app: &App) -> bool {
+    let has_own_sentences = app.lesson().is_some_and(|lesson| !lesson.narration().is_empty());
+    !has_own_sentences && app.grid().common_report().is_some()
+}
+
+/// The sentences that a lesson page gets from its runs, for an export.
+pub(crate) fn sentences(app: &App) -> Vec<String> {
+    let totals = states_report(app).then(|| heading::totals(app, usize::MAX));
+    let rewording =
+        rewording::line(app, usize::MAX).map(|line| line.to_string().split_whitespace().collect::<Vec<_>>().join(" "));
+    totals.into_iter().chain(rewording).collect()
+}
+
 fn compose(screen: Rect, app: &App) -> Composition {
     let [_, body, _] = chrome::parts(layout::content(screen), app);
     let body = body.inner(Margin::new(body.width.saturating_sub(table::width_max(app.grid())) / 2, 0));
@@ -50,6 +65,7 @@ fn compose(screen: Rect, app: &App) -> Composition {
     above.add_space();
     if app.lesson().is_some() {
         lesson::narration(&mut above, app, columns);
+        heading::add_totals_to_page(&mut above, app, columns);
     } else {
         heading::add(&mut above, app, columns);
     }
@@ -59,7 +75,7 @@ fn compose(screen: Rect, app: &App) -> Composition {
     let table_rows = table::preferred_rows(app.grid());
     // Optional text gets the rows that the table can do without.
     let text_rows = if is_large {
-        body.height.saturating_sub(2 * table_rows)
+        body.height.saturating_sub(table::rows_with_figures(app.grid())).min(body.height / 3)
     } else {
         body.height.saturating_sub(table_rows).max(body.height / 3)
     };

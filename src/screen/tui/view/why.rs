@@ -35,8 +35,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(why) = &app.analysis.why else { return };
     let trace = app.trace();
     let name = run::name(app.appearance(), trace);
-    let circumstances = circumstances::clause(app, usize::MAX).map(|clause| format!("  if {clause}"));
-    let title = format!("Why  {name}{}", circumstances.unwrap_or_default());
+    let title = format!("Why  {name}");
     let status = run::contract_label(app, area.width).unwrap_or_default();
     let body = layout::content(chrome::page(frame, area, app, &title, &status));
     let world = Snapshot::at(trace, why.opened_at);
@@ -49,7 +48,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         centre: why.chosen().map(|cause| cause.at),
         ..Scene::of(app, trace)
     };
-    let mut text = text(&scene, why, &explanation, columns_in(body));
+    let circumstances = circumstances::line(app, "In this run,", columns_in(body));
+    let mut text = text(&scene, why, &explanation, circumstances, columns_in(body));
     text.fit(body.height.saturating_sub(PICTURE_ROWS));
     paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
     let picture = lower(body, text.rows().into());
@@ -58,10 +58,17 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     }
 }
 
-fn text(scene: &Scene<'_>, why: &Why, explanation: &Explanation, columns: usize) -> TextBlock {
+fn text(
+    scene: &Scene<'_>,
+    why: &Why,
+    explanation: &Explanation,
+    circumstances: Option<Line<'static>>,
+    columns: usize,
+) -> TextBlock {
     let appearance = scene.appearance;
     let mut text = TextBlock::default();
     text.add_space();
+    text.add(Priority::Required, circumstances);
     let headline = if explanation.causes.is_empty() { explanation.headline.clone() } else { question(scene, why) };
     text.add(Priority::Required, lesson::headline(appearance, &headline, columns));
     text.add_space();

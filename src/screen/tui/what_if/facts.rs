@@ -108,6 +108,34 @@ impl<'a> Facts<'a> {
         attempts.iter().any(|attempt| *attempt != attempts[0])
     }
 
+    /// The requests that reached the service, with the network's copies.
+    pub(super) fn arrivals(self) -> impl Iterator<Item = &'a Message> {
+        self.0
+            .messages()
+            .filter(|message| matches!(message.payload, Payload::Request { .. }) && message.arrives_at().is_some())
+    }
+
+    /// Whether two effects come from one request and its copy.
+    pub(super) fn is_duplicated_by_copy(self) -> bool {
+        let mut requests = self.0.ledger().iter().filter_map(|effect| effect.request);
+        self.is_duplicate()
+            && requests.any(|id| matches!(self.0.message(id).payload, Payload::Request { copy_of: Some(_), .. }))
+    }
+
+    /// Whether the agent sent a request while the service was working on one of its earlier ones.
+    pub(super) fn retries_during_work(self) -> bool {
+        self.0.ledger().iter().filter(|effect| effect.agent == AgentId::default()).any(|effect| {
+            let arrival = effect.request.and_then(|id| self.0.message(id).arrives_at());
+            arrival.is_some_and(|arrival| self.requests().any(|retry| (arrival..effect.at).contains(&retry.sent_at)))
+        })
+    }
+
+    /// Whether the agent's first request after its restart is its second.
+    pub(super) fn resends_after_restart(self) -> bool {
+        let restart = self.0.events().iter().find(|event| matches!(event.what, EventKind::HarnessResumed { .. }));
+        restart.is_some_and(|restart| self.requests().position(|request| request.sent_at >= restart.at) == Some(1))
+    }
+
     pub(super) fn has_event(self, is_wanted: impl Fn(EventKind) -> bool) -> bool {
         self.0.events().iter().any(|event| is_wanted(event.what))
     }

@@ -51,16 +51,16 @@ pub(super) fn of_obstacle(question: Question, obstacle: Obstacle) -> String {
 fn restart(run: Facts<'_>) -> Option<String> {
     let noun = run.noun();
     let attempts = run.effective_attempts();
-    let is_repeated = attempts.contains(&1) && attempts.contains(&2);
+    let is_repeated = attempts.contains(&1) && attempts.contains(&2) && run.resends_after_restart();
     let verifies = run.0.scenario().strategy.verify != Verify::None;
-    let is_prevented = run.effects() == 1 && run.has_replay();
+    let is_prevented = run.effects() == 1 && run.has_replay() && run.resends_after_restart();
     let sentence = if run.has_no_key() && is_repeated && verifies {
         "The restarted agent has forgotten request 1, and it makes no lookup before a first attempt.".to_owned()
     } else if run.has_no_key() && is_repeated {
         format!("The restarted agent has forgotten request 1 and sends it again, which makes another {noun}.")
     } else if run.has_key_per_attempt() && is_repeated {
         "The restarted agent has forgotten request 1, and sends it again with a new key.".to_owned()
-    } else if run.has_hashed_key() && run.has_effects_with(false) {
+    } else if run.has_hashed_key() && is_repeated && run.has_effects_with(false) {
         "The restarted model writes the call in other words, so it gets a new hash.".to_owned()
     } else if run.has_hashed_key() && is_prevented {
         "The hash survives only because the restarted agent uses the same words as before.".to_owned()
@@ -77,6 +77,9 @@ fn restart(run: Facts<'_>) -> Option<String> {
 }
 
 fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+    if before.has_received(|response| response == Response::Refused(Refusal::KeyMissing)) {
+        return Some(format!("The service no longer refuses a request without a key. {}", after.explanation()));
+    }
     if after.has_no_key() {
         return after
             .ends_like(before)
@@ -90,13 +93,13 @@ fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
         });
     }
 
-    let sentence = if after.effects() == 1 && after.ends_like(before) && !before.has_replay() {
+    let sentence = if after.effects() == 1 && after.arrivals().count() == 1 {
         "Only one request reaches the service, so the key has nothing to prevent in this run."
     } else if after.is_duplicated_by_retry() && after.ends_like(before) && !after.has_effects_with(true) {
         "The retry has a new key, so it makes no difference whether the service honours keys."
     } else if after.is_duplicated_by_retry() && after.has_effects_with(true) {
         "The retry has the same key, but a key helps only if the service honours it."
-    } else if after.is_duplicate() && !after.has_retry() && after.0.agents().len() == 1 {
+    } else if after.is_duplicated_by_copy() && !after.has_retry() && after.0.agents().len() == 1 {
         "The network delivers the request twice, and only a service that honours keys can stop that."
     } else {
         return None;
@@ -111,7 +114,8 @@ fn slow_service(run: Facts<'_>) -> Option<String> {
     let noun = run.noun();
     let has_conflict = run.has_received(|response| response == Response::Refused(Refusal::InProgress));
 
-    if run.is_duplicated_by_retry() && run.has_timeout() {
+    let is_too_slow = scenario.contract.processing > scenario.strategy.timeout;
+    if run.is_duplicated_by_retry() && is_too_slow && run.retries_during_work() {
         let has_lookup = run.has_event(|event| matches!(event, EventKind::Read { found: None, .. }));
         let lookup = if has_lookup { ", and that a lookup cannot see" } else { "" };
         return Some(format!(
@@ -207,6 +211,9 @@ fn second_operation(run: Facts<'_>) -> Option<String> {
     if effects != 1 {
         return None;
     }
+    if run.0.task_of(second).args != run.0.scenario().task.args {
+        return Some(format!("{id} is a new operation with its own ID in its arguments, so its {noun} is right."));
+    }
 
     Some(if run.pin().is_some_and(Pin::sends_once) {
         format!("{id} has its own operation ID, so the harness sends it, although the arguments are equal.")
@@ -235,7 +242,8 @@ fn second_worker(run: Facts<'_>) -> Option<String> {
         "Each worker's model has its own words, so the two hashes differ, and the service acts for both."
     } else if run.has_hashed_key() && run.effects() == 1 && run.0.spec().rewording().is_none() {
         "The two hashes are equal only because both workers use exactly the same words."
-    } else if run.pin().is_some() && run.effects() == 1 && run.all_requests() == 1 {
+    } else if run.pin().is_some() && run.all_requests() == 1 && run.has_step(|step| matches!(step, StepKind::Waits(_)))
+    {
         "The second worker finds the first one's request in the record, so it waits and sends nothing."
     } else if run.pin().is_some() && run.effects() == 1 {
         "Both workers find the same key under the operation ID, so the service acts only once."
@@ -251,12 +259,18 @@ fn error_after_effect(run: Facts<'_>) -> Option<String> {
     let has_replayed_error = run.has_received(|response| response == Response::Error { replayed: true });
     let is_found = run.has_event(|event| matches!(event, EventKind::Read { found: Some(_), .. }));
 
+    if run.0.ledger().iter().all(|effect| effect.request.is_none()) {
+        return Some(format!(
+            "No request takes effect in this run, so no 500 follows {}.",
+            run.0.scenario().task.effect().one()
+        ));
+    }
     if !has_error {
         return Some(format!("The 500 never reaches the agent in time. {}", run.explanation()));
     }
     if has_replayed_error && run.kind() == OutcomeKind::HonestUnknown {
         return Some(format!(
-            "The service replays its stored 500 for the same key, so there is no second {noun}, and a person decides."
+            "This service stores the 500 under the key, and replays it. So there is no second {noun}, and a person decides."
         ));
     }
     if is_found && run.kind() == OutcomeKind::Right {
@@ -277,7 +291,7 @@ fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     Some(if !has_waited_in_vain(before) {
         "Nothing times out in this run, so the length of the timeout does not matter.".to_owned()
     } else if !has_waited_in_vain(after) {
-        format!("Waiting {timeout} avoids the retry only because this delay is {delay}. Another delay can be longer.")
+        format!("Waiting {timeout} avoids the timeout only because this delay is {delay}. Another delay can be longer.")
     } else if let Some(lost) = lost.filter(|_| after.ends_like(before)) {
         format!("A lost {} never arrives, however long the agent waits.", lost.word())
     } else if after.has_timeout() && after.longest_delay() > after.0.scenario().strategy.timeout {
@@ -293,7 +307,8 @@ fn no_retry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     let noun = after.noun();
     let is_alone = after.0.agents().len() == 1;
     if !before.has_retry() && after.ends_like(before) {
-        let copy = if after.is_duplicate() && is_alone { ", and it is the network that repeats it" } else { "" };
+        let copy =
+            if after.is_duplicated_by_copy() && is_alone { ", and it is the network that repeats it" } else { "" };
         return Some(format!("The agent sends only one request anyway{copy}."));
     }
     (after.kind() == OutcomeKind::HonestUnknown && !after.has_retry()).then(|| {

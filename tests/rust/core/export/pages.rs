@@ -231,8 +231,13 @@ fn the_recipe_has_its_steps_and_their_numbers_on_the_code() {
     let section = LESSON.sections().into_iter().find(|section| section.contains("code steps")).expect("the recipe");
     let items: Vec<&str> = between(section, "<ol>", "</ol>").split_terminator("</li>").collect();
     assert_eq!(items.len(), recipe::STEPS.len());
+    assert_eq!(between(section, "<dl>", "</dl>").matches("<dd").count(), 4);
+    assert!(between(section, "<details>", "</details>").contains("def once("));
     for ((item, step), number) in items.iter().zip(recipe::STEPS).zip(1..) {
-        assert!(shows(item, step) && between(section, "<pre>", "</pre>").contains(&format!("data-step=\"{number}\"")));
+        assert!(
+            shows(item, step.trim_end_matches('.'))
+                && between(section, "<pre>", "</pre>").contains(&format!("data-step=\"{number}\""))
+        );
     }
 }
 
@@ -249,13 +254,15 @@ fn a_diff_keeps_its_markers_and_code_stays_text() {
 #[test]
 fn the_summary_counts_the_sixteen_runs() {
     let (page, summary) = main_summary();
-    let cell = Regex::new(r#" class="(\w+)"><b>. (\d) </b>"#).expect("a pattern");
+    let cell = Regex::new(r#" class="(\w+)"><b>(?:✓ )?(\d) </b>"#).expect("a pattern");
     let found: Vec<String> = cell.captures_iter(summary).map(|cell| format!("{} {}", &cell[1], &cell[2])).collect();
     let of_run = |scenario| match run(&scenario).ledger().len() {
         1 => "good 1".to_owned(),
         charges => format!("bad {charges}"),
     };
     assert_eq!(found, Scenario::presets().map(of_run).collect::<Vec<_>>());
+    assert!(summary.contains("A hashed key: 2 CHARGES") && summary.contains("response is lost"), "{summary}");
+    assert_eq!(summary.matches("completed").count(), 1, "{summary}");
     assert_eq!(summary.matches("<td class=\"marked\">").count(), page.beat().mark.len());
 }
 

@@ -11,7 +11,8 @@ use crate::tui::paint::{SIZE, opened, paint, press, press_in_vain, screen, text}
 
 fn last_page() -> App {
     let mut app = lesson();
-    press(&mut app, "End");
+    // After a second key, Esc no longer undoes the jump.
+    press(&mut app, "End ↓ ↑");
     app
 }
 
@@ -20,13 +21,20 @@ fn is_on_last_page(app: &App) -> bool {
 }
 
 #[test]
-fn the_last_page_and_the_summary_of_exploration_differ_only_in_their_title_and_keys() {
+fn the_last_page_and_the_summary_of_exploration_have_the_same_text_and_table() {
     let mut explored = opened();
-    press(&mut explored, "1 F s");
+    press(&mut explored, "4 F s");
     for size in [(60, 18), SIZE, (120, 40), (200, 55)] {
         let body = |app: &App| {
             let shown = text(&paint(app, size));
-            shown.lines().skip(1).take(usize::from(size.1) - 2).collect::<Vec<_>>().join("\n")
+            // Only outside the lesson does the summary name the starter, which may cost the table a row.
+            let lines = shown.lines().skip(1).take(usize::from(size.1) - 2);
+            let words = lines
+                .filter(|line| !line.contains("starter"))
+                .flat_map(|line| line.split(|c: char| !c.is_alphanumeric()));
+            let mut words: Vec<String> = words.filter(|word| !word.is_empty()).map(str::to_owned).collect();
+            words.sort_unstable();
+            words
         };
         assert_eq!(body(&last_page()), body(&explored));
     }
@@ -38,7 +46,7 @@ fn every_run_can_be_selected_stepped_through_and_left() {
         scenario.task.id = retryscope::model::task::Name::new("invoice-7").expect("a name");
         let mut app = last_page();
         let cell = app.grid().cells().find(|cell| app.grid().scenario(*cell) == scenario).expect("a cell");
-        press(&mut app, &format!("↑ {} {} Enter", "↓ ".repeat(cell.fault), "→ ".repeat(cell.strategy)));
+        press(&mut app, &format!("↑ {} {} Enter", "↓ ".repeat(cell.fault), "← ".repeat(3 - cell.strategy)));
         assert_eq!((app.screen, app.at(), app.trace().scenario()), (Screen::Run, Time::ZERO, &scenario));
         press(&mut app, "→");
         assert!(app.at() > Time::ZERO);
@@ -51,7 +59,7 @@ fn every_run_can_be_selected_stepped_through_and_left() {
 #[test]
 fn a_clicker_pages_back_whatever_is_selected() {
     let last = page(&last_page());
-    for keys in ["PgUp", "←", "Back", "→ → ↓ PgUp", "→ ← ←", "→ Enter ] Esc PgUp", "z PgUp PgUp", "Esc PgUp PgUp"]
+    for keys in ["PgUp", "← ← ← ←", "↑ ↑", "Back", "← ← ↓ PgUp", "← Enter ] Esc PgUp", "z PgUp PgUp", "Esc PgUp PgUp"]
     {
         let mut app = last_page();
         press(&mut app, keys);
@@ -93,21 +101,25 @@ fn every_question_from_the_audience_is_listed_and_leads_back_with_one_key() {
     let questions = &chapters[last_page().lesson_state().beat().chapter + 1..];
     assert!(questions.len() > 5);
     for (question, digit) in questions.iter().zip(1..) {
+        let (label, keys) = match digit {
+            ..=9 => (format!("{digit}  "), format!("] {digit}")),
+            _ => (String::new(), format!("] {} Enter", "↓ ".repeat(digit - 1))),
+        };
         let mut app = last_page();
         press(&mut app, "]");
         for size in [(60, 18), SIZE, (120, 40)] {
             let shown = text(&paint(&app, size));
-            assert!(shown.contains(&format!("{digit}  {}", question.title)), "{shown}");
+            assert!(shown.contains(&format!("{label}{}", question.title)), "{shown}");
         }
         press(&mut app, "Esc");
         for key in ["s", "End", "PgUp"] {
-            press(&mut app, &format!("] {digit}"));
+            press(&mut app, &keys);
             let shown = screen(&app);
             assert!(shown.contains(&format!("Q&A: {}", question.title)) && shown.contains("s summary"), "{shown}");
             press(&mut app, key);
             assert!(is_on_last_page(&app), "{key}");
         }
-        press(&mut app, &format!("] {digit}"));
+        press(&mut app, &keys);
         while app.lesson_state().beat().title == question.title {
             forward(&mut app);
         }

@@ -71,7 +71,7 @@ fn no_text_is_truncated_on_small_screens() {
             }
             // A long link continues on the next row.
             assert!(staging.source.iter().all(|link| shown.replace("\n ", "").contains(&**link)), "{shown}");
-            assert!(app.screen != Screen::Summary || shown.matches("2 charges").count() == 7, "{shown}");
+            assert!(app.screen != Screen::Summary || shown.matches("2 CHARGES").count() == 7 + 1, "{shown}");
         }
     });
 }

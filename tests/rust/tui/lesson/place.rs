@@ -27,12 +27,13 @@ fn assert_shows_the_16_runs(app: &App) {
     let shown = screen(app);
     assert_eq!(app.screen, Screen::Summary, "{shown}");
     assert_eq!((&app.grid().strategies[..], &app.grid().faults[..]), (&Strategy::presets()[..], &Fault::presets()[..]));
-    assert!(shown.contains("7 of 16 runs end in a duplicate") && shown.contains("] questions"), "{shown}");
+    assert!(shown.contains("7 end in a duplicate") && shown.contains("] questions"), "{shown}");
 }
 
 #[test]
 fn the_summary_has_the_talks_runs_and_questions_however_it_is_reached() {
-    let ways = ["s", "End", "Esc s", "Esc →", "Esc p p s", "x 2 Enter s", "x s", "Esc c s", "m o s", "End Enter p Esc"];
+    let ways =
+        ["s", "End", "Esc s", "Esc 1 →", "Esc p p s", "x 2 Enter s", "x s", "Esc c s", "m o s", "End Enter p Esc"];
     for (keys, has_closing_page) in ways.into_iter().flat_map(|keys| [(keys, false), (keys, true)]) {
         let mut app = if has_closing_page { with_closing_page() } else { lesson() };
         while app.lesson_state().beat().scenario.strategy.drift.is_none() {
@@ -61,7 +62,7 @@ fn a_prepared_question_in_the_middle_of_the_talk_keeps_the_place() {
     for back in ["→", "←", "s"] {
         let mut app = mid_talk();
         let page = screen(&app);
-        press(&mut app, &format!("s ] 1 {back}"));
+        press(&mut app, &format!("s ] 2 {back}"));
         assert_shows_the_16_runs(&app);
         press(&mut app, "Esc");
         assert_eq!(screen(&app), page, "{back}");

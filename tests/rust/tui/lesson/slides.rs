@@ -92,7 +92,7 @@ fn the_last_summary_leads_to_the_recipe_and_a_closing_page_promotes_nothing() {
                 for part in ["retryscope", recipe::COMMAND] {
                     assert_eq!(shown.contains(part), page(app) == 3, "{part}\n{shown}");
                 }
-                assert!(size < SIZE || shown.contains(recipe::SUMMARY) == (page(app) == 3), "{shown}");
+                assert!(size < SIZE || shown.contains("Pin the key") == (page(app) == 3), "{shown}");
             }
         });
     }
@@ -100,12 +100,16 @@ fn the_last_summary_leads_to_the_recipe_and_a_closing_page_promotes_nothing() {
 
 #[test]
 fn each_step_of_the_recipe_has_its_number_on_a_line_of_the_code() {
-    let app = page_where(|lesson| lesson.staging().slide == Some(Slide::Code));
+    let mut app = page_where(|lesson| lesson.staging().slide == Some(Slide::Code));
+    press(&mut app, "C");
     let lines = ["def once(", "op = pin(", "response = send(op.key, op.args)", "return op.outcome or ask_person(op)"];
     for size in [(60, 18), SIZE, (120, 40), (200, 55)] {
         let shown = words(&text(&paint(&app, size)));
         for ((line, step), number) in lines.iter().zip(recipe::STEPS).zip(1..) {
-            assert!([line, &step].iter().all(|part| shown.contains(&format!(" {number} {part}"))), "{step}\n{shown}");
+            assert!(
+                [line, &step.trim_end_matches('.')].iter().all(|part| shown.contains(&format!(" {number} {part}"))),
+                "{step}\n{shown}"
+            );
         }
         assert!(!shown.contains('…') && shown.contains("Outline"), "{shown}");
     }

@@ -108,6 +108,9 @@ fn a_page_that_talks_about_code_shows_all_of_it() {
             return;
         }
         pages += 1;
+        if screen(app).contains("C code") {
+            press(app, "C");
+        }
         let code = app.code().expect("the page's code");
         for size in SIZES {
             let shown = text(&paint(app, size));
@@ -269,11 +272,13 @@ fn both_lengths_have_an_api_without_keys_and_end_with_the_recipe_and_the_summary
             forward(&mut app);
         }
         assert!(pages.len() < 28, "{} pages and the summary", pages.len());
-        assert!(pages.iter().any(|(_, shown)| shown.contains("takes no key") && shown.contains("Reported: unknown")));
+        assert!(
+            pages.iter().any(|(_, shown)| shown.contains("no idempotency keys") && shown.contains("Reported: unknown"))
+        );
         let Some((true, recipe)) = pages.last() else { panic!("no code comes before the summary") };
-        assert!(recipe.contains("Pin the key"), "{recipe}");
+        assert!(recipe.contains("Pin the key") && recipe.contains("retryscope starter"), "{recipe}");
         let summary = screen(&app);
-        assert!(app.screen == Screen::Summary && summary.contains("retryscope starter"), "{summary}");
+        assert!(app.screen == Screen::Summary && summary.contains("Pin the key"), "{summary}");
     }
 }
 

@@ -241,7 +241,7 @@ fn no_way_into_it_reveals_the_answer_to_an_open_question() {
 #[test]
 fn on_the_last_page_it_asks_about_the_selected_run() {
     let mut app = lesson();
-    press(&mut app, "End ↓ → → →");
+    press(&mut app, "End ↓");
     let page = screen(&app);
     press(&mut app, "x");
     assert!(screen(&app).contains("pinned intent key × late-commit"), "{}", screen(&app));

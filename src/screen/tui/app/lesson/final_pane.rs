@@ -24,7 +24,7 @@ impl App {
             Action::Move(Direction::Right) if has_next_page && (is_unmoved || is_rightmost) => {
                 self.act(Action::PageForward);
             }
-            Action::Move(Direction::Up) if fault == 0 && strategy == 0 => self.act(Action::PageBack),
+            Action::Move(Direction::Up) if fault == 0 && (strategy == 0 || is_rightmost) => self.act(Action::PageBack),
             Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
             Action::Move(_) | Action::Nth(_) => return self.act_in_summary(action),
             Action::Open | Action::Close => {

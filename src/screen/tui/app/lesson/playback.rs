@@ -149,7 +149,7 @@ impl App {
         self.run.versus = versus.and_then(|versus| versus_run(versus, &run).simulate().ok());
         self.run.is_first_fix = self.is_first_fix();
         let code = self.lesson.staging().code.as_ref();
-        self.run.shows_code = code.is_some();
+        self.run.shows_code = code.is_some() && !self.is_on_recipe();
         if code == Some(&Code::Service) {
             // Exploring this page's run continues with the same code.
             self.run.code = CodeSubject::Service;
@@ -158,8 +158,10 @@ impl App {
             View::Run => self.screen = Screen::Run,
             View::Summary => {
                 self.screen = Screen::Summary;
-                // From the first column, the left arrow still turns the page.
-                self.grid.choice.strategy = 0;
+                // The questions will be about the marked strategy.
+                let marked = self.lesson.beat().mark.first().map(|run| &run.strategy);
+                let column = self.grid.strategies.iter().position(|strategy| Some(&strategy.name) == marked);
+                self.grid.choice.strategy = column.unwrap_or(0);
             }
             View::CompareStrategies => self.compare(self.grid.chosen, CompareBy::Strategies),
             View::CompareFaults => self.compare(self.grid.chosen, CompareBy::Faults),

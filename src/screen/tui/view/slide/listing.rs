@@ -43,15 +43,7 @@ impl<'a> Listing<'a> {
         steps: &'a [Step],
         columns: u16,
     ) -> Self {
-        let columns = usize::from(columns).saturating_sub(NUMBER_COLUMNS);
-        let explanation = |(index, step): (usize, &Step)| {
-            let mut lines = prose(appearance, StyleRole::Title, &step.text, columns);
-            for (row, line) in lines.iter_mut().enumerate() {
-                line.spans.splice(..0, number(appearance, (row == 0).then_some(index)).line().spans);
-            }
-            lines
-        };
-        Self { appearance, code, steps, explanations: steps.iter().enumerate().map(explanation).collect() }
+        Self { appearance, code, steps, explanations: explanations(appearance, steps, columns) }
     }
 
     /// The rows of the code in its box, and of the steps.
@@ -161,6 +153,19 @@ impl Spacing {
             between_lines: if listing.steps.is_empty() { 0 } else { afford(listing.code.lines.len()) },
         }
     }
+}
+
+/// The wrapped text of each step, after its number.
+pub(super) fn explanations(appearance: Appearance, steps: &[Step], columns: u16) -> Vec<Vec<Line<'static>>> {
+    let columns = usize::from(columns).saturating_sub(NUMBER_COLUMNS);
+    let explanation = |(index, step): (usize, &Step)| {
+        let mut lines = prose(appearance, StyleRole::Title, &step.text, columns);
+        for (row, line) in lines.iter_mut().enumerate() {
+            line.spans.splice(..0, number(appearance, (row == 0).then_some(index)).line().spans);
+        }
+        lines
+    };
+    steps.iter().enumerate().map(explanation).collect()
 }
 
 fn is_code(line: &Line<'_>) -> bool {

@@ -2,7 +2,7 @@
 //! saved arguments too.
 //!
 //! ```text
-//! │ model asks for invoice-7       │
+//! │ model wants a charge           │
 //! │ harness saves it, and sends    ├── request 1 ──▶
 //! │ ◷ timed out: outcome unknown   │
 //! │ model asks again for invoice-7 │
@@ -22,8 +22,17 @@ impl Stage<'_> {
     /// The model's call, in a run in which its words do not matter.
     pub(super) fn asking_label(&self, label: Label, agent: AgentId, is_repeat: bool) -> Label {
         let id = self.operation_id(agent);
-        let verb = if is_repeat { "asks again" } else { "asks" };
-        let forms = [format!("{verb} for ID {id}"), format!("{verb} for {id}"), verb.to_owned()];
+        let effect = self.scene.trace.task_of(agent).effect().one();
+        let forms = if is_repeat {
+            vec![format!("asks again for {id}"), "asks again".to_owned()]
+        } else {
+            vec![
+                format!("wants {effect} for {id}"),
+                format!("wants {effect}: {id}"),
+                format!("wants {effect}"),
+                "asks".to_owned(),
+            ]
+        };
         label.with(StyleRole::Title, ["model"]).with_optional(Rank::High, StyleRole::Text, forms)
     }
 
@@ -44,13 +53,17 @@ impl Stage<'_> {
     /// A step after which the harness sends nothing, at least for now.
     pub(super) fn step_label(&self, label: Label, step: &HarnessStep) -> Label {
         let label = self.harness(label);
+        // A block is the point of its run, so it stands out as a duplicate does.
+        let is_block = matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
+        let appearance = self.scene.appearance;
+        let style = if is_block { appearance.filled(ROLE) } else { appearance.line_style(ROLE) };
         match step.changed_argument(self.scene.trace) {
             Some(name) => {
                 let forms =
                     [format!("BLOCKS it: another {name}"), format!("BLOCKS new {name}"), "BLOCKS it".to_owned()];
-                label.with(ROLE, forms)
+                label.with_styled(Rank::Required, style, forms)
             }
-            None => label.with(ROLE, step_words(step.what).iter().copied()),
+            None => label.with_styled(Rank::Required, style, step_words(step.what).iter().copied()),
         }
     }
 

@@ -11,6 +11,7 @@
 //!
 //! The words come from the arguments of the call, unless the scene has a *script* with one text for each attempt.
 
+use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::HasSpec as _;
 use serde_json::{Map, Value};
 
@@ -36,7 +37,7 @@ pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
 
 /// The arguments that the model can change, each with its new value. A rewording comes first.
 fn changes(trace: &Trace, agent: AgentId) -> impl Iterator<Item = (&String, &Value)> {
-    let reworded: Option<&Map<String, Value>> = trace.spec().rewording().map(|rewording| rewording.retry());
+    let reworded: Option<&Map<String, Value>> = trace.spec().rewording().map(Rewording::retry);
     let drifted = trace.strategy_of(agent).drift.iter().flat_map(|drift| &drift.args);
     let others = drifted.filter(move |(name, _)| reworded.is_none_or(|reworded| !reworded.contains_key(*name)));
     reworded.into_iter().flatten().chain(others)

@@ -41,9 +41,11 @@ impl Stage<'_> {
     /// The agent's operation ID, if the IDs tell the agents apart in the room that there is.
     pub(super) fn operation_name(&self, agent: AgentId) -> Option<String> {
         operation_of(self.scene.trace, agent)?;
-        // The text of a narrow run spans all three columns.
-        let is_narrow = self.columns.area.width < COLUMNS_MIN;
-        let room = if is_narrow { self.columns.area.width / 3 } else { self.columns.agent_text().width / 2 + 1 };
+        // In a narrow run, an ID would be cut to a fragment.
+        if self.columns.area.width < COLUMNS_MIN {
+            return None;
+        }
+        let room = self.columns.agent_text().width / 2 + 1;
         let room = usize::from(room).min(*ID_COLUMNS.end());
         if ID_COLUMNS.contains(&room) { self.distinct_id(agent, room) } else { None }
     }

@@ -1,16 +1,19 @@
-//! One cell of the summary: the count in the ledger above the reported status.
+//! One cell of the summary: the count in the ledger and, if the runs differ in it, the reported status.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::Line;
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::outcome::words;
 
+use crate::model::text::width;
 use crate::trace::{OutcomeKind, Report};
 use crate::tui::app::App;
 use crate::tui::grid::Cell;
-use crate::tui::theme::{StyleRole, Theme};
-use crate::tui::view::letters::{self, QUARTER};
-use crate::tui::view::lines::{best_fit, centered, extent, join_values, lower};
+use crate::tui::theme::{Appearance, StyleRole, Theme};
+use crate::tui::view::letters::{self, FULL, QUARTER};
+use crate::tui::view::lines::{best_fit, centered, extent, join_values, lower, write};
 use crate::tui::view::outcome::{WITH_CAVEAT, is_wrong, outcome_style};
 use crate::tui::view::{layout, pane};
 
@@ -34,6 +37,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     if is_alarm {
         pane::fill(frame, area, " ", style(outcome.role));
     }
+    let counted = scenario.task.effect().counted_each(&counts);
+    let is_plain = matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate) && caveat.is_none();
+    if is_plain && super::states_report(app) {
+        return draw_count(frame, area, app, kind, [&number, &counted], style(outcome.role));
+    }
+
     let [figure, rest] = layout::split(area, QUARTER.width * extent(number.len()) + 2);
     if super::is_large(frame.area(), app) && area.height >= QUARTER.height && rest.width >= TEXT_MIN {
         let figure = lower(figure, usize::from((area.height - QUARTER.height).div_ceil(2)));
@@ -43,11 +52,15 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
 
     let columns = usize::from(area.width);
     let glyph = appearance.glyph(outcome.glyph);
-    let counted = scenario.task.effect().counted_each(&counts);
-    let mut ledger = vec![format!("{glyph} {counted}"), format!("{glyph}{counted}"), format!("{glyph} {number}")];
+    let mut ledger = if is_plain {
+        [&counted, &number].map(|count| count_label(appearance, kind, count)).to_vec()
+    } else {
+        vec![format!("{glyph} {counted}"), format!("{glyph}{counted}"), format!("{glyph} {number}")]
+    };
     let has_verdict_row = area.height >= 3 && area.height % 2 == 1;
     if (kind != OutcomeKind::Right || caveat.is_some()) && !has_verdict_row {
-        ledger.splice(..0, labels.map(|word| format!("{glyph} {counted}: {word}")));
+        let count = ledger[0].clone();
+        ledger.splice(..0, labels.map(|word| format!("{count}: {word}")));
     }
     let describe = |report: &Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
     let reports: Vec<String> = tally.said(scenario).iter().map(describe).collect();
@@ -62,4 +75,47 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     }
     centered(frame, area, &best_fit(appearance, &ledger, columns), style(outcome.role));
     centered(frame, lower(area, 1), &best_fit(appearance, &report, columns), style(StyleRole::Text));
+}
+
+/// `✓ 1 charge`, or `2 CHARGES`. A duplicate has capitals instead of its glyph, which would read as "times".
+pub(super) fn count_label(appearance: Appearance, kind: OutcomeKind, counted: &str) -> String {
+    match kind {
+        OutcomeKind::QuietDuplicate => counted.to_uppercase(),
+        _ => format!("{} {counted}", appearance.glyph(outcome_style(kind).glyph)),
+    }
+}
+
+/// Draws only the count, in the largest letters that fit beside its noun.
+fn draw_count(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    app: &App,
+    kind: OutcomeKind,
+    [number, counted]: [&str; 2],
+    style: Style,
+) {
+    let appearance = app.appearance();
+    let noun = counted.strip_prefix(number).unwrap_or(counted).trim_start();
+    let noun = match kind {
+        OutcomeKind::Right => format!("{noun} {}", appearance.glyph(outcome_style(kind).glyph)),
+        _ => count_label(appearance, kind, noun),
+    };
+    let noun_columns = extent(width(&noun)).max(TEXT_MIN);
+    let fonts = [FULL, QUARTER].into_iter().filter(|_| super::is_large(frame.area(), app));
+    let mut fonts = fonts.map(|font| (font, font.width * extent(number.len())));
+    let Some((font, columns)) =
+        fonts.find(|(font, columns)| font.height <= area.height && columns + 1 + noun_columns <= area.width)
+    else {
+        let forms = [counted, number].map(|count| count_label(appearance, kind, count));
+        let row = lower(area, usize::from(area.height.saturating_sub(1) / 2));
+        return centered(frame, row, &best_fit(appearance, &forms, area.width.into()), style);
+    };
+
+    let both = lower(
+        layout::centered_columns(area, columns + 1 + noun_columns),
+        usize::from((area.height - font.height).div_ceil(2)),
+    );
+    let [figure, rest] = layout::split(both, columns + 1);
+    letters::draw_centered(frame, figure, appearance, font, number, style);
+    write(frame, lower(rest, usize::from(font.height / 2)), &Line::styled(noun, style));
 }

@@ -3,19 +3,30 @@
 use ratatui::text::Line;
 use retryscope_core::internal::recipe;
 
-use super::heading::{count, is_duplicate, sole_survivor, totals};
+use super::heading::{count, is_duplicate, totals};
+use super::rewording;
+use crate::model::Fault;
+use crate::model::contract::StoredOutcomes;
 use crate::model::strategy::KeyPolicy;
 use crate::sim::details::{key_reuse, sources};
 use crate::trace::OutcomeKind;
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
+use crate::tui::lesson::LessonState;
 use crate::tui::theme::{Appearance, StyleRole};
 use crate::tui::view::lesson;
-use crate::tui::view::lines::{cut, flow, styled, wrap_to_rows, wrapped};
+use crate::tui::view::lines::{best_fit, cut, flow, styled, wrap_to_rows, wrapped};
 use crate::tui::view::outcome::outcome_label;
 use crate::tui::view::text_block::{Priority, TextBlock, prose};
 use crate::tui::wording;
 
+/// The last words of the talk, longest first.
+const CLOSING: [&str; 4] = [
+    "Pin the key. If the API does not honour keys, send once, and ask a person after a timeout.",
+    "Pin the key. Without keys, send once, and ask a person after a timeout.",
+    "Pin the key. If the API takes no keys, send once.",
+    "Pin the key. Without keys, send once.",
+];
 const CONTRACT_NAME_MAX: usize = 40;
 /// The rows from which a terminal has room for more about the service.
 const TALL: u16 = 30;
@@ -35,6 +46,7 @@ pub(super) fn text(app: &App, columns: usize, screen_rows: u16) -> TextBlock {
         let score = lesson::score(appearance, app.lesson_state(), columns);
         text.add(if app.lesson().is_some() { Priority::Required } else { Priority::Low }, score);
         add_fix(&mut text, app, columns);
+        add_stored_errors(&mut text, app, columns);
         text.add(Priority::Required, lesson::handout_notice(app, columns));
     }
     if !grid.has_own_contract() {
@@ -65,12 +77,32 @@ fn add_fix(text: &mut TextBlock, app: &App, columns: usize) {
         let warning = "With this service, a key alone does not prevent every duplicate.";
         return text.add(Priority::High, wrapped(appearance, StyleRole::Late, warning, columns));
     }
+    if let Some(rewording) = rewording::line(app, columns) {
+        text.add(Priority::Required, [rewording]);
+        text.add_space();
+        let closing = best_fit(appearance, &CLOSING, columns);
+        text.add(Priority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
+        // A lesson's recipe has named the command already.
+        let is_named = app.lesson().is_some_and(LessonState::has_recipe);
+        let next_step = prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns);
+        return text.add(Priority::Required, next_step.into_iter().filter(|_| !is_named));
+    }
     let lines = [
         wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns),
         prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns),
     ];
-    let is_standard = app.lesson().is_some() || sole_survivor(grid).is_some();
-    text.add(if is_standard { Priority::Required } else { Priority::High }, lines.concat());
+    text.add(if app.lesson().is_some() { Priority::Required } else { Priority::High }, lines.concat());
+}
+
+/// What if has a service that stores its 500, and so another result than this table's.
+fn add_stored_errors(text: &mut TextBlock, app: &App, columns: usize) {
+    let grid = app.grid();
+    let has_error_row = grid.faults.iter().any(|fault| Fault::preset("error-after").is_some_and(|one| one == *fault));
+    let contract = &grid.open().scenario().contract;
+    if has_error_row && contract.stores_keys() && contract.stores != StoredOutcomes::Everything {
+        let note = "This service stores no errors, so a retry with the same key gets past a 500.";
+        text.add(Priority::High, wrapped(app.appearance(), StyleRole::Dim, note, columns));
+    }
 }
 
 /// The guarantees of a service that the user switched to, and their source.

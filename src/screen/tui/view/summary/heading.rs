@@ -14,9 +14,7 @@ use crate::tui::view::text_block::{Priority, TextBlock};
 use crate::tui::view::{circumstances, lesson};
 
 /// The headline of the standard runs. The built-in lesson's last page has the same one.
-const ONLY_THE_PINNED_KEY: &str = "Of these four, only the pinned key survives all three faults.";
-/// The table has no column for a hashed key, which would survive these faults too.
-const UNLIKE_A_HASH: &str = "Unlike a hash, a pinned key also survives a reworded retry.";
+const ONLY_THE_PINNED_KEY: &str = "Of these four strategies, only the pinned key survives every fault.";
 
 /// Adds the headline, and the totals if they are not the headline.
 pub(super) fn add(text: &mut TextBlock, app: &App, columns: usize) {
@@ -27,8 +25,18 @@ pub(super) fn add(text: &mut TextBlock, app: &App, columns: usize) {
     }
     lesson::add_point(text, appearance, ONLY_THE_PINNED_KEY, columns);
     text.add_space();
-    let sentences = [&totals(app, usize::MAX), UNLIKE_A_HASH].map(Text::new);
-    lesson::add_sentences(text, app, &sentences, StyleRole::Text, columns);
+    add_totals(text, app, columns);
+}
+
+/// Adds the totals to a lesson page that has a headline and no sentences.
+pub(super) fn add_totals_to_page(text: &mut TextBlock, app: &App, columns: usize) {
+    if super::states_report(app) && app.lesson_state().staging().headline.is_some() {
+        add_totals(text, app, columns);
+    }
+}
+
+fn add_totals(text: &mut TextBlock, app: &App, columns: usize) {
+    lesson::add_sentences(text, app, &[Text::new(&totals(app, usize::MAX))], StyleRole::Title, columns);
 }
 
 /// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
@@ -69,6 +77,17 @@ pub(super) fn count(grid: &Grid) -> (Counts, u64) {
 pub(super) fn totals(app: &App, columns: usize) -> String {
     let (counts, duplicates) = count(app.grid());
     let runs = counts.all();
+    if let Some(report) = app.grid().common_report().filter(|_| super::states_report(app)) {
+        let is_open =
+            app.grid().cells().any(|cell| matches!(caveat_of(app.grid(), cell), Some(Caveat::LateRequest(_))));
+        let duplicates = match duplicates {
+            0 if is_open => "none has a duplicate so far".to_owned(),
+            0 => "none ends in a duplicate".to_owned(),
+            1 => "1 ends in a duplicate".to_owned(),
+            several => format!("{several} end in a duplicate"),
+        };
+        return format!("All {runs} runs report \"{report}\", and {duplicates}.");
+    }
     if duplicates == 0 {
         let grid = app.grid();
         let is_open = grid.cells().any(|cell| matches!(caveat_of(grid, cell), Some(Caveat::LateRequest(_))));

@@ -12,18 +12,21 @@ use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::tui::theme::{Appearance, StyleRole};
-use crate::tui::view::letters::QUARTER;
-use crate::tui::view::lines::{LineBuilder, centered, cut, extent, lower, wrap_to_rows, write};
+use crate::tui::view::letters::{FULL, QUARTER};
+use crate::tui::view::lines::{LineBuilder, best_fit, centered, cut, extent, lower, wrap_to_rows, write};
 use crate::tui::view::list;
 use crate::tui::view::pane::{Border, fill};
+use crate::tui::wording;
 
 /// Limits on the width of the fault names, with their margin.
 const NAMES_MIN: u16 = 12;
 const NAMES_MAX: u16 = 24;
+/// The width of the long descriptions of the four main faults, with their margin.
+const DESCRIPTIONS: u16 = 18;
 /// Limits on the width of a column, with its left border.
 const COLUMN_MIN: u16 = 11;
 const COLUMN_MAX: u16 = 32;
-const CELL_ROWS_MAX: u16 = 6;
+const CELL_ROWS_MAX: u16 = FULL.height;
 
 pub(super) struct Table {
     area: Rect,
@@ -47,15 +50,22 @@ pub(super) fn preferred_rows(grid: &Grid) -> u16 {
     header_rows(grid) + 3 * extent(grid.faults.len()) + 1
 }
 
+/// The height with small block letters in each cell, and a row to spare.
+pub(super) fn rows_with_figures(grid: &Grid) -> u16 {
+    header_rows(grid) + (QUARTER.height + 2) * extent(grid.faults.len()) + 1
+}
+
 pub(super) fn width_max(grid: &Grid) -> u16 {
-    COLUMN_MAX.saturating_mul(extent(grid.strategies.len().max(4))).saturating_add(NAMES_MIN + 2)
+    COLUMN_MAX.saturating_mul(extent(grid.strategies.len().max(4))).saturating_add(DESCRIPTIONS + 1)
 }
 
 impl Table {
     pub(super) fn new(area: Rect, grid: &Grid, is_large: bool) -> Self {
         // Only the full list of presets has long names.
-        let wanted = if grid.faults.len() > 5 { NAMES_MAX } else { NAMES_MIN + 1 };
-        let name_columns = (area.width / 5).clamp(NAMES_MIN, wanted);
+        let wanted = if grid.faults.len() > 5 { NAMES_MAX } else { DESCRIPTIONS };
+        let has_descriptions = area.width >= DESCRIPTIONS + (COLUMN_MIN + 3) * extent(grid.strategies.len());
+        let name_columns =
+            (area.width / 5).max(if has_descriptions { DESCRIPTIONS } else { 0 }).clamp(NAMES_MIN, wanted);
         let across = area.width.saturating_sub(name_columns + u16::from(area.height >= preferred_rows(grid)));
         let strategies = list::window(grid.choice.strategy, grid.strategies.len(), across / COLUMN_MIN);
         let header_rows = header_rows(grid);
@@ -113,6 +123,11 @@ impl Table {
         for cell in self.cells() {
             cell::draw(frame, self.area_of(cell), app, cell);
         }
+        // The marks are drawn over the cursor, so that their outline stays whole.
+        let visible: Vec<Cell> = self.cells().filter(|cell| selected == Some(*cell)).collect();
+        if !visible.iter().any(|cell| is_marked(*cell)) {
+            self.outline(frame, appearance, &visible, StyleRole::Key);
+        }
         for strategy in self.strategies.clone() {
             let column: Vec<Cell> = self.faults.clone().map(|fault| Cell { strategy, fault }).collect();
             for marked in column.split(|cell| !is_marked(*cell)) {
@@ -123,8 +138,6 @@ impl Table {
                 }
             }
         }
-        let visible: Vec<Cell> = self.cells().filter(|cell| selected == Some(*cell)).collect();
-        self.outline(frame, appearance, &visible, StyleRole::Key);
         self.point_to(frame, appearance, &visible);
     }
 
@@ -159,8 +172,12 @@ impl Table {
         let style = |is_selected| appearance.style(if is_selected { StyleRole::Key } else { StyleRole::Title });
         for strategy in self.strategies.clone() {
             let header = Rect::new(self.left_of(strategy) + 1, self.area.y, self.column_pitch - 1, self.header_rows);
-            let lines =
-                wrap_to_rows(appearance, &grid.strategies[strategy].title(), header.width.into(), header.height.into());
+            let lines = wrap_to_rows(
+                appearance,
+                &wording::column_title(&grid.strategies[strategy]),
+                header.width.into(),
+                header.height.into(),
+            );
             let column: Vec<Cell> = self.faults.clone().map(|fault| Cell { strategy, fault }).collect();
             let style = if column.iter().all(|cell| is_marked(*cell)) {
                 appearance.filled(mark_role(app, &column))
@@ -183,6 +200,10 @@ impl Table {
                     .styled_text(name, style(selected.is_some_and(|cell| cell.fault == fault)))
                     .line(),
             );
+            if let Some(forms) = wording::main_fault(&grid.faults[fault]) {
+                let description = best_fit(appearance, &forms, row.width.into());
+                write(frame, lower(row, 1), &LineBuilder::new(appearance).text(StyleRole::Text, description).line());
+            }
         }
     }
 

@@ -19,7 +19,9 @@ use crate::model::text::{capital, width};
 use crate::trace::{OutcomeKind, Report, Trace};
 use crate::tui::app::App;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
-use crate::tui::view::lines::{LineBuilder, best_fit, columns_in, cut, extent, lower, paragraph, wrap_to_rows, write};
+use crate::tui::view::lines::{
+    LineBuilder, best_fit, columns_in, cut, extent, lower, paragraph, sentences, wrap, wrap_to_rows, write, write_all,
+};
 use crate::tui::view::outcome::label_with_caveat;
 use crate::tui::view::text_block::{Priority, TextBlock};
 use crate::tui::view::{Scene, circumstances, compare, lesson, list};
@@ -36,6 +38,8 @@ const REASON_ROWS: usize = 2;
 const NARROW_REASON_ROWS: usize = 3;
 /// The width below which a reason may need three rows.
 const NARROW: usize = 74;
+/// The width from which even the reason for several questions fits in two.
+const WIDE: usize = 116;
 
 /// The widths of the list's two columns.
 #[derive(Clone, Copy)]
@@ -77,8 +81,11 @@ fn draw_text(frame: &mut Frame<'_>, area: Rect, app: &App, list: &QuestionList) 
     let appearance = app.appearance();
     let columns = columns_in(area);
     let headline = best_fit(appearance, &headlines(app.trace(), list), columns.saturating_sub(2));
-    let rows = if columns < NARROW { NARROW_REASON_ROWS } else { REASON_ROWS };
-    let mut reason = wrap_to_rows(appearance, &list.reason, columns.saturating_sub(1), rows);
+    let has_third_row = columns < NARROW || (columns < WIDE && area.height >= PICTURE_ROWS + 7);
+    let rows = if has_third_row { NARROW_REASON_ROWS } else { REASON_ROWS };
+    let whole_sentences = sentences(&list.reason, |text| wrap(text, columns.saturating_sub(1)).len() <= rows);
+    let reason = if whole_sentences.is_empty() { &list.reason } else { whole_sentences };
+    let mut reason = wrap_to_rows(appearance, reason, columns.saturating_sub(1), rows);
     reason.resize(rows, String::new());
 
     let mut text = TextBlock::default();
@@ -190,6 +197,19 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, list: &QuestionList, 
         let outcome = outcome(appearance, &list.answers[index], columns.outcome);
         write(frame, row, &line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).line());
     }
+    write_all(frame, lower(rows, usize::from(pitch) * Question::ALL.len() + 1), legend(appearance, list));
+}
+
+/// Explains the notations in the list that its words do not.
+fn legend(appearance: Appearance, list: &QuestionList) -> Vec<Line<'static>> {
+    let variations = || list.answers.iter().flatten();
+    let counts = variations().map(|one| one.tally.charged_each(one.spec.nearest())).find(|counts| counts.len() > 1);
+    let counts = counts.map(|counts| format!("{} has a count for each operation.", numbers(&counts)));
+    let loud = variations()
+        .any(|one| one.kind == OutcomeKind::LoudDuplicate)
+        .then(|| format!("{} is a duplicate without \"completed\".", appearance.glyph(Glyph::LoudDuplicate)));
+    let line = |text| LineBuilder::new(appearance).pad_to(NUMBER_COLUMNS).text(StyleRole::Dim, text).line();
+    counts.into_iter().chain(loud).map(line).collect()
 }
 
 /// The count and, unless it is "completed", the report.

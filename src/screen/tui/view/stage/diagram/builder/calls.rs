@@ -54,25 +54,28 @@ impl Builder<'_> {
     }
 
     fn add_step(&mut self, step: &HarnessStep) {
-        let caller = &mut self.callers[step.agent.index()];
-        let was_waiting = std::mem::take(&mut caller.is_waiting);
+        let state = &mut self.callers[step.agent.index()];
+        let was_waiting = std::mem::take(&mut state.is_waiting);
         match step.what {
-            StepKind::Called(args) => caller.written = Some(args),
-            StepKind::Saves(_) => caller.has_saved = true,
+            StepKind::Called(args) => state.written = Some(args),
+            StepKind::Saves(_) => state.has_saved = true,
             StepKind::Restarts | StepKind::RepeatsTurn => {
-                *caller = Caller { attempt: caller.attempt, ..Caller::default() }
+                *state = Caller { attempt: state.attempt, ..Caller::default() }
             }
             StepKind::Waits(_) => {
-                caller.is_waiting = true;
+                state.is_waiting = true;
                 if !was_waiting {
                     self.add_unsent_call(step);
                     self.rows.set_activity(Activity::Waiting { since: step.at });
                 }
             }
             StepKind::Refuses(_) | StepKind::Answers(_) | StepKind::Blocks => self.add_unsent_call(step),
-            StepKind::Stores(Some(Response::Success { .. }), _) => {}
             // This attempt proved nothing, but another agent's has succeeded meanwhile.
-            StepKind::Stores(_, RecordState::Completed) => self.add_unsent_call(step),
+            StepKind::Stores(response, RecordState::Completed)
+                if !matches!(response, Some(Response::Success { .. })) =>
+            {
+                self.add_unsent_call(step);
+            }
             StepKind::Sends(..) | StepKind::Stores(..) | StepKind::Confirms => {}
         }
     }
@@ -81,9 +84,9 @@ impl Builder<'_> {
     fn add_unsent_call(&mut self, step: &HarnessStep) {
         let HarnessStep { at, agent, .. } = *step;
         let cell = |entry| Cell { at, agent, entry };
-        let caller = &mut self.callers[agent.index()];
-        let call = caller.written.take().map(|args| ModelCall { attempt: caller.attempt + 1, args });
-        let previous = call.and_then(|call| caller.last_args.replace(call.args));
+        let state = &mut self.callers[agent.index()];
+        let call = state.written.take().map(|args| ModelCall { attempt: state.attempt + 1, args });
+        let previous = call.and_then(|call| state.last_args.replace(call.args));
 
         let mut entries = Vec::new();
         match call {
@@ -141,12 +144,12 @@ impl Builder<'_> {
         let cell = |entry| Cell { at, agent, entry };
         let trace = self.trace;
         let pin = trace.spec().key_of(agent).pin();
-        let caller = &mut self.callers[agent.index()];
-        let is_new = std::mem::take(&mut caller.has_saved);
+        let state = &mut self.callers[agent.index()];
+        let is_new = std::mem::take(&mut state.has_saved);
         // A call that had to wait has its rows already.
-        let written = caller.written.take().or(pin.is_none().then_some(sent));
+        let written = state.written.take().or(pin.is_none().then_some(sent));
         let call = written.map(|args| ModelCall { attempt, args });
-        let previous = call.and_then(|call| caller.last_args.replace(call.args));
+        let previous = call.and_then(|call| state.last_args.replace(call.args));
         let call = call.filter(|call| self.has_news(agent, *call, previous));
 
         let is_narrow = self.request.is_narrow;
