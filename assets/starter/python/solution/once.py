@@ -1,4 +1,4 @@
-"""Pin the key: send a write once per operation, across retries, restarts and hosts. Copy this file into your project.
+"""Pin the key: send a write once per operation, across retries, restarts and hosts.
 
     operation = once(f"charge:{invoice.id}", args, send, material=["customer", "amountCents"])
     if operation.outcome == "unknown":
@@ -9,6 +9,9 @@
 Review the four parts separately. The rules decide everything, and use no clock, database or network. The calls do
 what the rules say. The storage applies a rule to one record at a time, and commits before anything is sent. The threads
 limit how long a call waits for the storage.
+
+This file is part of retryscope, and is also the package retryscope-once. `__version__` names its release.
+Copyright (c) 2026 The retryscope contributors. SPDX-License-Identifier: MIT
 """
 
 from __future__ import annotations
@@ -40,7 +43,9 @@ from pathlib import Path
 from time import monotonic
 from typing import Any, Generic, Literal, NamedTuple, Protocol, TypedDict, TypeVar, Union, cast
 
-# Every worker must use the same database, and it must survive a redeploy.
+__version__ = "0.1.2"
+
+# Every worker must use the same database, and it must survive a redeploy. The installed package refuses this default.
 DATABASE = Path(__file__).absolute().with_name("once.db")
 POSTGRES_TABLE = "public.once_operations"
 ATTEMPTS = 4
@@ -58,43 +63,58 @@ DATABASE_TIMEOUT_SECONDS = 20
 # How long a cancelled call waits for its record to be stored. After that, a thread stores it in the background.
 CANCEL_MAX_SECONDS = 0.9
 POSTGRES_THREADS_MAX = 10
+# A record keeps this many of its newest keys, and as many decisions.
+HISTORY_MAX = 50
 
 # Part 1: the rules
 #
-# An attempt is *in flight* until its result is stored, or for 30 s. Its result is a *success* (2xx), *no effect* (not
-# sent, or rejected), or *unclear*. For each event, the first row that matches applies. The code names its rows.
+# An attempt is *in flight* until its result is stored, or for 30 s. It is *rejected* if its status is in `rejections`,
+# or is 429 and there are no keys. In each section, the first row that matches applies. The code names its rows.
 #
 # Row | If                                                                | Then
 # ----+-------------------------------------------------------------------+--------------------------------------------
 #       Start: a call wants to make an attempt
 # S1  | failed, and an attempt is in flight                               | wait
-# S2  | no record; failed before this call; ready with other arguments    | pin a new key -> ready, and read on
+# S2  | no record; failed before this call; ready, but S3 would apply     | pin a new key -> ready, and read on
 # S3  | a material argument differs                                       | refuse
 # S4  | completed or failed                                               | return the record
 # S5  | ready                                                             | send -> sending
-# S6  | the service may not know the key, or another key may have worked  | wait while in flight, then return unknown
+# S6  | the key has expired or has a final error; another may have worked | wait while in flight, then return unknown
 # S7  | attempt in flight and call are both under 10 s old; the key lasts | wait
 # S8  | otherwise                                                         | send the same key -> sending
-#       Finish: an attempt has ended. A success or an unclear result is always counted under the key that was sent.
+#       Classify: an attempt has ended. A success or an unclear result is always counted under the key that was sent.
+# C1  | 2xx, and not marked running                                       | success
+# C2  | rejected, marked final, and not marked running                    | no effect, for every attempt with the key
+# C3  | not sent, or C2 has applied to the key                            | no effect
+# C4  | marked running                                                    | unclear, and in flight for another 30 s
+# C5  | rejected                                                          | no effect
+# C6  | marked final                                                      | unclear, and the key has a final error
+# C7  | otherwise                                                         | unclear
+#       Finish: the result is classified
 # F1  | completed                                                         | return the record
 # F2  | success                                                           | -> completed, with the key that was sent
 # F3  | unclear, even if the state is failed                              | -> unknown, and retry if there are keys
 # F4  | no effect; the state is failed, or a newer key is pinned          | return the record
 # F5  | no effect, but another attempt may have had one                   | -> unknown
 # F6  | no effect                                                         | -> failed; ready if not sent or 429
-#       Resolve: a person has looked the key up at the service
+#       Resolve: a person has looked the key up at the service. Each decision that is not refused is kept.
 # R1  | no record, or the given key or version belongs to an older key    | refuse
 # R2  | "completed"                                                       | -> completed
 # R3  | "failed", but the state is completed                              | refuse
 # R4  | "failed" with a version that has changed, or while in flight      | refuse
-# R5  | "failed"                                                          | -> failed
+# R5  | "failed"                                                          | -> failed; ready stays ready
 #
-# After F5 and F6, the call retries if the request was not sent or got a 429.
+# After F5 and F6, the call retries if the request was not sent or got a 429. A final response is never retried, and
+# never leaves the state ready. C1, C2 and C6 end the 30 s of C4.
+# A record *needs review* if its outcome is unknown, or if another key may have worked. A decision with the current
+# version and nothing in flight acknowledges the other keys, until the next attempt begins or ends.
 
 Args = dict[str, Any]
 Outcome = Literal["completed", "failed", "unknown"]
 State = Literal["ready", "sending", "unknown", "completed", "failed"]
 Action = Literal["send", "wait", "retry", "return", "replay", "escalate"]
+FinalResult = Literal["final rejection", "final error"]
+Result = Literal["success", "no effect", "unclear", "running", FinalResult]
 
 # What a caller is told in each state. `failed` means that nothing took effect, and `unknown` that a person must decide.
 OUTCOMES: dict[State, Outcome] = {
@@ -111,12 +131,27 @@ class Response:
     status: int
     body: Any = None  # Text, or a value that JSON can hold.
     retry_after_seconds: float | str | None = 0  # A Retry-After header may be passed as it is. A date is ignored.
+    final: bool = False  # The service has stored this response, and gives it to every request with this key.
+    running: bool = False  # The service is still working on an earlier request with this key.
 
 
 class Attempt(TypedDict):
     key: str
-    revision: int  # The revision of the record that it began with.
+    revision: int  # The revision of the record that it began with, or RUNNING_REVISION.
     started_at: float
+
+
+# A running request is stored as a pending attempt that no worker finishes, so that release 0.1.1 waits for it too.
+RUNNING_REVISION = -1
+
+
+class Resolution(TypedDict):
+    """A person's decision."""
+
+    key: str
+    outcome: Outcome
+    note: str
+    decided_at: float | None  # None if an earlier release stored the decision.
 
 
 @dataclass
@@ -139,6 +174,11 @@ class Operation:
     in_flight: bool = False  # Whether an attempt is in flight. Set by `observe`.
     other_keys: list[str] = field(default_factory=list)  # Other keys that may have taken effect. Set by `observe`.
     version: str = ""  # Pass this to `resolve`. Set by `observe`.
+    keys: list[str] = field(default_factory=list)  # The keys that were pinned, oldest first. Extended by `observe`.
+    decisions: list[Resolution] = field(default_factory=list)  # Oldest first.
+    final_results: dict[str, FinalResult] = field(default_factory=dict)  # By key.
+    acknowledged_revision: int = 0  # The revision at which a person had seen `other_keys`.
+    needs_review: bool = False  # Whether `unresolved` lists the operation. Set by `observe`.
 
     def enter(self, state: State, reason: str, response: Response | None = None) -> Operation:
         return replace(self, state=state, outcome=OUTCOMES[state], reason=reason, response=response)
@@ -196,7 +236,7 @@ def decide(stored: Operation | None, event: Start | Finish | Resolve, now: float
     if isinstance(event, Start):
         operation, action = _start(stored, event, now)
     elif isinstance(event, Finish):
-        operation, action = _finish(stored or event.sent, event)
+        operation, action = _finish(stored or event.sent, event, now)
     else:
         operation, action = _resolve(stored, event, now), "return"
     if operation is not stored:
@@ -208,11 +248,15 @@ def observe(stored: Operation, now: float) -> Operation:
     """Sets the fields that follow from the record and the time."""
     in_flight = _in_flight(stored, now)
     pending_keys = [attempt["key"] for attempt in stored.pending]
+    other_keys = sorted({*stored.possible_effects, *pending_keys} - {stored.key})
+    is_acknowledged = not other_keys or stored.acknowledged_revision == stored.revision
     return replace(
         stored,
         open_attempts=stored.possible_effects.get(stored.key, 0) + pending_keys.count(stored.key),
         in_flight=bool(in_flight),
-        other_keys=sorted({*stored.possible_effects, *pending_keys} - {stored.key}),
+        other_keys=other_keys,
+        keys=list(dict.fromkeys([*stored.keys, stored.key]))[-HISTORY_MAX:],
+        needs_review=stored.outcome == "unknown" or not is_acknowledged,
         # The revision changes when an attempt begins or ends, and the last number when one stops being in flight.
         version=f"{_version_prefix(stored)}{stored.revision}.{len(in_flight)}",
     )
@@ -240,7 +284,7 @@ def _start(stored: Operation | None, event: Start, now: float) -> tuple[Operatio
         return _begin_attempt(replace(stored, opened_at=now), now), "send"
 
     key_seconds_left = call.key_lifetime_seconds - abs(now - stored.opened_at)
-    if not key_seconds_left > 0 or stored.other_keys:  # S6
+    if not key_seconds_left > 0 or _has_final_error(stored) or stored.other_keys:  # S6
         return stored, "wait" if stored.in_flight else "escalate"
     # The last second of the key's lifetime is left for sending it.
     if 0 < _wait_seconds(stored, event, now) < key_seconds_left - 1:  # S7
@@ -255,6 +299,10 @@ def _needs_new_key(stored: Operation, event: Start) -> bool:
     return stored.state == "ready" and bool(_changed_arguments(stored, event.call))
 
 
+def _has_final_error(stored: Operation) -> bool:
+    return stored.final_results.get(stored.key) == "final error"
+
+
 def _wait_seconds(stored: Operation, event: Start, now: float) -> float:
     """The time until the newest attempt in flight, or the call, is WAIT_MAX_SECONDS old."""
     attempt_age = min((abs(now - attempt["started_at"]) for attempt in _in_flight(stored, now)), default=math.inf)
@@ -267,38 +315,69 @@ def _begin_attempt(stored: Operation, now: float) -> Operation:
     return replace(stored, pending=[*stored.pending, attempt]).enter("sending", "no response yet")
 
 
-def _finish(stored: Operation, event: Finish) -> tuple[Operation, Action]:
-    call, sent, result, reason = event
-    response = result if isinstance(result, Response) else None
-    status = response.status if response else 0
-    has_keys = call.key_lifetime_seconds > 0
+def _classify(stored: Operation, event: Finish) -> Result:
+    response = event.result if isinstance(event.result, Response) else Response(0)
+    status, call = response.status, event.call
     # A 429 may answer an SDK's hidden retry, so by default it is trusted only if there is no other way to retry.
-    is_rejected = status in call.rejections or (status == RATE_LIMITED and not has_keys)
-    has_no_effect = is_rejected or isinstance(result, NotSentError)
-    is_temporary = status == RATE_LIMITED or isinstance(result, NotSentError)
-    stored = _end_attempt(stored, sent, has_no_effect)
+    is_rejected = status in call.rejections or (status == RATE_LIMITED and not call.key_lifetime_seconds > 0)
+
+    if 200 <= status < 300 and not response.running:  # C1
+        return "success"
+    if is_rejected and response.final and not response.running:  # C2
+        return "final rejection"
+    if isinstance(event.result, NotSentError) or stored.final_results.get(event.sent.key) == "final rejection":  # C3
+        return "no effect"
+    if response.running:  # C4
+        return "running"
+    if is_rejected:  # C5
+        return "no effect"
+    if response.final:  # C6
+        return "final error"
+    return "unclear"  # C7
+
+
+def _end_attempt(stored: Operation, sent: Operation, result: Result, now: float) -> Operation:
+    """Stores what the result proves about the key that was sent."""
+    key = sent.key
+    ended = [sent.revision] if result in ("no effect", "unclear") else [sent.revision, RUNNING_REVISION]
+    pending = [each for each in stored.pending if each["key"] != key or each["revision"] not in ended]
+    effects = dict(stored.possible_effects)
+    final_results = dict(list(stored.final_results.items())[-HISTORY_MAX:])
+
+    if result == "final rejection":
+        pending = [each for each in pending if each["key"] != key]
+        effects.pop(key, None)
+    elif result != "no effect":
+        effects[key] = effects.get(key, 0) + 1
+    if result == "running":
+        pending.append(Attempt(key=key, revision=RUNNING_REVISION, started_at=now))
+    if result == "final rejection" or result == "final error":
+        final_results[key] = result
+    return replace(stored, pending=pending, possible_effects=effects, final_results=final_results)
+
+
+def _finish(stored: Operation, event: Finish, now: float) -> tuple[Operation, Action]:
+    sent, reason = event.sent, event.reason
+    response = event.result if isinstance(event.result, Response) else None
+    result = _classify(stored, event)
+    stored = _end_attempt(stored, sent, result, now)
 
     if stored.state == "completed":  # F1
         return stored, "replay"
-    if 200 <= status < 300:  # F2
+    if result == "success":  # F2
         stored = replace(stored, key=sent.key, args=sent.args, opened_at=sent.opened_at)
         return stored.enter("completed", reason, response), "return"
-    if not has_no_effect:  # F3
-        return stored.enter("unknown", reason, response), "retry" if has_keys else "return"
+    if result in ("unclear", "running", "final error"):  # F3
+        may_retry = event.call.key_lifetime_seconds > 0 and result != "final error"
+        return stored.enter("unknown", reason, response), "retry" if may_retry else "return"
     if stored.state == "failed" or stored.key != sent.key:  # F4
         return stored, "replay" if stored.state == "failed" else "return"
+
+    is_temporary = result == "no effect" and (response is None or response.status == RATE_LIMITED)
     action: Action = "retry" if is_temporary else "return"
     if stored.pending or stored.possible_effects:  # F5
         return stored.enter("unknown", reason, response), action
     return stored.enter("ready" if is_temporary else "failed", reason, response), action  # F6
-
-
-def _end_attempt(stored: Operation, sent: Operation, has_no_effect: bool) -> Operation:
-    pending = [each for each in stored.pending if (each["key"], each["revision"]) != (sent.key, sent.revision)]
-    effects = dict(stored.possible_effects)
-    if not has_no_effect:
-        effects[sent.key] = effects.get(sent.key, 0) + 1
-    return replace(stored, pending=pending, possible_effects=effects)
 
 
 def _resolve(stored: Operation | None, event: Resolve, now: float) -> Operation:
@@ -308,6 +387,7 @@ def _resolve(stored: Operation | None, event: Resolve, now: float) -> Operation:
         raise ConflictError(f"operation {event.id} now has key {stored.key}, not {event.key}")
     if event.version is not None and not event.version.startswith(_version_prefix(stored)):  # R1
         raise ConflictError(f"operation {event.id} now has key {stored.key}, which has no version {event.version!r}")
+    stored = _keep_decision(stored, event, now)
     if event.outcome == "completed":  # R2
         return stored if stored.state == "completed" else stored.enter("completed", event.note)
     if stored.state == "completed":  # R3
@@ -322,6 +402,14 @@ def _resolve(stored: Operation | None, event: Resolve, now: float) -> Operation:
     checked_keys = [stored.key] if event.version is None else [stored.key, *stored.other_keys]
     effects = {key: count for key, count in stored.possible_effects.items() if key not in checked_keys}
     return replace(stored, pending=_in_flight(stored, now), possible_effects=effects).enter("failed", event.note)
+
+
+def _keep_decision(stored: Operation, event: Resolve, now: float) -> Operation:
+    decision = Resolution(key=stored.key, outcome=event.outcome, note=event.note, decided_at=now)
+    has_seen_all = event.version == stored.version and not stored.in_flight
+    if stored.other_keys and (has_seen_all or stored.acknowledged_revision == stored.revision):
+        stored = replace(stored, acknowledged_revision=stored.revision + 1)
+    return replace(stored, decisions=[*stored.decisions, decision][-HISTORY_MAX:])
 
 
 def _changed_arguments(stored: Operation, call: Call) -> list[str]:
@@ -440,7 +528,7 @@ def resolve(
 
     After "failed", `once` starts again with a new key. So "failed" raises ConflictError if a request has been in flight
     since the listing. Without `version`, that is not checked. Either decision is refused if `version` or `key` belongs
-    to an older key. "completed" may correct "failed".
+    to an older key. "completed" may correct "failed". With the listed `version`, it also acknowledges `other_keys`.
     """
     if outcome not in ("completed", "failed"):
         raise ValueError(f'the outcome must be "completed" or "failed", not {outcome!r}')
@@ -457,8 +545,10 @@ def resolve(
 
 
 def unresolved(*, database: Database = DATABASE) -> list[Operation]:
-    """The operations whose outcome is unknown, oldest first, including those that are running or were cut short.
+    """The operations that need a person, oldest first.
 
+    Either the outcome is unknown, which includes those that are running or were cut short, or `other_keys` may have
+    taken effect and nobody has acknowledged that.
     A missing database and an unreadable record are logged as warnings, so that neither hides the rest.
     """
     try:
@@ -472,6 +562,7 @@ def unresolved(*, database: Database = DATABASE) -> list[Operation]:
             operations.append(observe(_parse(row), now))
         except Exception as error:
             _logger.warning("operation %s may be unresolved, but is not listed: %s", row.id, error)
+    operations = [operation for operation in operations if operation.needs_review]
     for operation in operations:
         if operation.other_keys:
             _logger.warning("%s", _duplicate_warning(operation))
@@ -509,7 +600,8 @@ class _Run:
             self.known_key = self.operation.key
         self.pause_seconds = 0.1 if action == "wait" else None
         if action == "escalate" and not self.operation.other_keys:
-            self.operation.reason += "; not sent again, because the service may not recognise the key"
+            why = "has stored an error for" if _has_final_error(self.operation) else "may not recognise"
+            self.operation.reason += f"; not sent again, because the service {why} the key"
         return action == "send"
 
     def withdraw(self) -> _Job[None]:
@@ -597,9 +689,12 @@ def _describe(result: Response | Exception) -> tuple[Response | Exception, str]:
     except Exception:
         body, is_exact = None, False
     reasons = [] if 200 <= result.status < 300 else [f"status {result.status}"]
+    if result.running:
+        reasons.append("the service is still working on this key")
     if not is_exact:
         reasons.append("JSON cannot hold the response's body, so the stored body differs from it")
-    return Response(result.status, body, _retry_after_seconds(result)), "; ".join(reasons)
+    storable = Response(result.status, body, _retry_after_seconds(result), bool(result.final), bool(result.running))
+    return storable, "; ".join(reasons)
 
 
 def _is_json(value: object) -> bool:
@@ -637,9 +732,14 @@ class Pool(Protocol):
 
 
 Database = Union[str, Path, Pool]  # A SQLite file, a postgresql:// URL, or a pool.
-_STORED_FIELDS = "id key args outcome response reason opened_at revision pending possible_effects".split()
+# Release 0.1.1 keeps the top-level fields that it does not know, also when it pins a new key. So a fact about a key
+# must name that key, and must not be stored only in `response`, which that release replaces.
+_STORED_FIELDS = """id key args outcome response reason opened_at revision pending possible_effects
+    keys decisions final_results acknowledged_revision""".split()
 # A state that this version does not know is not settled, so `unresolved` reports it.
 _IS_UNSETTLED = "NOT IN ('ready', 'completed', 'failed')"
+# The text of each settled record with other keys matches this, so `unresolved` need not load the whole table.
+_MAY_HAVE_OTHER_KEYS = r'"(pending|decisions)": \[\{|"possible_effects": \{[^}]*,'
 
 
 class StorageError(Exception):
@@ -664,6 +764,8 @@ class _Step(NamedTuple):
 
 def _check_database(database: object) -> Database:
     """Returns a Path for SQLite. It calls no method of an object, which may hold the application's transaction."""
+    if database is DATABASE and DATABASE.parent.name == "retryscope_once":
+        raise TypeError("retryscope-once requires `database`: pass a file that survives a redeploy, a URL or a pool")
     if isinstance(database, str) and re.match("postgres(ql)?://", database):
         return database
     if isinstance(database, (str, os.PathLike)) and not hasattr(database, "connection"):
@@ -713,9 +815,19 @@ def _parse(row: _Row) -> Operation:
         raise ValueError(f"operation {row.id} was written by another language or a newer version of once")
     known = {name: fields[name] for name in _STORED_FIELDS if name in fields}
     if response := known["response"]:
-        known["response"] = Response(response["status"], response.get("body"), response.get("retry_after_seconds", 0))
+        names = ("body", "retry_after_seconds", "final", "running")
+        known["response"] = Response(response["status"], **{name: response[name] for name in names if name in response})
     operation = Operation(**known, state=cast(State, row.state))
-    return operation if "revision" in fields else _upgrade(operation, fields["open_attempts"])
+    return _recover_decision(operation if "revision" in fields else _upgrade(operation, fields["open_attempts"]))
+
+
+def _recover_decision(stored: Operation) -> Operation:
+    """Earlier releases keep a person's note only as the reason of a settled record that has no response."""
+    is_kept = any((each["key"], each["outcome"]) == (stored.key, stored.state) for each in stored.decisions)
+    if stored.state not in ("completed", "failed") or stored.response or is_kept:
+        return stored
+    decision = Resolution(key=stored.key, outcome=stored.outcome, note=stored.reason, decided_at=None)
+    return replace(stored, decisions=[*stored.decisions, decision][-HISTORY_MAX:])
 
 
 def _upgrade(stored: Operation, open_attempts: int) -> Operation:
@@ -774,7 +886,10 @@ class _Sqlite(NamedTuple):
         self.db.execute("REPLACE INTO operations VALUES (?, ?, ?)", row)
 
     def unresolved(self) -> list[_Row]:
-        sql = f"SELECT id, outcome, record FROM operations WHERE coalesce(outcome, '') {_IS_UNSETTLED}"
+        pattern = re.compile(_MAY_HAVE_OTHER_KEYS)
+        self.db.create_function("may_have_other_keys", 1, lambda record: bool(pattern.search(str(record))))
+        sql = f"""SELECT id, outcome, record FROM operations
+            WHERE coalesce(outcome, '') {_IS_UNSETTLED} OR may_have_other_keys(record)"""
         return [_Row(*row) for row in self.db.execute(sql)]
 
 
@@ -853,8 +968,8 @@ class _Postgres(NamedTuple):
         self.run(sql, *row)
 
     def unresolved(self) -> list[_Row]:
-        sql = f"SELECT id, state, record FROM {POSTGRES_TABLE} WHERE state {_IS_UNSETTLED}"
-        return [_Row(*row) for row in self.run(sql)]
+        sql = f"SELECT id, state, record FROM {POSTGRES_TABLE} WHERE state {_IS_UNSETTLED} OR record ~ %s"
+        return [_Row(*row) for row in self.run(sql, _MAY_HAVE_OTHER_KEYS)]
 
 
 # Part 4: the threads

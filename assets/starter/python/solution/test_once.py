@@ -22,15 +22,19 @@ from pathlib import Path
 from unittest import mock
 
 from once import (
+    HISTORY_MAX,
     REJECTIONS,
     Call,
     ConflictError,
+    Finish,
     NotSentError,
+    Resolve,
     Response,
     Start,
     StorageError,
     _transaction,
     decide,
+    observe,
     once,
     once_async,
     resolve,
@@ -41,6 +45,8 @@ POSTGRES = os.environ.get("ONCE_TEST_DATABASE")
 ACME = {"customer": "acme", "amountCents": 4900, "description": "first"}
 MATERIAL = ["customer", "amountCents"]
 NOT_SENT = "not sent"
+FINAL_DECLINE, FINAL_ERROR = Response(402, final=True), Response(500, final=True)
+RUNNING = Response(409, running=True)
 KEYLESS = {"key_lifetime_seconds": 0}
 
 
@@ -64,6 +70,19 @@ class WaitingTests(unittest.TestCase):
 
     def test_without_keys_a_call_waits_while_the_attempt_is_in_flight(self):
         self.assertEqual([self.action(age, age, key_lifetime=0) for age in (29.9, 30)], ["wait", "escalate"])
+
+
+class AcknowledgementTests(unittest.TestCase):
+    def test_it_covers_no_attempt_in_flight_and_no_later_result(self):
+        call = Call("a", ACME, None, 1000, REJECTIONS)
+        first, _ = decide(None, Start(call, "", "first"), 0)
+        failed, _ = decide(first, Resolve("a", None, "failed", ""), 30)
+        second, _ = decide(failed, Start(call, "", "second"), 30)
+        stored, _ = decide(second, Finish(call, first, Response(201), ""), 30)
+        for now, needs_review in [(59, True), (60, False)]:
+            stored, _ = decide(stored, Resolve("a", None, "completed", "", observe(stored, now).version), now)
+            self.assertEqual(stored.needs_review, needs_review)
+        self.assertTrue(decide(stored, Finish(call, second, Response(201), ""), 61)[0].needs_review)
 
 
 class SqliteTests(unittest.TestCase):
@@ -92,7 +111,7 @@ class SqliteTests(unittest.TestCase):
         return [each for each in unresolved(database=self.database) if each.id.startswith(self.prefix)]
 
     def call(self, *statuses, id="a", args=ACME, **options):
-        """Calls `once` with one attempt per status. None is a timeout."""
+        """Calls `once` with one attempt per status or Response. None is a timeout."""
         remaining = list(statuses)
 
         def send(key, args):
@@ -101,7 +120,7 @@ class SqliteTests(unittest.TestCase):
                 raise TimeoutError("timed out")
             if status == NOT_SENT:
                 raise NotSentError("connection refused")
-            return Response(status, {"id": len(self.sent)})
+            return status if isinstance(status, Response) else Response(status, {"id": len(self.sent)})
 
         return self.once(id, send, args, **{"material": MATERIAL, "attempts": len(statuses), **options})
 
@@ -307,6 +326,78 @@ class SqliteTests(unittest.TestCase):
             [listed] = self.unresolved()
         self.assertIn(listed.other_keys[0], "".join(logs.output))
         self.assertEqual(self.resolve("a", "failed", version=listed.version).other_keys, [])
+
+    def test_a_final_rejection_settles_every_attempt_with_its_key(self):
+        self.crash()
+        declined = self.call(None, RUNNING, FINAL_DECLINE)
+        self.assertEqual((declined.state, declined.in_flight, declined.response), ("failed", False, FINAL_DECLINE))
+        paid = self.call(201)
+        self.assertEqual((paid.outcome, paid.other_keys, self.keys(), self.unresolved()), ("completed", [], 2, []))
+
+    def test_a_late_result_does_not_reopen_a_final_rejection(self):
+        for id, late in enumerate([Response(504), RUNNING]):
+
+            def send(*_, id=id, late=late):
+                self.call(FINAL_DECLINE, id=id)
+                self.call(201, id=id)
+                return late
+
+            operation = self.once(id, send)
+            self.assertEqual((operation.outcome, operation.other_keys, self.unresolved()), ("completed", [], []))
+
+    def test_a_final_429_is_not_retried(self):
+        operation = self.call(Response(429, final=True), 201, rejections=[429])
+        self.assertEqual((operation.state, len(self.sent)), ("failed", 1))
+
+    def test_after_a_final_error_retries_send_nothing_and_keep_the_version(self):
+        listed = self.call(RUNNING, FINAL_ERROR, 201)
+        retry = self.call(201)
+        self.assertEqual((retry.outcome, retry.version, len(self.sent)), ("unknown", listed.version, 2))
+        self.assertIn("has stored an error", retry.reason)
+        self.resolve("a", "failed", version=listed.version)
+        self.assertEqual((self.call(500, 201).outcome, self.keys()), ("completed", 2))
+
+    def test_failed_is_refused_while_the_service_is_still_working(self):
+        # The mark outranks the status, and the other mark.
+        for id, response in enumerate([RUNNING, Response(202, running=True), Response(400, final=True, running=True)]):
+            listed = self.call(None, response, response, id=id)
+            self.assertEqual((listed.outcome, listed.in_flight, len(listed.pending)), ("unknown", True, 1))
+            self.assertRaisesRegex(ConflictError, "in flight", self.resolve, id, "failed", version=listed.version)
+            with after_30_seconds():
+                self.assertEqual(self.resolve(id, "failed", version=self.unresolved()[0].version).outcome, "failed")
+
+    def test_a_record_keeps_its_keys_and_decisions(self):
+        first = self.call(None)
+        self.resolve("a", "failed", "no charge", version=first.version)
+        second = self.call(None)
+        self.assertRaises(ConflictError, self.resolve, "a", "failed", "refused", version=first.version)
+        self.resolve("a", "completed", "found ch_1")
+        stored = self.call(201)
+        self.assertEqual(stored.keys, [first.key, second.key])
+        decisions = [(each["key"], each["outcome"], each["note"]) for each in stored.decisions]
+        self.assertEqual(decisions, [(first.key, "failed", "no charge"), (second.key, "completed", "found ch_1")])
+        self.assertTrue(first.opened_at <= stored.decisions[0]["decided_at"] <= second.opened_at)
+
+    def test_the_history_is_limited_and_new_keys_displace_no_decision(self):
+        first = self.call(None)
+        self.resolve("a", "failed")
+        declined = [self.call(FINAL_DECLINE) for _ in range(HISTORY_MAX + 2)]
+        self.assertEqual(declined[-1].keys, [each.key for each in declined[2:]])
+        self.assertEqual([each["key"] for each in declined[-1].decisions], [first.key])
+        self.assertEqual(len(declined[-1].final_results), len(declined[-2].final_results))
+        notes = [str(number) for number in range(HISTORY_MAX)]
+        last = [self.resolve("a", "failed", note) for note in notes][-1]
+        self.assertEqual([each["note"] for each in last.decisions], notes)
+
+    def test_two_keys_are_listed_until_a_person_has_seen_both(self):
+        with warnings.catch_warnings(), self.assertLogs("once"):
+            warnings.simplefilter("ignore")
+            duplicate = self.stall(201, 201)
+            self.assertEqual([each.other_keys for each in self.unresolved()], [duplicate.other_keys])
+            self.assertTrue(self.resolve("a", "completed").needs_review)
+            self.assertTrue(self.resolve("a", "completed", version=duplicate.version).needs_review)
+            self.resolve("a", "completed", "refunded one", version=self.unresolved()[0].version)
+            self.assertEqual((self.resolve("a", "completed").other_keys, self.unresolved()), (duplicate.other_keys, []))
 
     def test_once_async_rejects_a_synchronous_send_but_keeps_its_result(self):
         for result, outcome in [(Response(201), "completed"), (TimeoutError(), "unknown")]:

@@ -2,7 +2,8 @@
 
 Two workers make three attempts, with every result. A worker may crash, or stall until its attempt is no longer in
 flight. A person lists the operation, later looks at the service's ledger, and later still decides. The service keeps
-that ledger without asking `once`, and may forget its keys.
+that ledger without asking `once`, and may forget its keys. One kind of service stores only successes. The other also
+stores rejections and errors, with or without an effect, and its responses are marked as final or running.
 """
 
 from __future__ import annotations
@@ -20,21 +21,39 @@ WORKERS = 2
 ATTEMPTS = 3
 IN_FLIGHT_SECONDS = 30
 KEY_LIFETIME_SECONDS = 1000
+SERVICES = [{"has_keys": False}, {"has_keys": True}, {"has_keys": True, "stores_errors": True}]
 RESULTS = {
     "success": Response(201),
     "timeout": TimeoutError(),
     "rejection": Response(402),
     "not sent": NotSentError(),
+    "final rejection": Response(402, final=True),
+    "final error": Response(500, final=True),
+    "running": Response(409, running=True),
 }
-# What `send` can get, by whether its request has taken effect.
-POSSIBLE_RESULTS = {True: ["success", "timeout"], False: ["timeout", "rejection", "not sent"]}
+# What `send` can get, by the result that the service has for its request. An error without a mark is like a timeout.
+POSSIBLE_RESULTS = {
+    "": ["timeout", "rejection", "not sent"],
+    "success": ["timeout", "success"],
+    "rejection": ["timeout", "rejection", "final rejection"],
+    "error": ["timeout", "final error"],
+}
+
+
+class Execution(NamedTuple):
+    result: str
+    has_effect: bool
+
+
+SUCCESS = Execution("success", True)
+EXECUTIONS = [SUCCESS, Execution("rejection", False), Execution("error", False), Execution("error", True)]
 
 
 class Request(NamedTuple):
     key: str
-    sent: int  # The record that it was sent with, or 0 if its worker has crashed.
+    sent: int  # The record that it was sent with, or 0 if no worker waits for it.
     is_recent: bool = True  # Whether it is under 30 s old.
-    has_landed: bool = False
+    result: str = ""  # The service's result, once the request has landed.
 
 
 class Person(NamedTuple):
@@ -48,19 +67,21 @@ class World(NamedTuple):
     requests: tuple[Request, ...] = ()  # Those without a stored result.
     person: Person | None = None
     ledger: tuple[str, ...] = ()  # The key of each effect.
-    retained_keys: frozenset[str] = frozenset()
+    stored_results: frozenset[tuple[str, str]] = frozenset()  # The service's result for each key that it retains.
     attempts: int = 0
-    now: int = 0
+    keys_have_expired: bool = False
 
 
 class Search:
-    def __init__(self, has_keys, passes_version=True, lands_late=False, keys_expire=False):
+    def __init__(self, has_keys, stores_errors=False, passes_version=True, lands_late=False, keys_expire=False):
         """With `lands_late`, a request may take effect after 30 s, as long as its `send` has not returned."""
         self.call = Call("a", {}, None, KEY_LIFETIME_SECONDS if has_keys else 0, [402])
         self.has_keys, self.passes_version, self.lands_late = has_keys, passes_version, lands_late
+        self.stores_errors = stores_errors
         self.keys_expire = has_keys and keys_expire
         self.records, self.indexes = [None], {}
         self.apply = cache(self.apply)
+        self.age = cache(self.age)
         self.finishes = cache(self.finishes)
 
     def run(self, check):
@@ -83,86 +104,127 @@ class Search:
                     queue.append(after)
         return len(origins)
 
-    def apply(self, record, now, kind, *details):
-        """Returns the next record and the action."""
+    def apply(self, record, kind, *details):
+        """Returns the next record and the action. The time is always 0, because `age` moves the record instead."""
         if kind == "start":
             # A call that is 10 s old waits least, and waiting changes nothing.
-            event = Start(self.call, "", *details, now - 10)
+            event = Start(self.call, "", *details, -10)
         elif kind == "finish":
             event = Finish(self.call, self.records[details[0]], RESULTS[details[1]], "")
         else:
             event = Resolve("a", *details)
         before = copy.deepcopy(self.records[record])
         try:
-            operation, action = decide(self.records[record], event, now)
+            operation, action = decide(self.records[record], event, 0)
         except ConflictError:
             return record, "refuse"
         assert self.records[record] == before, "the rules changed their argument"
-        operation = replace(operation, response=None, reason="")
+        return self.index(operation), action
+
+    def index(self, operation):
+        """Leaves out what no rule reads, so that equivalent records are explored only once."""
+        effects = dict.fromkeys(operation.possible_effects, 1)
+        operation = replace(operation, response=None, reason="", keys=[], decisions=[], possible_effects=effects)
+        operation = observe(operation, 0)
         index = self.indexes.setdefault(repr(operation), len(self.records))
         if index == len(self.records):
             self.records.append(operation)
-        return index, action
+        return index
+
+    def age(self, record, opened_at=None):
+        """Returns the record with every pending attempt 30 s old."""
+        if not (stored := self.records[record]):
+            return record
+        pending = [each | {"started_at": -IN_FLIGHT_SECONDS} for each in stored.pending]
+        return self.index(replace(stored, pending=pending, opened_at=opened_at or stored.opened_at))
 
     def time(self, world):
         old = tuple(sorted(each._replace(is_recent=False) for each in world.requests if each.sent))
         if any(each.is_recent for each in world.requests):
-            yield "30 s pass", world._replace(requests=old, now=world.now + IN_FLIGHT_SECONDS)
-        elif self.keys_expire and world.attempts and world.now < KEY_LIFETIME_SECONDS:
-            yield "the keys expire", world._replace(retained_keys=frozenset(), now=2 * KEY_LIFETIME_SECONDS)
+            yield "30 s pass", world._replace(requests=old, record=self.age(world.record))
+        elif self.keys_expire and world.attempts and not world.keys_have_expired:
+            record = self.age(world.record, opened_at=-KEY_LIFETIME_SECONDS)
+            yield "the keys expire", world._replace(record=record, stored_results=frozenset(), keys_have_expired=True)
 
     def workers(self, world):
-        def with_requests(*requests, **changes):
-            return world._replace(requests=tuple(sorted(requests)), **changes)
-
         if world.attempts < ATTEMPTS and sum(1 for each in world.requests if each.sent) < WORKERS:
-            record, action = self.apply(world.record, world.now, "start", f"key {world.attempts}")
+            record, action = self.apply(world.record, "start", f"key {world.attempts}")
             if action == "send":
                 key = self.records[record].key
-                assert all(each.key == key for each in world.requests if each.is_recent), "two keys are in flight"
-                after = with_requests(*world.requests, Request(key, record), record=record, attempts=world.attempts + 1)
-                yield f"{key} is sent", after
+                others = {each.key for each in world.requests if each.is_recent} - {key}
+                others -= {each for each, result in world.stored_results if result != "success"}
+                assert not others, "two keys are in flight"
+                after = add_request(world, Request(key, record))
+                yield f"{key} is sent", after._replace(record=record, attempts=world.attempts + 1)
 
         for index, request in enumerate(world.requests):
-            others = world.requests[:index] + world.requests[index + 1 :]
-            if not request.has_landed and (request.is_recent or self.lands_late):
-                ledger = world.ledger if request.key in world.retained_keys else (*world.ledger, request.key)
-                retained_keys = world.retained_keys | {request.key} if self.has_keys else frozenset()
-                landed = request._replace(has_landed=True)
-                yield f"{request.key} lands", with_requests(*others, landed, ledger=ledger, retained_keys=retained_keys)
-            if not request.sent:
-                continue
-            if not self.lands_late:
-                orphans = [request._replace(sent=0)] if request.is_recent else []
-                yield f"the worker of {request.key} crashes", with_requests(*others, *orphans)
-            for result in POSSIBLE_RESULTS[request.has_landed]:
-                record, _ = self.apply(world.record, world.now, "finish", request.sent, result)
-                yield f"{request.key} ends in {result}", with_requests(*others, record=record)
+            rest = world._replace(requests=world.requests[:index] + world.requests[index + 1 :])
+            if not request.result and (request.is_recent or self.lands_late):
+                yield from self.land(rest, request)
+            if request.sent:
+                yield from self.end(rest, request)
+
+    def land(self, world, request):
+        """The service handles a request, which `world` no longer holds."""
+        key = request.key
+        if key in dict(world.stored_results):
+            return  # A replay changes nothing at the service. `end` offers its response.
+        for result, has_effect in EXECUTIONS if self.stores_errors else [SUCCESS]:
+            after = add_request(world, request._replace(result=result))
+            if has_effect:
+                after = after._replace(ledger=(*world.ledger, key))
+            if self.has_keys:
+                after = after._replace(stored_results=world.stored_results | {(key, result)})
+            yield f"{key} lands as {result} {'with' if has_effect else 'without'} an effect", after
+
+    def end(self, world, request):
+        """The worker stops waiting for a request, which `world` no longer holds."""
+        key = request.key
+        if not self.lands_late:
+            after = add_request(world, request._replace(sent=0)) if request.is_recent else world
+            yield f"the worker of {key} crashes", after
+
+        def finish(result):
+            return world._replace(record=self.apply(world.record, "finish", request.sent, result)[0])
+
+        stored_result = dict(world.stored_results).get(key, request.result)
+        for result in dict.fromkeys(POSSIBLE_RESULTS[request.result] + POSSIBLE_RESULTS[stored_result]):
+            yield f"{key} ends in {result}", finish(result)
+        is_retry = self.records[request.sent].open_attempts > 1
+        if self.stores_errors and is_retry and request.is_recent and not request.result and not self.lands_late:
+            # An earlier request has outlived its `send`, and lands within the next 30 s.
+            yield f"{key} ends in running", add_request(finish("running"), Request(key, sent=0))
 
     def person(self, world):
         stored, person = self.records[world.record], world.person
         if not person and stored and stored.outcome == "unknown":
-            version = observe(stored, world.now).version if self.passes_version else ""
+            version = stored.version if self.passes_version else ""
             yield "the person lists", world._replace(person=Person(stored.key, version))
         elif person and not person.finding:
             finding = "completed" if world.ledger else "failed"
             yield "the person looks", world._replace(person=person._replace(finding=finding))
         elif person:
             decision = (person.key, person.finding, "", person.version or None)
-            record, _ = self.apply(world.record, world.now, "resolve", *decision)
+            record, _ = self.apply(world.record, "resolve", *decision)
             yield f"the person decides {person.finding}", world._replace(record=record, person=None)
 
-    def finishes(self, record, now, has_effect):
+    def finishes(self, record, has_effect):
         """Whether, after every worker has crashed, a person and one healthy call complete the operation."""
-        now += IN_FLIGHT_SECONDS
+        record = self.age(record)
         stored = self.records[record]
         if stored and stored.outcome == "unknown":
-            decision = (stored.key, "completed" if has_effect else "failed", "", observe(stored, now).version)
-            record, _ = self.apply(record, now, "resolve", *decision)
-        record, action = self.apply(record, now, "start", "last key")
+            decision = (stored.key, "completed" if has_effect else "failed", "", stored.version)
+            record, _ = self.apply(record, "resolve", *decision)
+        record, action = self.apply(record, "start", "last key")
         if action == "send":
-            record, _ = self.apply(record, now, "finish", record, "success")
+            record, _ = self.apply(record, "finish", record, "success")
         return (action, self.records[record].state) == ("replay" if has_effect else "send", "completed")
+
+
+def add_request(world, request):
+    if request.result and not request.sent:
+        request = request._replace(result="success")  # Nobody reads this result, so one value keeps the search small.
+    return world._replace(requests=tuple(sorted({*world.requests, request})))
 
 
 def check_at_most_one_effect(search, world):
@@ -170,7 +232,7 @@ def check_at_most_one_effect(search, world):
     assert len(world.ledger) <= 1, "a duplicate"
     if stored and stored.outcome != "unknown":
         assert len(world.ledger) == (stored.outcome == "completed"), f"a false {stored.outcome}"
-    assert search.finishes(world.record, world.now, bool(world.ledger)), "a stuck record"
+    assert search.finishes(world.record, bool(world.ledger)), "a stuck record"
 
 
 def check_no_effect_is_hidden(search, world):
@@ -181,9 +243,9 @@ def check_no_effect_is_hidden(search, world):
 
 
 class RuleTests(unittest.TestCase):
-    def explore(self, check, **options):
-        for has_keys in (False, True):
-            search = Search(has_keys, **options)
+    def explore(self, check, services=SERVICES, **options):
+        for service in services:
+            search = Search(**service, **options)
             self.assertGreater(search.run(check), 1000)
             states = {record.state for record in search.records[1:]}
             self.assertEqual(states, {"ready", "sending", "unknown", "completed", "failed"})
@@ -195,7 +257,8 @@ class RuleTests(unittest.TestCase):
         self.explore(check_no_effect_is_hidden, lands_late=True)
 
     def test_without_a_version_no_new_key_is_sent_while_an_attempt_is_in_flight(self):
-        self.explore(lambda *_: None, passes_version=False)  # `Search.workers` checks this in every search.
+        # `Search.workers` checks this in every search. The largest one is not repeated.
+        self.explore(lambda *_: None, SERVICES[:2], passes_version=False)
 
 
 if __name__ == "__main__":

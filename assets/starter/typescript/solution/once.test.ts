@@ -12,13 +12,17 @@ import { join } from "node:path";
 import { mock, test } from "node:test";
 import timers from "node:timers/promises";
 import type { Operation, Options, Pool, Reply } from "./once.ts";
-import { ConflictError, decide, NotSentError, once, REJECTIONS, resolve, unresolved } from "./once.ts";
+import { ConflictError, decide, NotSentError, observe, once, REJECTIONS, resolve, unresolved } from "./once.ts";
 
 type Args = Record<string, unknown>;
 const POSTGRES = process.env.ONCE_TEST_DATABASE;
 const ACME: Args = { customer: "acme", amountCents: 4900, description: "first" };
 const KEYLESS = { keyLifetimeMs: 0 };
 const NOT_SENT = -1;
+const FINAL_DECLINE = { status: 402, final: true };
+const FINAL_ERROR = { status: 500, final: true };
+const RUNNING = { status: 409, running: true };
+const HISTORY_MAX = 50;
 
 /** The action of a second call, by the age of the first call's attempt and its own. */
 function secondAction(attemptAgeMs: number, { callAgeMs = 0, keyLifetimeMs = 1e6 } = {}): string {
@@ -39,6 +43,22 @@ await test("a call does not wait if the key would expire", () => {
 
 await test("without keys, a call waits while the attempt is in flight", () => {
   assert.deepEqual([29_999, 30_000].map((ms) => secondAction(ms, { callAgeMs: ms, ...KEYLESS })), ["wait", "escalate"]);
+});
+
+await test("an acknowledgement covers no attempt in flight and no later result", () => {
+  const call = { id: "a", args: ACME, keyLifetimeMs: 1e6, rejections: REJECTIONS };
+  const success = { kind: "finish", call, response: { status: 201 }, reason: "" } as const;
+  const decision = { kind: "resolve", id: "a", note: "" } as const;
+  const first = decide(undefined, { kind: "start", call, newKey: "first" }, 0).operation;
+  const failed = decide(first, { ...decision, outcome: "failed" }, 30_000).operation;
+  const second = decide(failed, { kind: "start", call, newKey: "second" }, 30_000).operation;
+  let stored = decide(second, { ...success, sent: first }, 30_000).operation;
+  for (const [nowMs, needsReview] of [[59_000, true], [60_000, false]] as const) {
+    const { version } = observe(stored, nowMs);
+    stored = decide(stored, { ...decision, outcome: "completed", version }, nowMs).operation;
+    assert.equal(stored.needsReview, needsReview);
+  }
+  assert.ok(decide(stored, { ...success, sent: second }, 61_000).operation.needsReview);
 });
 
 let database: string | Pool = "";
@@ -90,15 +110,15 @@ const settle = async (id: string | number, outcome: "completed" | "failed", note
   resolve(prefix + id, outcome, note, { database, key: seen?.key, version: seen?.version });
 const listed = async () => (await unresolved({ database })).filter(({ id }) => id.startsWith(prefix));
 
-/** Calls `once` with one attempt per status. 0 is a timeout. */
-function call(statuses: number[], options: Options<Args> & { id?: string | number; args?: Args } = {}) {
+/** Calls `once` with one attempt per status or Reply. 0 is a timeout. */
+function call(statuses: (number | Reply)[], options: Options<Args> & { id?: string | number; args?: Args } = {}) {
   const remaining = [...statuses];
   const send = (key: string, args: Args) => {
     sent.push([key, args]);
     const status = remaining.shift();
     if (!status) throw new Error("timed out");
     if (status === NOT_SENT) throw new NotSentError("connection refused");
-    return Promise.resolve({ status, body: { id: sent.length } });
+    return Promise.resolve(typeof status === "object" ? status : { status, body: { id: sent.length } });
   };
   const defaults = { material: ["customer", "amountCents"], attempts: statuses.length };
   return run(options.id ?? "a", send, { ...defaults, ...options });
@@ -347,6 +367,98 @@ await testEach("a late result is stored even if the arguments have changed", asy
   const [operation] = await listed();
   assert.ok(warnings.join().includes(operation!.otherKeys[0]!));
   assert.deepEqual((await settle("a", "failed", "", operation)).otherKeys, []);
+});
+
+/** Calls `once` with one attempt per status, and spares each the wait for an attempt in flight. */
+async function callInTurn(statuses: (number | Reply)[], id: string | number = "a") {
+  for (const status of statuses.slice(0, -1)) await call([status], { id }).then(() => age(id, 10_000));
+  return call(statuses.slice(-1), { id });
+}
+
+await testEach("a final rejection settles every attempt with its key", async () => {
+  await crash("a");
+  await age("a", 10_000);
+  const declined = await callInTurn([0, RUNNING, FINAL_DECLINE]);
+  assert.deepEqual([declined.state, declined.inFlight, declined.response?.final], ["failed", false, true]);
+  const paid = await call([201]);
+  assert.deepEqual([paid.outcome, paid.otherKeys, keys(), await listed()], ["completed", [], 2, []]);
+});
+
+await testEach("a late result does not reopen a final rejection", async () => {
+  for (const [id, late] of [{ status: 504 }, RUNNING].entries()) {
+    const send = async () => {
+      await age(id, 10_000);
+      await callInTurn([FINAL_DECLINE, 201], id);
+      return late;
+    };
+    const { outcome, otherKeys } = await run(id, send);
+    assert.deepEqual([outcome, otherKeys, await listed()], ["completed", [], []]);
+  }
+});
+
+await testEach("a final 429 is not retried", async () => {
+  const { state } = await call([{ status: 429, final: true }, 201], { rejections: [429] });
+  assert.deepEqual([state, sent.length], ["failed", 1]);
+});
+
+await testEach("after a final error, retries send nothing and keep the version", async () => {
+  await call([RUNNING]);
+  await age("a", 10_000);
+  const first = await call([FINAL_ERROR, 201]);
+  const retry = await call([201]);
+  assert.deepEqual([retry.outcome, retry.version, sent.length], ["unknown", first.version, 2]);
+  assert.match(retry.reason, /has stored an error/);
+  await settle("a", "failed", "", first);
+  assert.deepEqual([await outcomeOf([500, 201]), keys()], ["completed", 2]);
+});
+
+await testEach("failed is refused while the service is still working", async () => {
+  // The mark outranks the status, and the other mark.
+  const replies = [RUNNING, { status: 202, running: true }, { status: 400, final: true, running: true }];
+  for (const [id, reply] of replies.entries()) {
+    const operation = await callInTurn([0, reply, reply], id);
+    assert.deepEqual([operation.outcome, operation.inFlight, operation.pending.length], ["unknown", true, 1]);
+    await assert.rejects(settle(id, "failed", "", operation), /in flight/);
+    await age(id, 30_000);
+    assert.equal((await settle(id, "failed", "", (await listed())[0])).outcome, "failed");
+  }
+});
+
+await testEach("a record keeps its keys and decisions", async () => {
+  const first = await call([0]);
+  await settle("a", "failed", "no charge", first);
+  const second = await call([0]);
+  await assert.rejects(settle("a", "failed", "refused", first), ConflictError);
+  await settle("a", "completed", "found ch_1");
+  const stored = await call([201]);
+  assert.deepEqual(stored.keys, [first.key, second.key]);
+  const decisions = stored.decisions.map(({ key, outcome, note }) => [key, outcome, note]);
+  assert.deepEqual(decisions, [[first.key, "failed", "no charge"], [second.key, "completed", "found ch_1"]]);
+  const decidedAt = stored.decisions[0]!.decidedAt!;
+  assert.ok(first.openedAt <= decidedAt && decidedAt <= second.openedAt);
+});
+
+await testEach("the history is limited, and new keys displace no decision", async () => {
+  const first = await call([0]);
+  await settle("a", "failed");
+  const declined: Operation[] = [];
+  while (declined.length < HISTORY_MAX + 2) declined.push(await call([FINAL_DECLINE]));
+  const [previous, last] = declined.slice(-2) as [Operation, Operation];
+  assert.deepEqual(last.keys, declined.slice(2).map(({ key }) => key));
+  assert.deepEqual(last.decisions.map(({ key }) => key), [first.key]);
+  assert.equal(Object.keys(last.finalResults).length, Object.keys(previous.finalResults).length);
+  const notes = Array.from({ length: HISTORY_MAX }, (_, number) => String(number));
+  for (const note of notes) await settle("a", "failed", note);
+  assert.deepEqual((await readRecord("a")).decisions.map(({ note }) => note), notes);
+});
+
+await testEach("two keys are listed until a person has seen both", async () => {
+  const duplicate = await stall("a", 201, [201]);
+  assert.deepEqual((await listed()).map(({ otherKeys }) => otherKeys), [duplicate.otherKeys]);
+  assert.ok((await settle("a", "completed")).needsReview);
+  assert.ok((await settle("a", "completed", "", duplicate)).needsReview);
+  await settle("a", "completed", "refunded one", (await listed())[0]);
+  assert.deepEqual([(await settle("a", "completed")).otherKeys, await listed()], [duplicate.otherKeys, []]);
 });
 
 await testEach("fields of a newer version are kept", async () => {

@@ -1,4 +1,4 @@
-// Pin the key: send a write once per operation, across retries, restarts and hosts. Copy this file into your project.
+// Pin the key: send a write once per operation, across retries, restarts and hosts.
 //
 //   const operation = await once(`charge:${invoice.id}`, args, send, { material: ["customer", "amountCents"] });
 //   if (operation.outcome === "unknown") {
@@ -9,6 +9,9 @@
 //
 // Review the three parts separately. The rules decide everything, and use no clock, database or network. The calls do
 // what the rules say. The storage applies a rule to one record at a time, and commits before anything is sent.
+//
+// This file is part of retryscope, and is also the package retryscope-once. `VERSION` names its release.
+// Copyright (c) 2026 The retryscope contributors. SPDX-License-Identifier: MIT
 
 import { randomInt, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -16,6 +19,8 @@ import path from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect, isDeepStrictEqual } from "node:util";
+
+export const VERSION = "0.1.2";
 
 const POSTGRES_TABLE = "public.once_operations";
 const ATTEMPTS = 4;
@@ -30,38 +35,51 @@ const IN_FLIGHT_MAX_MS = 30_000;
 // How long a call waits for an attempt in flight before it sends the same key itself.
 const WAIT_MAX_MS = 10_000;
 const DATABASE_TIMEOUT_MS = 20_000;
+// A record keeps this many of its newest keys, and as many decisions.
+const HISTORY_MAX = 50;
 
 // Part 1: the rules
 //
-// An attempt is *in flight* until its result is stored, or for 30 s. Its result is a *success* (2xx), *no effect* (not
-// sent, or rejected), or *unclear*. For each event, the first row that matches applies. The code names its rows.
+// An attempt is *in flight* until its result is stored, or for 30 s. It is *rejected* if its status is in `rejections`,
+// or is 429 and there are no keys. In each section, the first row that matches applies. The code names its rows.
 //
 // Row | If                                                                | Then
-// ----+-------------------------------------------------------------------+--------------------------------------------
+// ----+-------------------------------------------------------------------+-------------------------------------------
 //       Start: a call wants to make an attempt
 // S1  | failed, and an attempt is in flight                               | wait
-// S2  | no record; failed before this call; ready with other arguments    | pin a new key -> ready, and read on
+// S2  | no record; failed before this call; ready, but S3 would apply     | pin a new key -> ready, and read on
 // S3  | a material argument differs                                       | refuse
 // S4  | completed or failed                                               | return the record
 // S5  | ready                                                             | send -> sending
-// S6  | the service may not know the key, or another key may have worked  | wait while in flight, then return unknown
+// S6  | the key has expired or has a final error; another may have worked | wait while in flight, then return unknown
 // S7  | attempt in flight and call are both under 10 s old; the key lasts | wait
 // S8  | otherwise                                                         | send the same key -> sending
-//       Finish: an attempt has ended. A success or an unclear result is always counted under the key that was sent.
+//       Classify: an attempt has ended. A success or an unclear result is always counted under the key that was sent.
+// C1  | 2xx, and not marked running                                       | success
+// C2  | rejected, marked final, and not marked running                    | no effect, for every attempt with the key
+// C3  | not sent, or C2 has applied to the key                            | no effect
+// C4  | marked running                                                    | unclear, and in flight for another 30 s
+// C5  | rejected                                                          | no effect
+// C6  | marked final                                                      | unclear, and the key has a final error
+// C7  | otherwise                                                         | unclear
+//       Finish: the result is classified
 // F1  | completed                                                         | return the record
 // F2  | success                                                           | -> completed, with the key that was sent
 // F3  | unclear, even if the state is failed                              | -> unknown, and retry if there are keys
 // F4  | no effect; the state is failed, or a newer key is pinned          | return the record
 // F5  | no effect, but another attempt may have had one                   | -> unknown
 // F6  | no effect                                                         | -> failed; ready if not sent or 429
-//       Resolve: a person has looked the key up at the service
+//       Resolve: a person has looked the key up at the service. Each decision that is not refused is kept.
 // R1  | no record, or the given key or version belongs to an older key    | refuse
 // R2  | "completed"                                                       | -> completed
 // R3  | "failed", but the state is completed                              | refuse
 // R4  | "failed" with a version that has changed, or while in flight      | refuse
-// R5  | "failed"                                                          | -> failed
+// R5  | "failed"                                                          | -> failed; ready stays ready
 //
-// After F5 and F6, the call retries if the request was not sent or got a 429.
+// After F5 and F6, the call retries if the request was not sent or got a 429. A final response is never retried, and
+// never leaves the state ready. C1, C2 and C6 end the 30 s of C4.
+// A record *needs review* if its outcome is unknown, or if another key may have worked. A decision with the current
+// version and nothing in flight acknowledges the other keys, until the next attempt begins or ends.
 
 /** What a caller is told in each state. `failed` means that nothing took effect, `unknown` that a person decides. */
 export const OUTCOMES = {
@@ -73,11 +91,28 @@ export const OUTCOMES = {
 } as const;
 export type State = keyof typeof OUTCOMES;
 
-/** The service's response. `body` is text, or a value that JSON can hold. */
-export type Reply = { status: number; body?: unknown; retryAfterMs?: number };
+/** The service's response. */
+export type Reply = {
+  status: number;
+  /** Text, or a value that JSON can hold. */
+  body?: unknown;
+  retryAfterMs?: number;
+  /** The service has stored this response, and gives it to every request with this key. */
+  final?: boolean;
+  /** The service is still working on an earlier request with this key. */
+  running?: boolean;
+};
 
-/** `revision` is that of the record that the attempt began with. */
+/** `revision` is that of the record that the attempt began with, or RUNNING_REVISION. */
 export type Attempt = { key: string; revision: number; startedAt: number };
+// A running request is stored as a pending attempt that no worker finishes, so that release 0.1.1 waits for it too.
+const RUNNING_REVISION = -1;
+
+/** A person's decision. `decidedAt` is null if an earlier release stored it. */
+export type Resolution = { key: string; outcome: "completed" | "failed"; note: string; decidedAt: number | null };
+
+type FinalResult = "final rejection" | "final error";
+type AttemptResult = "success" | "no effect" | "unclear" | "running" | FinalResult;
 
 /** The facts about one operation. Times are in milliseconds since the epoch, on the database's clock. */
 type Stored<Args = object> = {
@@ -98,6 +133,14 @@ type Stored<Args = object> = {
   pending: Attempt[];
   /** The number of successes and unclear results, by key. */
   possibleEffects: Record<string, number>;
+  /** The keys that were pinned, oldest first. `observe` extends it. */
+  keys: string[];
+  /** Oldest first. */
+  decisions: Resolution[];
+  /** By key. */
+  finalResults: Record<string, FinalResult>;
+  /** The revision at which a person had seen `otherKeys`. */
+  acknowledgedRevision: number;
 };
 
 /** The stored record, and the fields that `observe` derives from it. */
@@ -110,6 +153,8 @@ export type Operation<Args = object> = Stored<Args> & {
   otherKeys: string[];
   /** Pass this to `resolve`. */
   version: string;
+  /** Whether `unresolved` lists the operation. */
+  needsReview: boolean;
 };
 
 /** The call contradicts the stored operation. */
@@ -151,7 +196,7 @@ export function decide(record: Stored | undefined, event: Event, nowMs: number):
   let next: Stored;
   let action: Action = "return";
   if (event.kind === "start") [next, action] = start(stored, event, nowMs);
-  else if (event.kind === "finish") [next, action] = finish(stored ?? event.sent, event);
+  else if (event.kind === "finish") [next, action] = finish(stored ?? event.sent, event, nowMs);
   else next = settle(stored, event, nowMs);
   return { operation: observe(next === stored ? next : { ...next, revision: next.revision + 1 }, nowMs), action };
 }
@@ -160,11 +205,14 @@ export function decide(record: Stored | undefined, event: Event, nowMs: number):
 export function observe(stored: Stored, nowMs: number): Operation {
   const { key, revision, pending, possibleEffects } = stored;
   const inFlight = attemptsInFlight(stored, nowMs);
+  const isAcknowledged = !otherKeys(stored).length || stored.acknowledgedRevision === revision;
   return {
     ...stored,
     openAttempts: (possibleEffects[key] ?? 0) + pending.filter((attempt) => attempt.key === key).length,
     inFlight: inFlight.length > 0,
     otherKeys: otherKeys(stored),
+    keys: [...new Set([...stored.keys, key])].slice(-HISTORY_MAX),
+    needsReview: stored.outcome === "unknown" || !isAcknowledged,
     // The revision changes when an attempt begins or ends, and the last number when one stops being in flight.
     version: `${versionPrefix(stored)}${revision}.${inFlight.length}`,
   };
@@ -192,7 +240,9 @@ function start(before: Operation | undefined, event: Start, nowMs: number): [Sto
   if (stored.state === "ready") return [beginAttempt({ ...stored, openedAt: nowMs }, nowMs), "send"]; // S5
 
   const keyMsLeft = call.keyLifetimeMs - Math.abs(nowMs - stored.openedAt);
-  if (!(keyMsLeft > 0) || otherKeys(stored).length) return [stored, before?.inFlight ? "wait" : "escalate"]; // S6
+  if (!(keyMsLeft > 0) || hasFinalError(stored) || otherKeys(stored).length) {
+    return [stored, before?.inFlight ? "wait" : "escalate"]; // S6
+  }
   // The last second of the key's lifetime is left for sending it.
   const waitMs = timeToWait(stored, event, nowMs);
   if (waitMs > 0 && waitMs < keyMsLeft - 1000) return [stored, "wait"]; // S7
@@ -206,9 +256,17 @@ function needsNewKey(stored: Stored, { call, knownKey }: Start): boolean {
 }
 
 function pinNewKey(stored: Stored | undefined, { call, newKey }: Start): Stored {
-  const history = stored ?? { openedAt: 0, revision: 0, possibleEffects: {} };
+  const history = stored ?? { openedAt: 0, revision: 0, possibleEffects: {}, ...emptyHistory() };
   const unsent = { state: "ready", outcome: OUTCOMES.ready, reason: "" } as const;
   return { ...history, id: call.id, key: newKey, args: call.args, pending: [], ...unsent };
+}
+
+function emptyHistory(): Pick<Stored, "keys" | "decisions" | "finalResults" | "acknowledgedRevision"> {
+  return { keys: [], decisions: [], finalResults: {}, acknowledgedRevision: 0 };
+}
+
+function hasFinalError({ key, finalResults }: Stored): boolean {
+  return finalResults[key] === "final error";
 }
 
 /** The milliseconds until the newest attempt in flight, or the call, is WAIT_MAX_MS old. */
@@ -223,38 +281,66 @@ function beginAttempt(stored: Stored, nowMs: number): Stored {
   return enter({ ...stored, pending: [...stored.pending, attempt] }, "sending", "no response yet");
 }
 
-function finish(before: Stored, { call, sent, response, isNotSent = false, reason }: Finish): [Stored, Action] {
-  const status = response?.status ?? 0;
-  const hasKeys = call.keyLifetimeMs > 0;
+function classify(stored: Stored, { call, sent, response, isNotSent }: Finish): AttemptResult {
+  const { status, final, running } = response ?? { status: 0 };
   // A 429 may answer an SDK's hidden retry, so by default it is trusted only if there is no other way to retry.
-  const isRejected = call.rejections.includes(status) || (status === RATE_LIMITED && !hasKeys);
-  const hasNoEffect = isRejected || isNotSent;
-  const isTemporary = status === RATE_LIMITED || isNotSent;
-  const stored = endAttempt(before, sent, hasNoEffect);
+  const isRejected = call.rejections.includes(status) || (status === RATE_LIMITED && !(call.keyLifetimeMs > 0));
+
+  if (status >= 200 && status < 300 && !running) return "success"; // C1
+  if (isRejected && final && !running) return "final rejection"; // C2
+  if (isNotSent || stored.finalResults[sent.key] === "final rejection") return "no effect"; // C3
+  if (running) return "running"; // C4
+  if (isRejected) return "no effect"; // C5
+  if (final) return "final error"; // C6
+  return "unclear"; // C7
+}
+
+/** Stores what the result proves about the key that was sent. */
+function endAttempt(stored: Stored, { key, revision }: Stored, result: AttemptResult, nowMs: number): Stored {
+  const ended = result === "no effect" || result === "unclear" ? [revision] : [revision, RUNNING_REVISION];
+  let pending = stored.pending.filter((each) => each.key !== key || !ended.includes(each.revision));
+  const possibleEffects = { ...stored.possibleEffects };
+  const finalResults = Object.fromEntries(Object.entries(stored.finalResults).slice(-HISTORY_MAX));
+
+  if (result === "final rejection") {
+    pending = pending.filter((each) => each.key !== key);
+    delete possibleEffects[key];
+  } else if (result !== "no effect") {
+    possibleEffects[key] = (possibleEffects[key] ?? 0) + 1;
+  }
+  if (result === "running") pending.push({ key, revision: RUNNING_REVISION, startedAt: nowMs });
+  if (result === "final rejection" || result === "final error") finalResults[key] = result;
+  return { ...stored, pending, possibleEffects, finalResults };
+}
+
+function finish(before: Stored, event: Finish, nowMs: number): [Stored, Action] {
+  const { call, sent, response, reason } = event;
+  const result = classify(before, event);
+  const stored = endAttempt(before, sent, result, nowMs);
 
   if (stored.state === "completed") return [stored, "replay"]; // F1
-  if (status >= 200 && status < 300) {
+  if (result === "success") {
     const { key, args, openedAt } = sent;
     return [enter({ ...stored, key, args, openedAt }, "completed", reason, response), "return"]; // F2
   }
-  if (!hasNoEffect) return [enter(stored, "unknown", reason, response), hasKeys ? "retry" : "return"]; // F3
+  if (result === "unclear" || result === "running" || result === "final error") {
+    const mayRetry = call.keyLifetimeMs > 0 && result !== "final error";
+    return [enter(stored, "unknown", reason, response), mayRetry ? "retry" : "return"]; // F3
+  }
   if (stored.state === "failed") return [stored, "replay"]; // F4
   if (stored.key !== sent.key) return [stored, "return"]; // F4
+
+  const isTemporary = result === "no effect" && (!response || response.status === RATE_LIMITED);
   const action = isTemporary ? "retry" : "return";
   const isOpen = stored.pending.length > 0 || Object.keys(stored.possibleEffects).length > 0;
   if (isOpen) return [enter(stored, "unknown", reason, response), action]; // F5
   return [enter(stored, isTemporary ? "ready" : "failed", reason, response), action]; // F6
 }
 
-function endAttempt(stored: Stored, sent: Stored, hasNoEffect: boolean): Stored {
-  const pending = stored.pending.filter(({ key, revision }) => key !== sent.key || revision !== sent.revision);
-  const possibleEffects = { ...stored.possibleEffects };
-  if (!hasNoEffect) possibleEffects[sent.key] = (possibleEffects[sent.key] ?? 0) + 1;
-  return { ...stored, pending, possibleEffects };
-}
-
-function settle(stored: Operation | undefined, { id, key, version, outcome, note }: Resolve, nowMs: number): Stored {
-  if (!stored) throw new ConflictError(`there is no operation ${id} in this database`); // R1
+function settle(before: Operation | undefined, event: Resolve, nowMs: number): Stored {
+  const { id, key, version, outcome, note } = event;
+  if (!before) throw new ConflictError(`there is no operation ${id} in this database`); // R1
+  const stored = keepDecision(before, event, nowMs);
   if (key !== undefined && key !== stored.key) {
     throw new ConflictError(`operation ${id} now has key ${stored.key}, not ${key}`); // R1
   }
@@ -274,6 +360,15 @@ function settle(stored: Operation | undefined, { id, key, version, outcome, note
   const unchecked = Object.entries(stored.possibleEffects).filter(([each]) => !checkedKeys.includes(each));
   const pending = attemptsInFlight(stored, nowMs);
   return enter({ ...stored, pending, possibleEffects: Object.fromEntries(unchecked) }, "failed", note);
+}
+
+function keepDecision(stored: Operation, { outcome, note, version }: Resolve, nowMs: number): Operation {
+  const decisions = [...stored.decisions, { key: stored.key, outcome, note, decidedAt: nowMs }].slice(-HISTORY_MAX);
+  const hasSeenAll = version === stored.version && !stored.inFlight;
+  if (stored.otherKeys.length && (hasSeenAll || stored.acknowledgedRevision === stored.revision)) {
+    return { ...stored, decisions, acknowledgedRevision: stored.revision + 1 };
+  }
+  return { ...stored, decisions };
 }
 
 function enter<T extends Stored>(stored: T, state: State, reason: string, response?: Reply): T {
@@ -378,7 +473,8 @@ export async function once<Args extends object>(
  *
  * After "failed", `once` starts again with a new key. So "failed" throws ConflictError if a request has been in flight
  * since the listing. Without `version`, that is not checked. Either decision is refused if `version` or `key` belongs
- * to an older key. "completed" may correct "failed". With PostgreSQL, this returns a promise.
+ * to an older key. "completed" may correct "failed". With the listed `version`, it also acknowledges `otherKeys`.
+ * With PostgreSQL, this returns a promise.
  */
 export function resolve<Database extends string | Pool = string>(
   operationId: string | number,
@@ -401,7 +497,10 @@ export function resolve<Database extends string | Pool = string>(
 }
 
 /**
- * The operations whose outcome is unknown, oldest first, including those that are running or were cut short.
+ * The operations that need a person, oldest first.
+ *
+ * Either the outcome is unknown, which includes those that are running or were cut short, or `otherKeys` may have
+ * taken effect and nobody has acknowledged that.
  * It warns of a missing database and of each unreadable record. With PostgreSQL, it returns a promise.
  */
 export function unresolved<Database extends string | Pool = string>(
@@ -415,7 +514,8 @@ function readAll({ rows, nowMs }: Listing): Operation[] {
   const operations: Operation[] = [];
   for (const row of rows) {
     try {
-      operations.push(warnOfOtherKeys(observe(parse(row), nowMs)));
+      const operation = observe(parse(row), nowMs);
+      if (operation.needsReview) operations.push(warnOfOtherKeys(operation));
     } catch (error) {
       process.emitWarning(`operation ${row.id} may be unresolved, but is not listed: ${describe(error)}`);
     }
@@ -430,7 +530,8 @@ function toResult<Args>({ operation, action }: Decision): Result<Args> {
     process.emitWarning(`operation ${operation.id} is completed, but ${reason}`);
   }
   if (action === "escalate" && !operation.otherKeys.length) {
-    reason += "; not sent again, because the service may not recognise the key";
+    const why = hasFinalError(operation) ? "has stored an error for" : "may not recognise";
+    reason += `; not sent again, because the service ${why} the key`;
   }
   return { ...(operation as Operation<Args>), reason, replayed: action === "replay" };
 }
@@ -453,12 +554,14 @@ async function trySend(send: () => Reply | Promise<Reply>): Promise<Ending> {
   }
   if (!Number.isInteger(reply?.status)) throw new TypeError("send must return an object such as { status, body }");
   const { status, body, retryAfterMs } = reply;
-  const response = { status, body: toJson(body), retryAfterMs };
+  const marks = { ...(reply.final && { final: true }), ...(reply.running && { running: true }) };
+  const response = { status, body: toJson(body), retryAfterMs, ...marks };
   const reasons = status >= 200 && status < 300 ? [] : [`status ${status}`];
+  if (reply.running) reasons.push("the service is still working on this key");
   if (!isDeepStrictEqual(response.body, body)) {
     reasons.push("JSON cannot hold the response's body, so the stored body differs from it");
   }
-  return { reply: { status, body, retryAfterMs }, response, reason: reasons.join("; ") };
+  return { reply: { ...response, body }, response, reason: reasons.join("; ") };
 }
 
 /** No body may keep an effect from being stored, so this never throws. */
@@ -605,29 +708,45 @@ function list(database: string | Pool): Listing | Promise<Listing> {
   if (isPostgres(database)) {
     return inPostgres(database, { id: "", mayCreate: false }, async (query) => {
       const { nowMs } = await readFromPostgres(query, "");
-      return { rows: (await query(POSTGRES.unresolved)) as Row[], nowMs };
+      return { rows: (await query(POSTGRES.unresolved, [MAY_HAVE_OTHER_KEYS.source])) as Row[], nowMs };
     }).catch(warn);
   }
   try {
-    const read = (db: DatabaseSync) => ({ rows: db.prepare(SQLITE.unresolved).all() as Row[], nowMs: Date.now() });
-    return inSqlite(database, { mayCreate: false }, read);
+    return inSqlite(database, { mayCreate: false }, (db) => {
+      db.function("may_have_other_keys", (record) => Number(MAY_HAVE_OTHER_KEYS.test(String(record))));
+      return { rows: db.prepare(SQLITE.unresolved).all() as Row[], nowMs: Date.now() };
+    });
   } catch (error) {
     return warn(error);
   }
 }
 
-/** Fields that a newer version wrote are kept. Without `openAttempts`, an earlier version sends nothing. */
+/**
+ * Fields that a newer version wrote are kept. Without `openAttempts`, a version before 0.1.1 sends nothing.
+ *
+ * Release 0.1.1 keeps the top-level fields that it does not know, also when it pins a new key. So a fact about a key
+ * must name that key, and must not be stored only in `response`, which that release replaces.
+ */
 function serialise(operation: Operation): string {
   const derived = { openAttempts: undefined, inFlight: undefined, otherKeys: undefined, version: undefined };
-  return JSON.stringify({ ...operation, ...derived, state: undefined });
+  return JSON.stringify({ ...operation, ...derived, needsReview: undefined, state: undefined });
 }
 
 function parse({ id, state, record }: Row): Stored {
-  const fields = { ...(JSON.parse(record) as Operation), state: state as State };
+  const fields = { ...emptyHistory(), ...(JSON.parse(record) as Operation), state: state as State };
   if (!Object.hasOwn(OUTCOMES, state) || typeof fields.openedAt !== "number" || typeof fields.key !== "string") {
     throw new Error(`operation ${id} was written by another language or a newer version of once`);
   }
-  return fields.revision === undefined ? upgrade(fields) : fields;
+  return recoverDecision(fields.revision === undefined ? upgrade(fields) : fields);
+}
+
+/** Earlier releases keep a person's note only as the reason of a settled record that has no response. */
+function recoverDecision(stored: Stored): Stored {
+  const { key, state, reason, response, decisions } = stored;
+  const isKept = decisions.some((each) => each.key === key && each.outcome === state);
+  if ((state !== "completed" && state !== "failed") || response || isKept) return stored;
+  const decision = { key, outcome: state, note: reason, decidedAt: null };
+  return { ...stored, decisions: [...decisions, decision].slice(-HISTORY_MAX) };
 }
 
 /** Converts a record of an earlier version, which only counted its attempts and timed the first. */
@@ -649,6 +768,8 @@ function toStorageError(error: unknown): Error {
 
 // A state that this version does not know is not settled, so `unresolved` reports it.
 const IS_UNSETTLED = "NOT IN ('ready', 'completed', 'failed')";
+// The text of each settled record with other keys matches this, so `unresolved` need not load the whole table.
+const MAY_HAVE_OTHER_KEYS = /"(pending|decisions)":\[\{|"possibleEffects":\{[^}]*,/;
 
 // The column `outcome` holds the state. It keeps the name that it has in the files of earlier versions.
 const SQLITE = {
@@ -665,7 +786,8 @@ const SQLITE = {
     END`,
   read: "SELECT id, outcome AS state, record FROM operations WHERE id = ?",
   write: "REPLACE INTO operations VALUES (?, ?, ?)",
-  unresolved: `SELECT id, outcome AS state, record FROM operations WHERE coalesce(outcome, '') ${IS_UNSETTLED}`,
+  unresolved: `SELECT id, outcome AS state, record FROM operations
+    WHERE coalesce(outcome, '') ${IS_UNSETTLED} OR may_have_other_keys(record)`,
 };
 
 /** Runs `work`, which must not await, in a transaction. Each has its own connection, so any thread may call it. */
@@ -705,7 +827,7 @@ const POSTGRES = {
     FROM (SELECT $1::text AS id) AS wanted LEFT JOIN ${POSTGRES_TABLE} USING (id)`,
   write: `INSERT INTO ${POSTGRES_TABLE} (id, state, record) VALUES ($1, $2, $3)
     ON CONFLICT (id) DO UPDATE SET state = excluded.state, record = excluded.record`,
-  unresolved: `SELECT id, state, record FROM ${POSTGRES_TABLE} WHERE state ${IS_UNSETTLED}`,
+  unresolved: `SELECT id, state, record FROM ${POSTGRES_TABLE} WHERE state ${IS_UNSETTLED} OR record ~ $1`,
 };
 
 type Query = (sql: string, values?: string[]) => Promise<unknown[]>;

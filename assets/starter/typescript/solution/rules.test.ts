@@ -2,7 +2,8 @@
 //
 // Two workers make three attempts, with every result. A worker may crash, or stall until its attempt is no longer in
 // flight. A person lists the operation, later looks at the service's ledger, and later still decides. The service keeps
-// that ledger without asking `once`, and may forget its keys.
+// that ledger without asking `once`, and may forget its keys. One kind of service stores only successes. The other also
+// stores rejections and errors, with or without an effect, and its responses are marked as final or running.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -12,43 +13,65 @@ const WORKERS = 2;
 const ATTEMPTS = 3;
 const IN_FLIGHT_MS = 30_000;
 const KEY_LIFETIME_MS = 1_000_000;
+const SERVICES = [{ hasKeys: false }, { hasKeys: true }, { hasKeys: true, storesErrors: true }];
 const RESULTS = {
   success: { response: { status: 201 } },
   timeout: {},
   rejection: { response: { status: 402 } },
   "not sent": { isNotSent: true },
+  "final rejection": { response: { status: 402, final: true } },
+  "final error": { response: { status: 500, final: true } },
+  running: { response: { status: 409, running: true } },
 };
 type Result = keyof typeof RESULTS;
+/** What `send` can get, by the result that the service has for its request. An unmarked error is like a timeout. */
+const POSSIBLE_RESULTS = {
+  none: ["timeout", "rejection", "not sent"],
+  success: ["timeout", "success"],
+  rejection: ["timeout", "rejection", "final rejection"],
+  error: ["timeout", "final error"],
+} as const;
+type ServiceResult = keyof typeof POSSIBLE_RESULTS;
+const SUCCESS = { result: "success", hasEffect: true } as const;
+const EXECUTIONS = [
+  SUCCESS,
+  { result: "rejection", hasEffect: false },
+  { result: "error", hasEffect: false },
+  { result: "error", hasEffect: true },
+] as const;
 type Finding = "completed" | "failed";
 
 type Request = {
   key: string;
-  /** The record that it was sent with, or 0 if its worker has crashed. */
+  /** The record that it was sent with, or 0 if no worker waits for it. */
   sent: number;
   /** Whether it is under 30 s old. */
   isRecent: boolean;
-  hasLanded: boolean;
+  /** The service's result, once the request has landed. */
+  result: ServiceResult;
 };
 type World = {
   /** An index into `Search.records`. */
   record: number;
-  /** Those without a stored result, oldest first. */
+  /** Those without a stored result. */
   requests: Request[];
   person: { key: string; version?: string; finding?: Finding } | null;
   /** The key of each effect. */
   ledger: string[];
-  retainedKeys: string[];
+  /** The service's result for each key that it retains. */
+  results: Record<string, ServiceResult>;
   attempts: number;
-  nowMs: number;
+  keysHaveExpired: boolean;
 };
 type Step = [story: string, after: World];
 type Check = (search: Search, world: World) => void;
 /** With `landsLate`, a request may take effect after 30 s, as long as its `send` has not returned. */
-type Options = { hasKeys: boolean; passesVersion: boolean; landsLate: boolean; keysExpire: boolean };
+type Options = Record<"hasKeys" | "storesErrors" | "passesVersion" | "landsLate" | "keysExpire", boolean>;
 
 class Search {
   records: (Operation | undefined)[] = [undefined];
   indexes = new Map<string, number>();
+  aged = new Map<string, number>();
   decisions = new Map<string, { record: number; action: string }>();
   options: Options;
   call: Call;
@@ -60,7 +83,8 @@ class Search {
 
   /** Calls `check` in every reachable world, and reports the shortest way to a failure. */
   run(check: Check): number {
-    const first: World = { record: 0, requests: [], person: null, ledger: [], retainedKeys: [], attempts: 0, nowMs: 0 };
+    const service = { ledger: [], results: {}, keysHaveExpired: false };
+    const first: World = { record: 0, requests: [], person: null, attempts: 0, ...service };
     const worlds = new Map<string, Step>([["", ["", first]]]);
     for (const [story, world] of worlds.values()) {
       try {
@@ -77,94 +101,129 @@ class Search {
   }
 
   /** Returns the next record and the action. `details` tell `event` from the others of its kind. */
-  apply(record: number, nowMs: number, event: Event, details: unknown[]): { record: number; action: string } {
-    const name = [record, nowMs, event.kind, ...details].join();
-    if (!this.decisions.has(name)) this.decisions.set(name, this.decide(record, nowMs, event));
+  apply(record: number, event: Event, details: unknown[]): { record: number; action: string } {
+    const name = [record, event.kind, ...details].join();
+    if (!this.decisions.has(name)) this.decisions.set(name, this.decide(record, event));
     return this.decisions.get(name)!;
   }
 
-  decide(record: number, nowMs: number, event: Event): { record: number; action: string } {
+  /** The time is always 0, because `age` moves the record instead. */
+  decide(record: number, event: Event): { record: number; action: string } {
     const before = structuredClone(this.records[record]);
     try {
-      const { operation, action } = decide(this.records[record], event, nowMs);
+      const { operation, action } = decide(this.records[record], event, 0);
       assert.deepEqual(this.records[record], before, "the rules changed their argument");
-      const stored = { ...operation, response: undefined, reason: "" };
-      const name = JSON.stringify(stored);
-      if (!this.indexes.has(name)) this.indexes.set(name, this.records.push(stored) - 1);
-      return { record: this.indexes.get(name)!, action };
+      return { record: this.index(operation), action };
     } catch (error) {
       if (error instanceof ConflictError) return { record, action: "refuse" };
       throw error;
     }
   }
 
-  start(record: number, nowMs: number, newKey: string): { record: number; action: string } {
+  /** Leaves out what no rule reads, so that equivalent records are explored only once. */
+  index(operation: Operation): number {
+    const possibleEffects = Object.fromEntries(Object.keys(operation.possibleEffects).map((key) => [key, 1]));
+    const unread = { response: undefined, reason: "", keys: [], decisions: [] };
+    const stored = observe({ ...operation, ...unread, possibleEffects }, 0);
+    const name = JSON.stringify(stored);
+    if (!this.indexes.has(name)) this.indexes.set(name, this.records.push(stored) - 1);
+    return this.indexes.get(name)!;
+  }
+
+  /** Returns the record with every pending attempt 30 s old. */
+  age(record: number, openedAt?: number): number {
+    const [stored, name] = [this.records[record], `${record} ${openedAt}`];
+    if (stored && !this.aged.has(name)) {
+      const pending = stored.pending.map((each) => ({ ...each, startedAt: -IN_FLIGHT_MS }));
+      this.aged.set(name, this.index({ ...stored, pending, openedAt: openedAt ?? stored.openedAt }));
+    }
+    return this.aged.get(name) ?? record;
+  }
+
+  start(record: number, newKey: string): { record: number; action: string } {
     // A call that is 10 s old waits least, and waiting changes nothing.
-    return this.apply(record, nowMs, { kind: "start", call: this.call, newKey, calledAt: nowMs - 10_000 }, [newKey]);
+    return this.apply(record, { kind: "start", call: this.call, newKey, calledAt: -10_000 }, [newKey]);
   }
 
-  finish(record: number, nowMs: number, sent: number, result: Result): number {
+  finish(record: number, sent: number, result: Result): number {
     const ending = { sent: this.records[sent]!, reason: "", ...RESULTS[result] };
-    return this.apply(record, nowMs, { kind: "finish", call: this.call, ...ending }, [sent, result]).record;
+    return this.apply(record, { kind: "finish", call: this.call, ...ending }, [sent, result]).record;
   }
 
-  resolve(record: number, nowMs: number, outcome: Finding, { key, version }: { key: string; version?: string }): number {
+  resolve(record: number, outcome: Finding, { key, version }: { key: string; version?: string }): number {
     const event = { kind: "resolve", id: "a", key, version, outcome, note: "" } as const;
-    return this.apply(record, nowMs, event, [key, version, outcome]).record;
+    return this.apply(record, event, [key, version, outcome]).record;
   }
 
   *time(world: World): Generator<Step> {
     const { hasKeys, keysExpire } = this.options;
     if (world.requests.some(({ isRecent }) => isRecent)) {
       const requests = world.requests.filter(({ sent }) => sent).map((each) => ({ ...each, isRecent: false }));
-      yield ["30 s pass", { ...world, requests, nowMs: world.nowMs + IN_FLIGHT_MS }];
-    } else if (hasKeys && keysExpire && world.attempts && world.nowMs < KEY_LIFETIME_MS) {
-      yield ["the keys expire", { ...world, retainedKeys: [], nowMs: 2 * KEY_LIFETIME_MS }];
+      yield ["30 s pass", { ...world, requests, record: this.age(world.record) }];
+    } else if (hasKeys && keysExpire && world.attempts && !world.keysHaveExpired) {
+      const record = this.age(world.record, -KEY_LIFETIME_MS);
+      yield ["the keys expire", { ...world, record, results: {}, keysHaveExpired: true }];
     }
   }
 
   *workers(world: World): Generator<Step> {
-    const { hasKeys, landsLate } = this.options;
-    const { requests, attempts, nowMs } = world;
+    const { requests, attempts } = world;
     if (attempts < ATTEMPTS && requests.filter(({ sent }) => sent).length < WORKERS) {
-      const { record, action } = this.start(world.record, nowMs, `key ${attempts}`);
+      const { record, action } = this.start(world.record, `key ${attempts}`);
       if (action === "send") {
         const { key } = this.records[record]!;
-        assert.ok(!requests.some((each) => each.isRecent && each.key !== key), "two keys are in flight");
-        const request = { key, sent: record, isRecent: true, hasLanded: false };
-        yield [`${key} is sent`, { ...world, record, requests: [...requests, request], attempts: attempts + 1 }];
+        const others = requests.filter((each) => each.isRecent && each.key !== key);
+        const isRefused = (each: Request) => ["rejection", "error"].includes(world.results[each.key] ?? "none");
+        assert.ok(others.every(isRefused), "two keys are in flight");
+        const after = addRequest(world, { key, sent: record, isRecent: true, result: "none" });
+        yield [`${key} is sent`, { ...after, record, attempts: attempts + 1 }];
       }
     }
 
     for (const [index, request] of requests.entries()) {
-      const { key } = request;
-      const replacedBy = (...others: Request[]) => ({ ...world, requests: requests.toSpliced(index, 1, ...others) });
-      if (!request.hasLanded && (request.isRecent || landsLate)) {
-        const isReplay = world.retainedKeys.includes(key);
-        const ledger = isReplay ? world.ledger : [...world.ledger, key];
-        const retainedKeys = isReplay || !hasKeys ? world.retainedKeys : [...world.retainedKeys, key];
-        yield [`${key} lands`, { ...replacedBy({ ...request, hasLanded: true }), ledger, retainedKeys }];
-      }
-      if (!request.sent) continue;
-      if (!landsLate) {
-        yield [`the worker of ${key} crashes`, request.isRecent ? replacedBy({ ...request, sent: 0 }) : replacedBy()];
-      }
-      const results: Result[] = request.hasLanded ? ["success", "timeout"] : ["timeout", "rejection", "not sent"];
-      for (const result of results) {
-        const record = this.finish(world.record, nowMs, request.sent, result);
-        yield [`${key} ends in ${result}`, { ...replacedBy(), record }];
-      }
+      const rest = { ...world, requests: requests.toSpliced(index, 1) };
+      if (request.result === "none" && (request.isRecent || this.options.landsLate)) yield* this.land(rest, request);
+      if (request.sent) yield* this.end(rest, request);
+    }
+  }
+
+  /** The service handles a request, which `world` no longer holds. */
+  *land(world: World, request: Request): Generator<Step> {
+    const { key } = request;
+    if (world.results[key]) return; // A replay changes nothing at the service. `end` offers its response.
+    for (const { result, hasEffect } of this.options.storesErrors ? EXECUTIONS : [SUCCESS]) {
+      const after = addRequest(world, { ...request, result });
+      if (hasEffect) after.ledger = [...world.ledger, key];
+      if (this.options.hasKeys) after.results = { ...world.results, [key]: result };
+      yield [`${key} lands as ${result} ${hasEffect ? "with" : "without"} an effect`, after];
+    }
+  }
+
+  /** The worker stops waiting for a request, which `world` no longer holds. */
+  *end(world: World, request: Request): Generator<Step> {
+    const { storesErrors, landsLate } = this.options;
+    const { key, sent, isRecent } = request;
+    const orphan = { ...request, sent: 0 };
+    if (!landsLate) yield [`the worker of ${key} crashes`, isRecent ? addRequest(world, orphan) : world];
+
+    const finish = (result: Result) => ({ ...world, record: this.finish(world.record, sent, result) });
+    const results = [...POSSIBLE_RESULTS[request.result], ...POSSIBLE_RESULTS[world.results[key] ?? request.result]];
+    for (const result of new Set(results)) yield [`${key} ends in ${result}`, finish(result)];
+    const isRetry = this.records[sent]!.openAttempts > 1;
+    if (storesErrors && isRetry && isRecent && request.result === "none" && !landsLate) {
+      // An earlier request has outlived its `send`, and lands within the next 30 s.
+      yield [`${key} ends in running`, addRequest(finish("running"), orphan)];
     }
   }
 
   *person(world: World): Generator<Step> {
-    const { person, nowMs } = world;
+    const { person } = world;
     const stored = this.records[world.record];
     if (!person && stored?.outcome === "unknown") {
-      const version = this.options.passesVersion ? observe(stored, nowMs).version : undefined;
+      const version = this.options.passesVersion ? stored.version : undefined;
       yield ["the person lists", { ...world, person: { key: stored.key, version } }];
     } else if (person?.finding) {
-      const record = this.resolve(world.record, nowMs, person.finding, person);
+      const record = this.resolve(world.record, person.finding, person);
       yield [`the person decides ${person.finding}`, { ...world, record, person: null }];
     } else if (person) {
       const finding = world.ledger.length ? "completed" : "failed";
@@ -173,21 +232,29 @@ class Search {
   }
 
   /** Whether, after every worker has crashed, a person and one healthy call complete the operation. */
-  finishes({ record, ledger, nowMs }: World): boolean {
-    nowMs += IN_FLIGHT_MS;
+  finishes({ record, ledger }: World): boolean {
+    record = this.age(record);
     const stored = this.records[record];
     if (stored?.outcome === "unknown") {
-      record = this.resolve(record, nowMs, ledger.length ? "completed" : "failed", observe(stored, nowMs));
+      record = this.resolve(record, ledger.length ? "completed" : "failed", stored);
     }
-    const started = this.start(record, nowMs, "last key");
-    record = started.action === "send" ? this.finish(started.record, nowMs, started.record, "success") : started.record;
+    const started = this.start(record, "last key");
+    record = started.action === "send" ? this.finish(started.record, started.record, "success") : started.record;
     return started.action === (ledger.length ? "replay" : "send") && this.records[record]?.state === "completed";
   }
 }
 
-function explore(check: Check, options: Partial<Options>): void {
-  for (const hasKeys of [false, true]) {
-    const search = new Search({ hasKeys, passesVersion: true, landsLate: false, keysExpire: false, ...options });
+/** Sorting keeps equal worlds equal. */
+function addRequest(world: World, request: Request): World {
+  // Nobody reads the result of a request without a worker, so one value keeps the search small.
+  if (request.result !== "none" && !request.sent) request = { ...request, result: "success" };
+  return { ...world, requests: [...world.requests, request].sort((a, b) => a.sent - b.sent) };
+}
+
+function explore(check: Check, options: Partial<Options>, services = SERVICES): void {
+  const defaults = { storesErrors: false, passesVersion: true, landsLate: false, keysExpire: false };
+  for (const service of services) {
+    const search = new Search({ ...defaults, ...service, ...options });
     assert.ok(search.run(check) > 1000);
     const states = new Set(search.records.slice(1).map((record) => record?.state));
     assert.deepEqual(states, new Set(["ready", "sending", "unknown", "completed", "failed"]));
@@ -215,5 +282,6 @@ await test("a request that lands after the person looked is not hidden", () => {
 });
 
 await test("without a version, no new key is sent while an attempt is in flight", () => {
-  explore(() => undefined, { passesVersion: false }); // `Search.workers` checks this in every search.
+  // `Search.workers` checks this in every search. The largest one is not repeated.
+  explore(() => undefined, { passesVersion: false }, SERVICES.slice(0, 2));
 });
