@@ -23,8 +23,12 @@ if database and not words:
         minutes = (time.time() - operation.opened_at) / 60
         print(f"{operation.id}  version {operation.version}  {state}  first sent {minutes:.0f} min ago")
         print(f"  look up: {', '.join([operation.key, *operation.other_keys])}")
+        if operation.other_keys:
+            print("  warning: the customer may have paid more than once")
         print(f"  arguments: {json.dumps(operation.args)}")
         print(f"  last result: {json.dumps([operation.reason, operation.response and operation.response.body])}")
+        for earlier in operation.decisions:
+            print(f"  decided {earlier['outcome']} for {earlier['key']}: {json.dumps(earlier['note'])}")
 elif database and len(words) == 4 and words[2] in ("completed", "failed"):
     operation_id, version, decision, note = words
     outcome = cast(Literal["completed", "failed"], decision)
@@ -33,5 +37,7 @@ elif database and len(words) == 4 and words[2] in ("completed", "failed"):
     except ConflictError as error:
         sys.exit(f"refused: {error}")
     print(f"{operation.id} is {operation.outcome}")
+    if operation.needs_review:
+        print("It is still listed, because it was in flight or has changed. List again, and check each key again.")
 else:
     sys.exit(__doc__)

@@ -17,13 +17,20 @@ if (database && !words.length) {
     const minutes = Math.round((Date.now() - operation.openedAt) / 60_000);
     console.log(`${operation.id}  version ${operation.version}  ${state}  first sent ${minutes} min ago`);
     console.log(`  look up: ${[operation.key, ...operation.otherKeys].join(", ")}`);
+    if (operation.otherKeys.length) console.log("  warning: the customer may have paid more than once");
     console.log(`  arguments: ${JSON.stringify(operation.args)}`);
     console.log(`  last result: ${JSON.stringify([operation.reason, operation.response?.body])}`);
+    for (const earlier of operation.decisions) {
+      console.log(`  decided ${earlier.outcome} for ${earlier.key}: ${JSON.stringify(earlier.note)}`);
+    }
   }
 } else if (database && words.length === 4 && (outcome === "completed" || outcome === "failed")) {
   try {
     const operation = await resolve(operationId, outcome, note, { version, database });
     console.log(`${operation.id} is ${operation.outcome}`);
+    if (operation.needsReview) {
+      console.log("It is still listed, because it was in flight or has changed. List again, and check each key again.");
+    }
   } catch (error) {
     if (!(error instanceof ConflictError)) throw error;
     console.error(`refused: ${error.message}`);

@@ -2,9 +2,11 @@
 //
 // Call `chargeInvoice` from your request handler or queue worker. DATABASE_URL names the database of `once`.
 
-import { Pool } from "pg";
+import { Client, Pool } from "pg";
 import Stripe from "stripe";
-import { NotSentError, once, REJECTIONS, type Reply, type Result } from "./once.ts";
+import { ConflictError, NotSentError, once, REJECTIONS, type Reply, type Result } from "./once.ts";
+
+const MATERIAL = ["customer", "amountCents", "currency"] as const;
 
 // In production, remove `host`, `port`, `protocol` and the default key, which are for the lab.
 const lab = new URL(process.env.STRIPE_API_BASE ?? "http://127.0.0.1:4242");
@@ -13,7 +15,8 @@ const stripe = new Stripe(process.env.STRIPE_API_KEY ?? "sk_test_lab", {
   port: lab.port,
   protocol: "http",
   maxNetworkRetries: 0,
-  timeout: 10_000,
+  // `fetch` stops connecting after 10 s. That must come first, because only then is it certain that nothing was sent.
+  timeout: 12_000,
   // The default client retries after a closed connection even so, and its timeout does not cover the whole request.
   httpClient: Stripe.createFetchHttpClient((url, init) => fetch(url, { ...init, redirect: "manual" })),
 });
@@ -24,14 +27,21 @@ export type Invoice = { id: string; customer: string; paymentMethod: string; amo
 export function openPool(): Pool {
   const connectionString = process.env.DATABASE_URL;
   if (!connectionString) throw new Error("DATABASE_URL is not set");
-  const pool = new Pool({ connectionString, max: 4, connectionTimeoutMillis: 20_000 });
+  // As an option of the pool, this timeout would also limit the wait in its queue, even while the queue moves.
+  class TimedClient extends Client {
+    constructor() {
+      super({ connectionString, connectionTimeoutMillis: 10_000 });
+    }
+  }
+  const pool = new Pool({ Client: TimedClient, max: 4 });
   // Without a listener, a restart of the database would end the process.
   return pool.on("error", (error) => console.error(`an idle connection of once broke: ${error.message}`));
 }
 
 async function sendPayment(key: string, invoice: Invoice): Promise<Reply> {
+  let intent: Stripe.PaymentIntent;
   try {
-    const { id, status } = await stripe.paymentIntents.create(
+    intent = await stripe.paymentIntents.create(
       {
         amount: invoice.amountCents,
         currency: invoice.currency,
@@ -45,32 +55,83 @@ async function sendPayment(key: string, invoice: Invoice): Promise<Reply> {
       },
       { idempotencyKey: key },
     );
-    // Stripe also answers 200 for a payment that is not paid. With 500, its outcome stays unknown.
-    return { status: status === "succeeded" ? 200 : 500, body: { id: id ?? null, status: status ?? null } };
   } catch (error) {
     if (neverConnected(error)) throw new NotSentError("no connection to Stripe was opened", { cause: error });
     // Without an error status, there was no response, or it was unreadable.
     if (!(error instanceof Stripe.errors.StripeError) || !error.statusCode || error.statusCode < 400) throw error;
-    const body = { code: error.code ?? null, message: error.message };
-    return { status: error.statusCode, body, retryAfterMs: 1000 * (Number(error.headers?.["retry-after"]) || 0) };
+    return errorReply(error.statusCode, error);
   }
+
+  if (intent.status !== "succeeded") {
+    // A replay repeats the first status for ever, so read the current one. A failed read proves nothing.
+    intent = await stripe.paymentIntents.retrieve(intent.id).catch(() => intent);
+  }
+  return intentReply(intent);
 }
 
-/** The SDK keeps the error of `fetch` in `detail`. */
+function errorReply(status: number, error: Stripe.errors.StripeError): Reply {
+  const { headers, payment_intent: intent } = error;
+  const body = describeError(error.raw as ErrorDetails, intent);
+  // Stripe stores the result of a request once it has begun to execute it, which a declined PaymentIntent proves.
+  const isStored = headers?.["idempotent-replayed"] === "true" || (status === 402 && Boolean(intent?.id));
+  const retryAfterMs = 1000 * (Number(headers?.["retry-after"]) || 0);
+  return { status, body, retryAfterMs, final: isStored, running: status === 409 && !isStored };
+}
+
+/** Stripe also answers 200 for a payment that is not paid, so the status comes from the PaymentIntent. */
+function intentReply(intent: Stripe.PaymentIntent): Reply {
+  const body = { id: intent.id ?? null, status: intent.status ?? null };
+  if (intent.status === "succeeded") return { status: 200, body };
+  if (intent.status === "processing") return { status: 409, body, running: true };
+  if (intent.status === "requires_payment_method" || intent.status === "canceled") {
+    return { status: 402, body: describeError(intent.last_payment_error ?? {}, intent), final: true };
+  }
+  return { status: 500, body }; // The outcome stays unknown.
+}
+
+const ERROR_FIELDS = ["type", "code", "decline_code", "advice_code", "message"] as const;
+type ErrorDetails = Partial<Record<(typeof ERROR_FIELDS)[number], string | null>>;
+
+/** The body is stored, so it has only the PaymentIntent's ID, and not its client secret. */
+function describeError(error: ErrorDetails, intent?: Stripe.PaymentIntent): object {
+  const fields = Object.fromEntries(ERROR_FIELDS.map((name) => [name, error[name] ?? null]));
+  return { ...fields, payment_intent: intent?.id ?? null };
+}
+
+/** The SDK keeps the error of `fetch` in `detail`. If a host has several addresses, each has its own error. */
 function neverConnected(error: unknown): boolean {
   if (!(error instanceof Stripe.errors.StripeConnectionError)) return false;
-  const { detail } = error as { detail?: { cause?: { code?: string } } };
-  return ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"].includes(detail?.cause?.code ?? "");
+  const cause = (error as { detail?: { cause?: unknown } }).detail?.cause;
+  const causes = (cause instanceof AggregateError ? cause.errors : [cause]) as (NodeJS.ErrnoException | undefined)[];
+  const isEarly = (syscall?: string) => syscall === "getaddrinfo" || syscall === "connect";
+  return causes.every((each) => each?.code === "UND_ERR_CONNECT_TIMEOUT" || isEarly(each?.syscall));
+}
+
+/** Whether the card was at fault. Another card cannot cure other refusals, such as that of a wrong API key. */
+export function isDeclined({ state, response }: Result<Invoice>): boolean {
+  return state === "failed" && (response?.body as ErrorDetails | undefined)?.type === "card_error";
 }
 
 /** Mark the invoice as paid only if the outcome is "completed". Calling this again never charges twice. */
-export function chargeInvoice(invoice: Invoice, pool: Pool): Promise<Result<Invoice>> {
+export async function chargeInvoice(invoice: Invoice, pool: Pool): Promise<Result<Invoice>> {
   const { id, customer, paymentMethod, amountCents, currency } = invoice;
-  return once(`charge:${id}`, { id, customer, paymentMethod, amountCents, currency }, sendPayment, {
-    material: ["customer", "amountCents", "currency"],
-    rejections: [...REJECTIONS, 429], // A 429 proves no effect, because `sendPayment` makes one request.
-    database: pool,
-  });
+  const pay = (material: readonly (keyof Invoice)[]) =>
+    once(`charge:${id}`, { id, customer, paymentMethod, amountCents, currency }, sendPayment, {
+      material,
+      rejections: [...REJECTIONS, 429], // A 429 proves no effect, because `sendPayment` makes one write.
+      database: pool,
+    });
+
+  for (;;) {
+    try {
+      return await pay([...MATERIAL, "paymentMethod"]);
+    } catch (error) {
+      if (!(error instanceof ConflictError)) throw error;
+    }
+    // A payment with another card may have taken effect, so settle that first. If it failed, use this card.
+    const earlier = await pay(MATERIAL);
+    if (earlier.outcome !== "failed" || earlier.args.paymentMethod === paymentMethod) return earlier;
+  }
 }
 
 if (import.meta.main) {
@@ -85,6 +146,7 @@ if (import.meta.main) {
   const pool = openPool();
   const operation = await chargeInvoice(invoice, pool).finally(() => pool.end());
   console.log(`${operation.id}, key ${operation.key}: ${JSON.stringify(operation.response ?? operation.reason)}`);
+  if (isDeclined(operation)) console.log("Ask the customer for another card.");
   console.log(operation.outcome);
   process.exitCode = operation.outcome === "completed" ? 0 : 1;
 }
