@@ -18,6 +18,7 @@ TESTS = {"python": "solution/test_once", "typescript": "solution/once.test"}
 STATES = {
     "completed": "completed",
     "resolved": "completed",
+    "duplicate": "completed",
     "rejected": "failed",
     "resolved-as-failed": "failed",
     "rate-limited": "ready",
@@ -29,11 +30,20 @@ STATES = {
     "crashed": "unknown",
 }
 RELEASES = [("6debba20", "sqlite"), ("761dcb7d", "sqlite"), ("fc4156b8", "sqlite"), ("fc4156b8", "postgresql")]
+# Workers of these share operations with today's, which test_mixed_workers.py checks.
+SHARING_RELEASES = [("fcd44bd1", "sqlite"), ("fcd44bd1", "postgresql")]
 
 
 def records(database):
     with closing(sqlite3.connect(database)) as db:
         return {id: json.loads(record) for id, _, record in db.execute("SELECT * FROM operations")}
+
+
+def is_within(old, new):
+    """Whether `new` has every field of `old`, at any depth, with the same value."""
+    if isinstance(old, dict):
+        return all(name in new and is_within(value, new[name]) for name, value in old.items())
+    return old == new
 
 
 def test_the_tests_of_once_need_no_package(exercise):
@@ -55,14 +65,14 @@ def test_the_tests_of_once_pass_on_postgresql(exercise, cluster, route):
 
 
 def restore(cluster, path):
-    """Loads a table of fc4156b8 that COPY wrote, and returns its records."""
+    """Loads a table that COPY wrote, and returns its records."""
     cluster.query("CREATE TABLE public.once_operations (id text PRIMARY KEY, state text NOT NULL, record text NOT NULL)")
     with psycopg.connect(cluster.url) as connection, connection.cursor().copy("COPY once_operations FROM STDIN") as copy:
         copy.write(path.read_bytes())
     return {id: json.loads(record) for id, record in cluster.query("SELECT id, record FROM once_operations")}
 
 
-@pytest.mark.parametrize(("release", "store"), RELEASES)
+@pytest.mark.parametrize(("release", "store"), RELEASES + SHARING_RELEASES)
 def test_a_database_of_an_earlier_release_opens(exercise, start_worker, request, tmp_path, release, store):
     fixture = Path(__file__).parents[2] / "data" / "once" / exercise.language / f"once-{release}"
     if store == "sqlite":
@@ -76,9 +86,9 @@ def test_a_database_of_an_earlier_release_opens(exercise, start_worker, request,
     unknown = [id for id in stored if STATES[id] == "unknown"]
     unknown.sort(key=lambda id: stored[id].get("opened_at") or stored[id]["openedAt"])
     listed = worker.run()
-    assert [each["id"] for each in listed] == unknown
+    assert [each["id"] for each in listed] == unknown + ["duplicate"] * ("duplicate" in stored)
     for each in listed:
-        assert each["version"] and stored[each["id"]].items() <= each.items()
+        assert each["version"] and is_within(stored[each["id"]], each)
     with stub(200) as (url, requests):
         assert ({worker.once(id, url, has_keys=False)["outcome"] for id in unknown}, requests) == ({"unknown"}, [])
         results = {id: worker.once(id, url) for id in stored}
@@ -90,6 +100,10 @@ def test_a_database_of_an_earlier_release_opens(exercise, start_worker, request,
         if STATES[id] in ("ready", "unknown"):
             assert (sent[id].key, sent[id].body) == (stored[id]["key"], stored[id]["args"])
     assert (results["completed"]["response"]["body"], results["resolved"]["reason"]) == ({"id": "ch_1"}, "Ada found ch_2")
+    for id, result in results.items():
+        decisions = [(each["key"], each["note"]) for each in result["decisions"]]
+        assert decisions == [(stored[id]["key"], stored[id]["reason"])] * id.startswith("resolved"), id
+        assert result["keys"][0] == stored[id]["key"]
 
 
 @pytest.mark.parametrize(("release", "store"), RELEASES)
@@ -129,6 +143,6 @@ def test_the_readme_lists_every_state_with_its_outcome(exercise):
 
 def test_the_table_of_rules_matches_the_code(exercise):
     text = exercise.file("solution/once").read_text()
-    rows = re.findall(r"^(?:#|//) ([SFR]\d)  \|", text, re.M)
-    branches = re.findall(r"[ ;](?:#|//) ([SFR]\d)\b", text)
-    assert (list(dict.fromkeys(branches)), len(rows)) == (rows, 19)
+    rows = re.findall(r"^(?:#|//) ([SCFR]\d)  \|", text, re.M)
+    branches = re.findall(r"[ ;](?:#|//) ([SCFR]\d)\b", text)
+    assert (list(dict.fromkeys(branches)), len(rows)) == (rows, 26)

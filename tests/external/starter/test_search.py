@@ -1,4 +1,7 @@
-"""The exhaustive test of the rules passes, and it fails on the rules of fc4156b8 and without each guard."""
+"""The exhaustive test of the rules passes, and it fails on the rules of fc4156b8 and without each guard.
+
+It also passes if fcd44bd1 makes some of the decisions.
+"""
 
 import pytest
 from fixes import edit
@@ -23,19 +26,84 @@ GUARDS = {
         "typescript": ('"failed" && before.inFlight', '"failed" && false'),
     },
     "other keys are kept": {
-        "python": ("other_keys=sorted({*stored.possible_effects, ", "other_keys=sorted({"),
+        "python": ("sorted({*stored.possible_effects, ", "sorted({"),
         "typescript": ("...Object.keys(possibleEffects), ", ""),
+    },
+    "a running request is in flight": {
+        "python": ('if result == "running":', "if False:"),
+        "typescript": ('if (result === "running") pending', "if (false) pending"),
+    },
+    "a final error is no rejection": {
+        "python": ("is_rejected and response.final", "response.final"),
+        "typescript": ("isRejected && final", "final"),
+    },
+    "only a final rejection settles other attempts": {
+        "python": ("is_rejected and response.final", "is_rejected"),
+        "typescript": ("isRejected && final", "isRejected"),
     },
 }
 # What the search needs in order to run on fc4156b8, whose records have no version.
 ADAPTERS = {
     "python": """
-Operation.version, Operation.other_keys = "", []
+@dataclass
+class Response(Response):
+    final: bool = False
+    running: bool = False
+
+@dataclass
+class Operation(Operation):
+    version: str = ""
+    other_keys: tuple = ()
+    keys: tuple = ()
+    decisions: tuple = ()
+    pending: tuple = ()
+    possible_effects: tuple = ()
+
 observe = lambda stored, now: stored
 for event in (Start, Resolve):
     event.__new__ = lambda cls, *fields: tuple.__new__(cls, fields[: len(cls._fields)])
 """,
-    "typescript": "export const observe = (stored: Operation) => stored;\n",
+    "typescript": """
+export const observe = (stored: Operation) => stored;
+export function decide(stored, event, nowMs) {
+  const { operation, action } = decideWithoutVersions(stored, event, nowMs);
+  return { operation: { ...operation, pending: [], possibleEffects: {} }, action };
+}
+""",
+}
+# Hands each event of some kinds to fcd44bd1, whose `send` sets no mark. Only some attempts end there, and none
+# that gets a running response: that release cannot hear one, with or without today's workers beside it.
+MIXED_DECIDE = {
+    "python": """
+import earlier
+decide_today = decide
+
+def decide(stored, event, now):
+    kind = type(event).__name__
+    is_todays = kind == "Finish" and (event.sent.revision % 2 or getattr(event.result, "running", False))
+    if is_todays or kind.lower() not in KINDS:
+        return decide_today(stored, event, now)
+    if kind == "Finish" and isinstance(event.result, Response):
+        event = event._replace(result=earlier.Response(event.result.status))
+    return earlier.decide(stored, getattr(earlier, kind)(*event), now)
+
+earlier.Operation, earlier.ConflictError, earlier.NotSentError = Operation, ConflictError, NotSentError
+""",
+    "typescript": """
+import * as earlier from "./earlier.ts";
+
+export function decide(stored, event, nowMs) {
+  if (!KINDS.includes(event.kind) || event.sent?.revision % 2 || event.response?.running) {
+    return decideToday(stored, event, nowMs);
+  }
+  try {
+    const { operation, action } = earlier.decide(stored, event, nowMs);
+    return { operation: { ...emptyHistory(), ...operation }, action };
+  } catch (error) {
+    throw error instanceof earlier.ConflictError ? new ConflictError() : error;
+  }
+}
+""",
 }
 
 
@@ -49,6 +117,11 @@ def first_failure(exercise):
     return message
 
 
+def search_two_attempts(exercise):
+    search = exercise.file(SEARCH[exercise.language])
+    search.write_text(edit(edit(search.read_text(), "ATTEMPTS = 3", "ATTEMPTS = 2"), "1000)", "100)"))
+
+
 def test_the_search_passes(exercise):
     with exercise.start(SEARCH[exercise.language]) as process:
         output = process.communicate()
@@ -58,7 +131,8 @@ def test_the_search_passes(exercise):
 def test_the_search_fails_on_the_rules_of_fc4156b8(exercise):
     exercise.use_release("fc4156b8")
     path = exercise.file("solution/once")
-    path.write_text(path.read_text() + ADAPTERS[exercise.language])
+    text = path.read_text().replace("export function decide(", "function decideWithoutVersions(")
+    path.write_text(text + ADAPTERS[exercise.language])
     assert "the person decides failed" in first_failure(exercise)
 
 
@@ -66,7 +140,18 @@ def test_the_search_fails_on_the_rules_of_fc4156b8(exercise):
 def test_the_search_fails_without_a_guard(exercise, guard):
     path = exercise.file("solution/once")
     path.write_text(edit(path.read_text(), *GUARDS[guard][exercise.language]))
-    # Each guard is needed even for two attempts, which is much faster to search.
-    search = exercise.file(SEARCH[exercise.language])
-    search.write_text(edit(edit(search.read_text(), "ATTEMPTS = 3", "ATTEMPTS = 2"), "1000)", "100)"))
-    assert "the person decides" in first_failure(exercise)
+    search_two_attempts(exercise)  # Each guard is needed even then, and the search is much faster.
+    failure = first_failure(exercise)
+    assert "the person decides" in failure or "a false failed" in failure
+
+
+@pytest.mark.parametrize("kinds", [["start", "resolve"], ["finish"]], ids="+".join)
+def test_the_search_passes_beside_fcd44bd1(exercise, kinds):
+    path = exercise.file("solution/once")
+    text = path.read_text().replace("export function decide(", "function decideToday(")
+    exercise.use_release("fcd44bd1")
+    path.rename(exercise.file("solution/earlier"))
+    path.write_text(text + MIXED_DECIDE[exercise.language].replace("KINDS", str(kinds)))
+    search_two_attempts(exercise)
+    result = exercise.run(SEARCH[exercise.language])
+    assert result.returncode == 0, result.stdout + result.stderr

@@ -1,7 +1,8 @@
 """Processes that call `once`, as an application on several hosts would.
 
 A worker reads one job per line, and prints the operation or {"error": TEXT}. A job with a `url` calls `once` with one
-attempt, a job with an `outcome` calls `resolve`, and an empty job calls `unresolved`.
+attempt, a job with an `outcome` calls `resolve`, and an empty job calls `unresolved`. A job's `marks` go into
+the response, and its `options` to `resolve`.
 """
 
 import json
@@ -35,10 +36,10 @@ class Worker:
             self.process.stdin.write(json.dumps(job) + "\n")
             self.process.stdin.flush()
 
-    def submit_once(self, id, url, has_keys=True):
+    def submit_once(self, id, url, has_keys=True, **marks):
         """Each worker words the arguments differently."""
         args = {"amountCents": 4900, "description": f"from process {self.process.pid}"}
-        self.submit(id=id, url=url, hasKeys=has_keys, args=args)
+        self.submit(id=id, url=url, hasKeys=has_keys, args=args, marks=marks)
 
     def result(self):
         """Returns None if the worker has died."""
@@ -48,6 +49,6 @@ class Worker:
         self.submit(**job)
         return self.result()
 
-    def once(self, id, url, has_keys=True):
-        self.submit_once(id, url, has_keys)
+    def once(self, id, url, has_keys=True, **marks):
+        self.submit_once(id, url, has_keys, **marks)
         return self.result()

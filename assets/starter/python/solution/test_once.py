@@ -22,7 +22,6 @@ from pathlib import Path
 from unittest import mock
 
 from once import (
-    HISTORY_MAX,
     REJECTIONS,
     Call,
     ConflictError,
@@ -378,14 +377,15 @@ class SqliteTests(unittest.TestCase):
         self.assertEqual(decisions, [(first.key, "failed", "no charge"), (second.key, "completed", "found ch_1")])
         self.assertTrue(first.opened_at <= stored.decisions[0]["decided_at"] <= second.opened_at)
 
+    @mock.patch("once.HISTORY_MAX", 3)
     def test_the_history_is_limited_and_new_keys_displace_no_decision(self):
         first = self.call(None)
         self.resolve("a", "failed")
-        declined = [self.call(FINAL_DECLINE) for _ in range(HISTORY_MAX + 2)]
+        declined = [self.call(FINAL_DECLINE) for _ in range(5)]
         self.assertEqual(declined[-1].keys, [each.key for each in declined[2:]])
         self.assertEqual([each["key"] for each in declined[-1].decisions], [first.key])
         self.assertEqual(len(declined[-1].final_results), len(declined[-2].final_results))
-        notes = [str(number) for number in range(HISTORY_MAX)]
+        notes = ["one", "two", "three"]
         last = [self.resolve("a", "failed", note) for note in notes][-1]
         self.assertEqual([each["note"] for each in last.decisions], notes)
 

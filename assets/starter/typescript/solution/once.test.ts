@@ -61,6 +61,22 @@ await test("an acknowledgement covers no attempt in flight and no later result",
   assert.ok(decide(stored, { ...success, sent: second }, 61_000).operation.needsReview);
 });
 
+await test("the history is limited, and new keys displace no decision", () => {
+  const call = { id: "a", args: ACME, keyLifetimeMs: 1e6, rejections: REJECTIONS };
+  const decline = (before: Operation | undefined, newKey: string) => {
+    const sent = decide(before, { kind: "start", call, newKey }, 0).operation;
+    return decide(sent, { kind: "finish", call, sent, response: FINAL_DECLINE, reason: "" }, 0).operation;
+  };
+  const fail = (before: Operation, note: string) =>
+    decide(before, { kind: "resolve", id: "a", outcome: "failed", note }, 0).operation;
+
+  const names = Array.from({ length: 2 * HISTORY_MAX }, (_, number) => `number ${number}`);
+  const declined = names.reduce(decline, fail(decline(undefined, "first"), ""));
+  assert.deepEqual([declined.keys, declined.decisions.map(({ key }) => key)], [names.slice(HISTORY_MAX), ["first"]]);
+  assert.ok(Object.keys(declined.finalResults).length <= HISTORY_MAX + 1);
+  assert.deepEqual(names.reduce(fail, declined).decisions.map(({ note }) => note), names.slice(HISTORY_MAX));
+});
+
 let database: string | Pool = "";
 let prefix = "";
 let sent: [string, Args][] = [];
@@ -436,20 +452,6 @@ await testEach("a record keeps its keys and decisions", async () => {
   assert.deepEqual(decisions, [[first.key, "failed", "no charge"], [second.key, "completed", "found ch_1"]]);
   const decidedAt = stored.decisions[0]!.decidedAt!;
   assert.ok(first.openedAt <= decidedAt && decidedAt <= second.openedAt);
-});
-
-await testEach("the history is limited, and new keys displace no decision", async () => {
-  const first = await call([0]);
-  await settle("a", "failed");
-  const declined: Operation[] = [];
-  while (declined.length < HISTORY_MAX + 2) declined.push(await call([FINAL_DECLINE]));
-  const [previous, last] = declined.slice(-2) as [Operation, Operation];
-  assert.deepEqual(last.keys, declined.slice(2).map(({ key }) => key));
-  assert.deepEqual(last.decisions.map(({ key }) => key), [first.key]);
-  assert.equal(Object.keys(last.finalResults).length, Object.keys(previous.finalResults).length);
-  const notes = Array.from({ length: HISTORY_MAX }, (_, number) => String(number));
-  for (const note of notes) await settle("a", "failed", note);
-  assert.deepEqual((await readRecord("a")).decisions.map(({ note }) => note), notes);
 });
 
 await testEach("two keys are listed until a person has seen both", async () => {

@@ -20,12 +20,12 @@ def run(job):
         with closing(HTTPConnection(job["url"].removeprefix("http://"), timeout=120)) as connection:
             connection.request("POST", f"/{job['id']}", json.dumps(args), {"Idempotency-Key": key})
             response = connection.getresponse()
-            return Response(response.status, response.read().decode())
+            return Response(response.status, response.read().decode(), **job.get("marks", {}))
 
     if "id" not in job:
         return [asdict(each) for each in unresolved(database=database)]
     if "outcome" in job:
-        return asdict(resolve(job["id"], job["outcome"], database=database))
+        return asdict(resolve(job["id"], job["outcome"], **job.get("options", {}), database=database))
     options = {"material": ["amountCents"], "attempts": 1, "key_lifetime_seconds": 1e12 if job["hasKeys"] else 0}
     return asdict(once(job["id"], job["args"], send, database=database, **options))
 

@@ -3,7 +3,15 @@
 import { createInterface } from "node:readline";
 import { once, type Pool, resolve, unresolved } from "./once.ts";
 
-type Job = { id?: string; outcome?: "completed" | "failed"; url: string; args: { amountCents: number }; hasKeys: boolean };
+type Job = {
+  id?: string;
+  outcome?: "completed" | "failed";
+  options?: { version: string };
+  url: string;
+  args: { amountCents: number };
+  hasKeys: boolean;
+  marks?: { final?: boolean; running?: boolean };
+};
 
 let database: string | Pool = process.argv[2]!;
 if (process.argv[3] === "pool") {
@@ -11,13 +19,13 @@ if (process.argv[3] === "pool") {
   database = new pg.Pool({ connectionString: database }).on("error", () => undefined);
 }
 
-async function run({ id, outcome, url, args, hasKeys }: Job): Promise<unknown> {
+async function run({ id, outcome, options, url, args, hasKeys, marks }: Job): Promise<unknown> {
   if (id === undefined) return unresolved({ database });
-  if (outcome) return resolve(id, outcome, "", { database });
+  if (outcome) return resolve(id, outcome, "", { ...options, database });
   const send = async (key: string, pinned: object) => {
     const request = { method: "POST", headers: { "Idempotency-Key": key }, body: JSON.stringify(pinned) };
     const response = await fetch(`${url}/${id}`, request);
-    return { status: response.status, body: await response.text() };
+    return { status: response.status, body: await response.text(), ...marks };
   };
   return once(id, args, send, { material: ["amountCents"], attempts: 1, keyLifetimeMs: hasKeys ? Infinity : 0, database });
 }
