@@ -57,6 +57,20 @@ fn every_asset_is_written_into_a_new_directory() {
 }
 
 #[test]
+fn a_copy_of_once_names_its_project_version_and_licence() {
+    let version = env!("CARGO_PKG_VERSION");
+    for (file, declaration) in [
+        ("python/solution/once.py", format!("\n__version__ = \"{version}\"\n")),
+        ("typescript/solution/once.ts", format!("\nexport const VERSION = \"{version}\";\n")),
+    ] {
+        let text = read(&repository("assets/starter").join(file));
+        for expected in [&declaration, "part of retryscope", "SPDX-License-Identifier: MIT"] {
+            assert!(text.contains(expected), "{file} lacks {expected}");
+        }
+    }
+}
+
+#[test]
 fn one_existing_file_prevents_every_write() {
     for (name, existing) in [("first", "README.md"), ("last", "solution/service.py"), ("not-a-directory", "solution")] {
         let directory = empty_directory(name);
@@ -128,7 +142,7 @@ fn the_readmes_and_the_guide_state_the_recipe() {
 #[test]
 fn every_command_can_be_pasted_into_powershell_and_cmd() {
     let block = Regex::new(r"(?s)```(sh|console)\n(.*?)```").unwrap();
-    let portable = Regex::new(r#"^(retryscope|python3|node|npm|cd)( [\w./:-]+| "[\w ./:,@-]+")*$"#).unwrap();
+    let portable = Regex::new(r#"^(retryscope|python3|node|npm|cd)( [\w./:-]+| "[\w ./:,@+=#-]+")*$"#).unwrap();
     let mut commands = 0;
     for page in pages() {
         for found in block.captures_iter(&page) {
