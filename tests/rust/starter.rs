@@ -68,6 +68,7 @@ fn a_copy_of_once_names_its_project_version_and_licence() {
             assert!(text.contains(expected), "{file} lacks {expected}");
         }
     }
+    assert!(read(&repository("docs/guides/fix-an-agent.md")).contains(&format!("retryscope-once-{version}.tgz")));
 }
 
 #[test]
@@ -142,7 +143,7 @@ fn the_readmes_and_the_guide_state_the_recipe() {
 #[test]
 fn every_command_can_be_pasted_into_powershell_and_cmd() {
     let block = Regex::new(r"(?s)```(sh|console)\n(.*?)```").unwrap();
-    let portable = Regex::new(r#"^(retryscope|python3|node|npm|cd)( [\w./:-]+| "[\w ./:,@+=#-]+")*$"#).unwrap();
+    let portable = Regex::new(r#"^(retryscope|python3|node|npm|cd)( [\w./:-]+| "[\w ./:,@-]+")*$"#).unwrap();
     let mut commands = 0;
     for page in pages() {
         for found in block.captures_iter(&page) {

@@ -106,7 +106,7 @@ def stand_in():
             self.send_response(status)
             self.send_header("Content-Length", str(len(data)))
             if is_replay:
-                self.send_header("Idempotent-Replayed", "true")
+                self.send_header("idempotent-replayed", "true")
             with suppress(ConnectionError):
                 self.end_headers()
                 self.wfile.write(data)

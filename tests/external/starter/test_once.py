@@ -103,7 +103,7 @@ def test_a_database_of_an_earlier_release_opens(exercise, start_worker, request,
     for id, result in results.items():
         decisions = [(each["key"], each["note"]) for each in result["decisions"]]
         assert decisions == [(stored[id]["key"], stored[id]["reason"])] * id.startswith("resolved"), id
-        assert result["keys"][0] == stored[id]["key"]
+        assert {stored[id]["key"], *result.get("other_keys", result.get("otherKeys"))} <= set(result["keys"]), id
 
 
 @pytest.mark.parametrize(("release", "store"), RELEASES)

@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 from fixes import edit
 from stripe_stand_in import DECLINE, stand_in
+from test_once import restore
 from test_stripe import PAYMENT, Shop
 
 DRIVER = {"python": "payment_driver.py", "typescript": "payment-driver.ts"}
@@ -124,6 +125,17 @@ def test_a_payment_that_was_processing_is_settled(stripe, pay):
         settled = pay("pm_processing", id)
         assert (settled["state"], settled["isDeclined"]) == (state, state == "failed")
     assert (stripe.charges, len(stripe.intents)) == (["pm_processing"], 2)
+
+
+def test_a_duplicate_is_listed_until_it_is_acknowledged(shop, exercise):
+    restore(shop.cluster, Path(__file__).parents[2] / "data/once" / exercise.language / "once-fcd44bd1.copy")
+    entry = r"duplicate  version (\S+)  completed .*\n  look up: \S+, \S+\n  warning: .* more than once"
+    version = re.search(entry, shop.list())[1]
+    acknowledge = [*shop.list_command, "duplicate"]
+    assert "still listed" in shop.execute([*acknowledge, f"{version}0", "completed", "old version"]).stdout
+    version = re.search(entry, shop.list())[1]
+    assert shop.execute([*acknowledge, version, "completed", "refunded one"]).stdout == "duplicate is completed\n"
+    assert "duplicate" not in shop.list()
 
 
 def test_a_connect_timeout_needs_no_person(shop, exercise):

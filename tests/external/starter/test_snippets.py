@@ -16,6 +16,7 @@ APPLICATION = {
 import os, types
 URL = os.environ.get("URL") or os.environ["RETRYSCOPE_URL"] + "/charges"
 DATABASE_URL = os.environ.get("DATABASE_URL")
+DATABASE = "records.db"
 invoice = types.SimpleNamespace(id=1042, customer="acme", amount_cents=4900)
 text_from_the_model = "Invoice 1042"
 """,
@@ -54,6 +55,9 @@ def test_a_call_of_once(exercise, page, status, outcome, attempts):
     path = {"readme": exercise.folder / "solution/README.md", "guide": DOCS / "guides/fix-an-agent.md"}[page]
     call = snippets(path)[0]
     assert "timeout" in call
+    if page == "guide":  # It imports the package, which is this file under another name.
+        (exercise.folder / "solution/retryscope_once").mkdir()
+        exercise.file("solution/once").rename(exercise.file("solution/retryscope_once/__init__"))
     with stub(status) as (url, requests):
         assert run(exercise, url, call, PRINT_OUTCOME[exercise.language]) == outcome
     assert requests[0].key and requests == requests[:1] * attempts

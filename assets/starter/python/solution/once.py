@@ -69,7 +69,8 @@ HISTORY_MAX = 50
 # Part 1: the rules
 #
 # An attempt is *in flight* until its result is stored, or for 30 s. It is *rejected* if its status is in `rejections`,
-# or is 429 and there are no keys. In each section, the first row that matches applies. The code names its rows.
+# or is 429 and the service has no keys. Such a service's key counts as expired. In each section, the first row that
+# matches applies. The code names its rows.
 #
 # Row | If                                                                | Then
 # ----+-------------------------------------------------------------------+--------------------------------------------
@@ -79,7 +80,7 @@ HISTORY_MAX = 50
 # S3  | a material argument differs                                       | refuse
 # S4  | completed or failed                                               | return the record
 # S5  | ready                                                             | send -> sending
-# S6  | the key has expired or has a final error; another may have worked | wait while in flight, then return unknown
+# S6  | the key expired or has a final error, or another may have worked  | wait while in flight, then return unknown
 # S7  | attempt in flight and call are both under 10 s old; the key lasts | wait
 # S8  | otherwise                                                         | send the same key -> sending
 #       Classify: an attempt has ended. A success or an unclear result is always counted under the key that was sent.
@@ -104,8 +105,9 @@ HISTORY_MAX = 50
 # R4  | "failed" with a version that has changed, or while in flight      | refuse
 # R5  | "failed"                                                          | -> failed; ready stays ready
 #
-# After F5 and F6, the call retries if the request was not sent or got a 429. A final response is never retried, and
-# never leaves the state ready. C1, C2 and C6 end the 30 s of C4.
+# After F5 and F6, the call retries if the request was not sent or got a 429. A final response is never retried, so
+# a final 429 is failed in F6. C1, C2 and C6 end the 30 s of C4.
+#
 # A record *needs review* if its outcome is unknown, or if another key may have worked. A decision with the current
 # version and nothing in flight acknowledges the other keys, until the next attempt begins or ends.
 
@@ -255,7 +257,7 @@ def observe(stored: Operation, now: float) -> Operation:
         open_attempts=stored.possible_effects.get(stored.key, 0) + pending_keys.count(stored.key),
         in_flight=bool(in_flight),
         other_keys=other_keys,
-        keys=list(dict.fromkeys([*stored.keys, stored.key]))[-HISTORY_MAX:],
+        keys=list(dict.fromkeys([*stored.keys, *other_keys, stored.key]))[-HISTORY_MAX:],
         needs_review=stored.outcome == "unknown" or not is_acknowledged,
         # The revision changes when an attempt begins or ends, and the last number when one stops being in flight.
         version=f"{_version_prefix(stored)}{stored.revision}.{len(in_flight)}",
