@@ -5,6 +5,7 @@ mod names;
 use std::path::PathBuf;
 
 use clap::Args;
+use retryscope_core::internal::advise::recommended_spec;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::advise::{AdviseOptions, open};
@@ -115,7 +116,7 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
         SummaryFormat::Markdown => first + &report::advise::markdown(&advice, &file),
     };
     if let Some(out) = out {
-        out.write(&report::json::pretty(&advice.recommended()))?;
+        out.write(&report::json::pretty(&recommended_spec(&advice)))?;
     }
     print(&text).map(|()| u8::from(!advice.is_safe() && !assumed))
 }

@@ -160,25 +160,24 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     let latest = args.delays.iter().max().copied().unwrap_or_default();
     let policies = args.policies()?.into_iter().map(|(file, spec)| (file, spec.with_horizon_for(latest)));
     let policies: Vec<_> = policies.collect();
-    let bounds = args.bounds();
-    if !args.force {
-        for (file, spec) in &policies {
-            check_size(spec, &bounds).map_err(|error| input::of(*file, &error))?;
-        }
+    let forbid = if args.forbid.is_empty() { Forbid::USUAL.to_vec() } else { args.forbid.clone() };
+    let mut all_bounds = Vec::new();
+    for (file, spec) in &policies {
+        let bounds = if args.force { Ok(args.bounds()) } else { within_reach(spec, args.bounds(), &forbid) };
+        all_bounds.push(bounds.map_err(|error| input::of(*file, &error))?);
     }
     let out = args.out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
     // A policy that never succeeds would pass, so warn about it.
     for (file, spec) in &policies {
         spec.warnings().iter().for_each(|warning| warn(&input::of(*file, warning)));
     }
-    let forbid = if args.forbid.is_empty() { Forbid::USUAL.to_vec() } else { args.forbid.clone() };
     let stop = interrupt::flag()?;
     let stopped = || stop.load(Ordering::Relaxed);
     let mut all = Vec::new();
-    for (file, spec) in &policies {
+    for ((file, spec), bounds) in policies.iter().zip(all_bounds) {
         let file = file.map(input::shown);
         let search = progress::shown(file.as_deref().unwrap_or("explore"), |progress| {
-            let mut search = spec.exploration(bounds.clone(), forbid.clone());
+            let mut search = spec.exploration(bounds, forbid.clone());
             while !stopped() && search.advance(CHUNKS, stopped) {
                 progress.say(search.progress());
             }
@@ -236,10 +235,21 @@ fn print_table(format: CiFormat) -> Result<u8, Failure> {
         .map(|()| 0)
 }
 
-fn check_size(spec: &RunSpec, bounds: &Bounds) -> Result<(), String> {
-    if spec.is_affordable(bounds) {
-        return Ok(());
+/// The bounds to search. If they are too large, but at most one fault breaks the policy, that smaller search is enough.
+fn within_reach(spec: &RunSpec, bounds: Bounds, forbid: &[Forbid]) -> Result<Bounds, String> {
+    if spec.is_affordable(&bounds) {
+        return Ok(bounds);
     }
+    let fails_within = |small: &Bounds| {
+        let mut search = spec.exploration(small.clone(), forbid.to_vec());
+        while search.advance(CHUNKS, || false) {}
+        search.failure().is_some()
+    };
+    let small = (0..bounds.faults.min(2)).map(|faults| Bounds { faults, ..bounds.clone() });
+    if let Some(small) = small.take_while(|small| spec.is_affordable(small)).find(fails_within) {
+        return Ok(small);
+    }
+
     let mut fewer = (0..bounds.faults).rev();
     let fewer = fewer.find(|faults| spec.is_affordable(&Bounds { faults: *faults, ..bounds.clone() }));
     let lower = fewer.map_or_else(String::new, |faults| format!("--faults {faults}, "));

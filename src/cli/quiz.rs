@@ -13,13 +13,11 @@ use super::quiz_results::{QuestionResult, QuizResults};
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
 use super::{input, room};
-use crate::lesson;
+use crate::lesson::{self, Lesson};
 use crate::model::text::{width, wrap};
 use crate::model::{Text, json};
-use crate::tui::app::{App, Medium};
-use crate::tui::keys::Action;
-use crate::tui::lesson::{LessonState, PageKind};
-use crate::tui::picture::Picture;
+use crate::tui::app::App;
+use crate::tui::lesson::LessonState;
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -55,7 +53,7 @@ pub(super) enum QuizSubcommand {
     },
 }
 
-/// Two forms that test the same six misconceptions, with different details.
+/// Two forms that test the same six points, in different systems.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Form {
     /// The pre-test
@@ -82,16 +80,15 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
         return print(&text).map(|()| 0);
     }
     let quiz = lesson::from_str(options.form.text()).map_err(|errors| errors.to_string())?;
-    let title = quiz.title.clone();
-    let mut appearance = appearance(&options.display);
-    appearance.ascii |= retryscope_platform::terminal::may_recode_output();
+    let printed = handout(&quiz, options.answers);
+    let appearance = appearance(&options.display);
     let mut app = App::with_lesson(LessonState::quiz(quiz), appearance).map_err(|error| error.to_string())?;
     room::open(&options.room, &mut app)?;
     if !on_a_terminal() {
         if options.out.is_some() {
             return Err("--out needs a terminal to run the quiz in".to_owned().into());
         }
-        return print(&handout(&title, app, options.answers)).map(|()| 0);
+        return print(&printed).map(|()| 0);
     }
     // Create and discard the file now, so that an unwritable path fails before anyone answers.
     options.out.as_deref().map(Out::create).transpose()?;
@@ -99,45 +96,26 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     terminal::run_walkthrough(exporting(app), &options.display)
 }
 
-/// The quiz as printable text, with the stage for each question.
-fn handout(title: &str, mut app: App, with_answers: bool) -> String {
-    let mut text = format!("{title}\n");
-    app.medium = Medium::Page;
-    while app.lesson_state().page().kind == PageKind::Question {
-        let n = app.lesson_state().progress().0;
-        let beat = app.lesson_state().beat();
-        let Some(question) = &beat.question else { break };
-        let narration = wrap(&lesson::paragraph(&beat.say), HANDOUT_SIZE.0.into()).join("\n   ");
-        _ = writeln!(text, "\n{n}. {narration}\n");
-        for row in printed_stage(&app) {
-            _ = writeln!(text, "   {row}");
-        }
-        _ = writeln!(text, "\n   {}", wrap(&question.ask, HANDOUT_SIZE.0.into()).join("\n   "));
+/// The quiz as printable text. All questions share their premise, which is the first sentence of each.
+fn handout(quiz: &Lesson, with_answers: bool) -> String {
+    let wrapped = |text: &str| wrap(text, HANDOUT_COLUMNS).join("\n   ");
+    let mut text = format!("{}\n", quiz.title);
+    if let Some(premise) = quiz.beats.first().and_then(|beat| beat.say.first()) {
+        _ = writeln!(text, "\n{}", wrap(premise, HANDOUT_COLUMNS).join("\n"));
+    }
+    for (beat, number) in quiz.beats.iter().zip(1..) {
+        let Some(question) = &beat.question else { continue };
+        let situation = beat.say.last().map_or("", Text::as_str);
+        _ = writeln!(text, "\n{number}. {}\n   {}", wrapped(situation), wrapped(&question.ask));
         for (option, letter) in question.options.iter().zip('a'..) {
             let sign = if with_answers && option.right { " (right)" } else { "" };
             _ = writeln!(text, "   {letter}) {}{sign}", option.text);
         }
-        app.update(Some(Action::PageForward));
     }
     text
 }
 
-/// The rows of the stage and of the status below it. Paper has no use for the Timeline, whose length would hint at
-/// what happens later, or for the rows that the run has yet to reach.
-fn printed_stage(app: &App) -> Vec<String> {
-    let picture = Picture::of(app, HANDOUT_SIZE).text();
-    let mut rows: Vec<String> = picture.lines().map(str::to_owned).collect();
-    rows.truncate(rows.len() - 2);
-    let below = rows.split_off(rows.len().saturating_sub(2));
-    while rows.last().is_some_and(|row| row.chars().all(|symbol| matches!(symbol, ' ' | '│' | '|'))) {
-        rows.pop();
-    }
-    rows.extend(below);
-    rows
-}
-
-/// The columns and rows of a printed stage.
-const HANDOUT_SIZE: (u16, u16) = (77, 17);
+const HANDOUT_COLUMNS: usize = 77;
 
 /// The topics of the previous set of questions, which were renamed once. Results are matched by title, and saved files
 /// may have either.

@@ -1,4 +1,4 @@
-//! Advice on a user's own client and service: a verdict, the smallest fix, and a checklist.
+//! Advice on a user's own client and service: a verdict, the recipe as this service needs it, and a checklist.
 //!
 //! The answers to ten questions describe a scenario. Its retry policy is *safe* if no run of the
 //! [safety check](crate::search::safety) within [`bounds`] ends in a duplicate or a false report.
@@ -7,15 +7,15 @@ mod changes;
 pub mod checklist;
 mod deprecated;
 pub(crate) mod questionnaire;
-mod remedy;
+pub(crate) mod recipe;
 mod rewording;
-pub(crate) mod send_once;
 mod text;
 
 use std::sync::atomic::AtomicBool;
 
 use crate::model::contract::InProgress;
 use crate::model::fault::OutageResponse;
+use crate::model::spec::RunSpec;
 use crate::model::{Scenario, SimDuration, Text};
 use crate::search::fix::{Fix, SweepResult, is_unsafe, is_wrong};
 use crate::search::safety::{self, Failure};
@@ -34,10 +34,9 @@ pub struct Advice {
     pub scenario: Scenario,
     /// The outcomes of the current policy.
     pub now: SweepResult,
-    /// The smallest fix.
+    /// The fix.
     pub mend: Remedy,
-    /// The policy for today, if the client cannot become safe on its own. For a service without keys, it sends once.
-    /// Otherwise it is the least harmful one.
+    /// The recipe, if the client cannot become safe on its own. For a service without keys, it sends once.
     pub meanwhile: Option<Fix>,
 }
 
@@ -46,7 +45,7 @@ pub enum Remedy {
     Unneeded,
     /// Changing the retry policy is enough.
     Policy(Fix),
-    /// One or two other answers have to change along with the policy.
+    /// The service has to change along with the policy.
     Answers {
         answers: Vec<Answer>,
         scenario: Box<Scenario>,
@@ -88,7 +87,7 @@ pub const TOO_LONG: &str = "found runs that are too long to search, allowed: few
 
 /// Judges the scenario's policy without looking for a fix. If `stop` is raised, the result is incomplete.
 pub fn judge(scenario: &Scenario, stop: &AtomicBool) -> Advice {
-    let sweep = |is_forbidden| safety::sweep(&for_search(scenario), &bounds(scenario), is_forbidden, stop);
+    let sweep = |is_forbidden| safety::sweep(&RunSpec::of(for_search(scenario)), &bounds(scenario), is_forbidden, stop);
     // A duplicate or a false success is the more important counterexample, so look for one first.
     let mut now = sweep(is_unsafe);
     if now.wrong.is_none() && now.false_failures > 0 {
@@ -97,18 +96,11 @@ pub fn judge(scenario: &Scenario, stop: &AtomicBool) -> Advice {
     Advice { scenario: scenario.clone(), now, mend: Remedy::Unneeded, meanwhile: None }
 }
 
-/// Judges the scenario's policy and finds the smallest fix. If `stop` is raised, the result is incomplete.
+/// Judges the scenario's policy and checks the recipe for it. If `stop` is raised, the result is incomplete.
 pub fn advise(scenario: &Scenario, stop: &AtomicBool) -> Advice {
     let mut advice = judge(scenario, stop);
     if !advice.is_safe() {
-        advice.mend = remedy::find(scenario, stop);
-    }
-    if !advice.is_recommendation_safe() {
-        advice.meanwhile = if scenario.contract.stores_keys() {
-            remedy::least_harmful(scenario, stop)
-        } else {
-            Some(send_once::policy(scenario, stop))
-        };
+        (advice.mend, advice.meanwhile) = recipe::remedy(scenario, stop);
     }
     advice
 }
@@ -130,18 +122,16 @@ impl Advice {
     }
 
     fn failure(&self) -> Option<Failure> {
-        safety::failure_behind(&for_search(&self.scenario), &self.now)
+        safety::failure_behind(&RunSpec::of(for_search(&self.scenario)), &self.now)
     }
 
-    /// The best scenario the user can have today: the fix if it is entirely client-side, otherwise the policy of
-    /// [`Self::meanwhile`] against the unchanged service.
+    /// The best scenario that the user can have with today's service. It only comes close to the recipe, because this
+    /// type cannot hold a record or a key lifetime.
     pub fn recommended(&self) -> Scenario {
-        if self.sends_once() {
-            return for_search(&send_once::scenario(&self.scenario));
+        match self.mend {
+            Remedy::Unneeded => for_search(&self.scenario),
+            _ => recipe::as_released(&recipe::recommended_spec(self)),
         }
-        let (scenario, fix) = self.achievable();
-        let strategy = fix.map_or(&scenario.strategy, |fix| &fix.strategy);
-        Scenario { strategy: strategy.clone(), ..for_search(scenario) }
     }
 
     /// Whether the advice for today is to send once, because the service takes no keys.
@@ -149,27 +139,12 @@ impl Advice {
         self.meanwhile.is_some() && !self.scenario.contract.stores_keys()
     }
 
-    /// The steps that lead to [`Self::meanwhile`].
-    fn steps_for_today(&self) -> Vec<String> {
-        match &self.meanwhile {
-            Some(_) if self.sends_once() => send_once::steps(&self.scenario),
-            Some(fix) if fix.strategy.max_attempts.get() == 1 => changes::without_resending(&self.scenario, fix),
-            Some(fix) => changes(&self.scenario, fix),
-            None => Vec::new(),
+    /// The results of the recommended policy against today's service.
+    fn recommended_results(&self) -> &SweepResult {
+        match (&self.mend, &self.meanwhile) {
+            (Remedy::Policy(fix), _) | (_, Some(fix)) => &fix.swept,
+            _ => &self.now,
         }
-    }
-
-    fn achievable(&self) -> (&Scenario, Option<&Fix>) {
-        match &self.mend {
-            Remedy::Policy(fix) => (&self.scenario, Some(fix)),
-            Remedy::Answers { answers, scenario, mend: fix } if !needs_service_change(answers) => (scenario, Some(fix)),
-            _ => (&self.scenario, self.meanwhile.as_ref()),
-        }
-    }
-
-    /// Whether the recommended policy escalates under any plan.
-    fn escalates(&self) -> bool {
-        self.achievable().1.map_or(&self.now, |fix| &fix.swept).escalations > 0
     }
 
     /// Whether the recommended scenario is safe.

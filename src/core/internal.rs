@@ -9,7 +9,7 @@ pub use crate::verdict::caveat;
 
 pub mod advise {
     pub use crate::advise::questionnaire::is_relevant;
-    pub use crate::advise::send_once::recipe_condition;
+    pub use crate::advise::recipe::{recipe_condition, recommended_spec};
 }
 
 pub mod challenge {

@@ -1,4 +1,4 @@
-//! The changes of a fix as instructions, in the words of the recipe wherever it has them.
+//! The differences between two released policies as instructions, in the words of the recipe wherever it has them.
 
 use super::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
 use super::{Question, answered, questions};
@@ -37,15 +37,6 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     changes.extend(transport_change.map(str::to_owned));
     let known = Strategy { transport: fix.strategy.transport.clone(), ..explained };
     changes.extend(other_changes(scenario, &known, &fix.strategy));
-    changes
-}
-
-/// The changes of a fix that makes a single attempt, which must not tell anyone to resend.
-pub(super) fn without_resending(scenario: &Scenario, fix: &Fix) -> Vec<String> {
-    let mut changes = changes(scenario, fix);
-    for change in changes.iter_mut().filter(|change| **change == pin_the_key()) {
-        "Pin the key: save it and the first arguments before sending".clone_into(change);
-    }
     changes
 }
 

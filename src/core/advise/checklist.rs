@@ -1,29 +1,20 @@
 //! The checklist: the steps of the fix, then the precautions that apply to the recommended scenario.
 
-use super::{Advice, Answer, Remedy};
+use super::recipe::Recipe;
+use super::{Advice, Remedy};
 use crate::model::Scenario;
 use crate::model::contract::{InProgress, ReadPath, Repeat};
 use crate::model::strategy::{KeyPolicy, Verify};
 use crate::recipe;
 
 pub fn of(advice: &Advice) -> Vec<String> {
-    // The client's steps that are safe only after the service has changed are left out, because nobody should tick
-    // them off today.
-    let mut items = advice.steps_for_today();
-    match &advice.mend {
-        Remedy::Policy(fix) => items.extend(super::changes(&advice.scenario, fix)),
-        Remedy::Answers { answers, scenario, .. } if super::needs_service_change(answers) => {
-            let requests: Vec<Answer> = answers.iter().filter(|answer| answer.is_of_service()).cloned().collect();
-            items.extend(super::text::todo(&requests, scenario));
-        }
-        Remedy::Answers { answers, scenario, mend: fix } => {
-            items.extend(super::text::todo(answers, scenario));
-            items.extend(super::changes(scenario, fix));
-        }
-        Remedy::Unneeded | Remedy::None => {}
+    let recipe = Recipe::of(&advice.scenario);
+    let needs_fix = !matches!(advice.mend, Remedy::Unneeded);
+    let mut items = if needs_fix { recipe.steps } else { Vec::new() };
+    if let Remedy::Answers { answers, scenario, .. } = &advice.mend {
+        items.extend(super::text::todo(answers, scenario));
     }
-    let fix_pins_key = items.iter().any(|item| item.starts_with("Pin the key"));
-    items.extend(precautions(advice, fix_pins_key));
+    items.extend(precautions(advice, needs_fix && recipe.says_to_pin));
     items
 }
 
@@ -40,8 +31,7 @@ fn precautions(advice: &Advice, fix_pins_key: bool) -> Vec<String> {
     let may_repeat = sends_key && (repeats_key == Some(true) || (may_repeat && strategy.key != KeyPolicy::PerAttempt));
     let lag = contract.reads.lag;
     // Do not repeat advice on SDK retries that the fix already gives.
-    let fix_covers_sdk = advice.scenario.strategy.transport.is_some()
-        || matches!(&advice.mend, Remedy::Answers { answers, .. } if answers.iter().any(Answer::is_of_transport));
+    let fix_covers_sdk = advice.scenario.strategy.transport.is_some();
     let pin_first = if fix_pins_key {
         format!("{} Save the key and the arguments under that ID, before sending.", recipe::STEPS[0])
     } else {
@@ -90,7 +80,7 @@ fn precautions(advice: &Advice, fix_pins_key: bool) -> Vec<String> {
             "Pass the operation ID down from the caller, so that a restarted task gets the same key.",
         ),
         (
-            advice.escalates(),
+            advice.recommended_results().escalations > 0,
             if sends_key {
                 "Tell the person who decides what to look for: a charge of the same customer and amount since the first request, and its key."
             } else {

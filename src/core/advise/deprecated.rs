@@ -1,5 +1,6 @@
 //! Former names of public items, and a search that the program no longer uses.
 
+mod policy_search;
 pub mod prevent;
 
 use prevent::Prevention;

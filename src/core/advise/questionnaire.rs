@@ -120,11 +120,6 @@ impl Answer {
         self.set.get("contract").is_some()
     }
 
-    /// Whether this answer describes transport-level retries.
-    pub(super) fn is_of_transport(&self) -> bool {
-        self.set.pointer("/strategy/transport").is_some()
-    }
-
     /// Applies this answer. Fails if it contradicts the rest of the scenario.
     pub fn apply(&self, scenario: &Scenario) -> Result<Scenario, json::Errors> {
         answered(scenario, &[self])

@@ -1,14 +1,17 @@
 //! The wording of verdicts and fixes.
 
+use super::recipe::Recipe;
 use super::rewording::RewordedRetry;
-use super::{Advice, Answer, Remedy, bounds, changes, for_search, needs_service_change};
+use super::{Advice, Answer, Remedy, bounds, for_search};
+use crate::model::Scenario;
 use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::kind::words::words;
 use crate::model::number::{counted, thousands};
-use crate::model::strategy::{KeyPolicy, Verify};
-use crate::model::{Scenario, Strategy};
-use crate::search::fix::{Fix, SweepResult};
-use crate::search::safety::{self, Trigger};
+use crate::model::spec::{Pin, RunSpec};
+use crate::model::strategy::KeyPolicy;
+use crate::recipe;
+use crate::search::fix::SweepResult;
+use crate::search::safety;
 
 const REDELIVERY_REMAINS: &str =
     "A queue or a proxy can still deliver that one request twice. Only the service can prevent such a duplicate.";
@@ -30,7 +33,7 @@ impl Advice {
             format!("Simulated an agent crash and {} runs: {bounds}, or every attempt failing.", thousands(now.plans));
         match &now.wrong {
             Some((_, kind)) => {
-                let verdict = format!("Not safe: it can {}.", words(*kind).action);
+                let verdict = format!("Not safe: it can {}.", self.scenario.task.effect().reword(words(*kind).action));
                 let Some(failure) = self.failure() else { return vec![verdict, tried] };
                 // A hint is about a crash, and the number of runs with faults says nothing about that.
                 vec![verdict, format!("Example: {}.", failure.describe()), failure.hint().unwrap_or(tried)]
@@ -51,74 +54,53 @@ impl Advice {
 
     /// The fix as short lines. The first one sums it up, and each step starts with `- `, as in a Markdown list.
     pub fn fix_lines(&self) -> Vec<String> {
-        let needs = |changes: &[String]| format!("Your client needs {}:", counted(changes.len(), "change"));
-        match &self.mend {
-            Remedy::Unneeded => vec!["No changes are needed.".to_owned()],
-            Remedy::None => {
-                let none = "No safe policy was found, even with two other answers changed.".to_owned();
-                [self.lines_for_today(), vec![none]].concat()
-            }
-            Remedy::Policy(fix) => {
-                let changes = changes(&self.scenario, fix);
-                steps(&needs(&changes), changes, &self.scenario, fix)
-            }
-            Remedy::Answers { answers, scenario, mend: fix } if needs_service_change(answers) => {
-                [self.lines_for_today(), self.lines_for_service(answers, scenario, fix)].concat()
-            }
-            Remedy::Answers { answers, scenario, mend: fix } => {
-                let changes = [todo(answers, scenario), changes(scenario, fix)].concat();
-                steps(&needs(&changes), changes, scenario, fix)
-            }
+        if matches!(self.mend, Remedy::Unneeded) {
+            return vec!["No changes are needed.".to_owned()];
         }
-    }
+        let recipe = Recipe::of(&self.scenario);
+        let mut lines = self.client_lines(&recipe);
+        let results = self.recommended_results();
+        if results.is_right() {
+            lines.extend(evidence(&recipe.spec, results));
+            return lines;
+        }
 
-    /// What the client can do while the service is unchanged.
-    fn lines_for_today(&self) -> Vec<String> {
-        let Some(today) = &self.meanwhile else { return Vec::new() };
-        let heading = if self.sends_once() {
-            "If your service takes no keys, send once:"
-        } else {
-            "Your client can limit the damage today:"
-        };
-        steps(heading, self.steps_for_today(), &self.recommended(), today)
-    }
-
-    /// What to ask of the service, and the client's changes that are safe only afterwards.
-    fn lines_for_service(&self, answers: &[Answer], changed: &Scenario, fix: &Fix) -> Vec<String> {
-        let (requests, own): (Vec<Answer>, Vec<Answer>) = answers.iter().cloned().partition(Answer::is_of_service);
-        let mut lines = vec!["The remaining risk needs a change to the service:".to_owned()];
-        lines.extend(todo(&requests, changed).iter().map(|request| format!("- {request}")));
-
-        // By then, the client has today's policy. The answers in `own` cover its timeout and its restarts, and it need
-        // not turn the SDK's retries on again.
-        let today = self.meanwhile.as_ref().map_or(&changed.strategy, |today| &today.strategy);
-        let Strategy { crash, timeout, transport, on_unverified, .. } = fix.strategy.clone();
-        let transport = today.transport.clone().or(transport);
-        let on_unverified = if fix.strategy.verify == Verify::None { on_unverified } else { today.on_unverified };
-        let strategy = Strategy { timeout, on_unverified, transport, crash, ..today.clone() };
-        let by_then = Scenario { strategy, ..changed.clone() };
-        let later = [todo(&own, changed), changes(&by_then, fix)].concat();
-        lines.extend(steps("Only after that change to the service:", later, changed, fix));
+        lines.extend(remaining_failures(&recipe.spec, results));
+        lines.extend(results.baseline_problem().map(str::to_owned));
+        match &self.mend {
+            Remedy::Answers { answers, scenario, .. } => {
+                lines.push("Only the service can remove the remaining risk:".to_owned());
+                lines.extend(todo(answers, scenario).iter().map(|request| format!("- {request}")));
+                lines.extend(self.sends_once().then(|| format!("- Only after that: {}", recipe::SUMMARY)));
+            }
+            _ => lines.push("No change to the service's handling of keys removes that risk.".to_owned()),
+        }
         lines
+    }
+
+    /// A heading, and what the client has to change.
+    fn client_lines(&self, recipe: &Recipe) -> Vec<String> {
+        let steps = match &recipe.steps[..] {
+            // Only the record is left, which a released scenario cannot show.
+            [] if self.meanwhile.is_none() => &[recipe::SUMMARY.to_owned()],
+            [] => return vec!["Your client already follows the recipe.".to_owned()],
+            steps => steps,
+        };
+        let heading = if self.sends_once() {
+            "Your service takes no keys, so send once:".to_owned()
+        } else {
+            format!("Your client needs {}:", counted(steps.len(), "change"))
+        };
+        std::iter::once(heading).chain(steps.iter().map(|step| format!("- {step}"))).collect()
     }
 }
 
-fn steps(heading: &str, mut changes: Vec<String>, scenario: &Scenario, fix: &Fix) -> Vec<String> {
-    let outcomes = &fix.swept;
-    if changes.is_empty() {
-        changes.push("Keep the current policy".to_owned());
-    }
-    let mut lines = vec![heading.to_owned()];
-    lines.extend(changes.iter().map(|change| format!("- {}.", change.trim_end_matches('.'))));
-    let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
-    if outcomes.is_right() {
-        let Limits { not_tested, conditions } = Limits::of(&fixed);
-        lines.push(format!("{}{} {not_tested}", guarantee(outcomes), escalations(outcomes)));
-        lines.extend(conditions);
-    }
-    lines.extend(remaining_failures(&fixed, outcomes));
-    lines.extend(outcomes.baseline_problem().map(str::to_owned));
-    lines
+/// What was simulated, and what the result relies on.
+fn evidence(recipe: &RunSpec, results: &SweepResult) -> Vec<String> {
+    let included = if recipe.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
+    let counts = format!("That is safe in all {} simulated runs, with {included}.", thousands(results.plans));
+    let not_tested = format!("Not tested: {}.", recipe.untested(&bounds(recipe.plain())));
+    [counts + &escalations(results), not_tested].into_iter().chain(retention(recipe.nearest())).collect()
 }
 
 /// The sentences that accompany every claim that a policy is safe.
@@ -167,21 +149,18 @@ pub(super) fn guarantee(outcomes: &SweepResult) -> String {
 }
 
 /// How many plans a policy still fails under, with the smallest one.
-pub(super) fn remaining_failures(scenario: &Scenario, outcomes: &SweepResult) -> Option<String> {
-    let failure = safety::failure_behind(&for_search(scenario), outcomes)?;
+pub(super) fn remaining_failures(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
+    let failure = safety::failure_behind(run, outcomes)?;
     // An example would read as if sending once did not work.
     let is_copy = |call: &CallFault| matches!(call.request, RequestDelivery::Copied { .. });
     let is_redelivery = matches!(&failure.counterexample.plan.calls[..], [only] if is_copy(only));
-    if is_redelivery && !scenario.contract.stores_keys() && scenario.strategy.max_attempts.get() == 1 {
+    let sends_once = run.key().pin().is_some_and(Pin::sends_once) || run.nearest().strategy.max_attempts.get() == 1;
+    if is_redelivery && !run.nearest().contract.stores_keys() && sends_once {
         return Some(REDELIVERY_REMAINS.to_owned());
     }
 
-    let extent = match failure.trigger {
-        Trigger::Crash(_) => "after a crash".to_owned(),
-        _ => format!("in {} of {} simulated runs", thousands(outcomes.wrongs), thousands(outcomes.plans)),
-    };
     let harm = words(failure.counterexample.kind).action;
-    Some(format!("It still fails {extent}: it can {harm}. Example: {}.", failure.describe()))
+    Some(run.nearest().task.effect().reword(&format!("It can still {harm}. Example: {}.", failure.describe())))
 }
 
 /// The actions that make these answers true.

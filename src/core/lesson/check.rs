@@ -4,6 +4,8 @@ mod marks;
 mod question;
 mod staging;
 
+use super::presentation::hides_picture;
+
 use super::form::{Beat, ChapterOutline, Future, Outline, ScreenName};
 use super::limits::{self, Limit};
 use super::moment::Moment;
@@ -151,7 +153,7 @@ impl Resolver {
         }
     }
 
-    fn check_narration(&mut self, path: &str, sentences: &[Text]) {
+    fn check_narration(&mut self, path: &str, sentences: &[Text], limit: limits::Limit) {
         let path = format!("{path}.say");
         match sentences.len() {
             0 => return self.error(path, "found no sentences, allowed: one or two"),
@@ -163,14 +165,17 @@ impl Resolver {
                 return self.error(format!("{path}[{n}]"), "found no words, allowed: text");
             }
         }
-        self.check_text(path, &paragraph(sentences), limits::SAY);
+        self.check_text(path, &paragraph(sentences), limit);
     }
 
     fn beat(&mut self, path: &str, chapter: usize, outline: &ChapterOutline, beat: Beat) {
         let mut staging = self.staging(path, outline, &beat);
         match &beat.say {
             _ if beat.screen == ScreenName::Text => {}
-            Some(say) => self.check_narration(path, say),
+            Some(say) if beat.question.is_some() && hides_picture(&staging.page) => {
+                self.check_narration(path, say, limits::SAY_ALONE);
+            }
+            Some(say) => self.check_narration(path, say, limits::SAY),
             None if beat.screen.is_slide() || beat.headline.is_some() || beat.question.is_some() => {}
             None => self.error(format!("{path}.say"), "missing field; a page needs a headline or a sentence"),
         }

@@ -35,6 +35,8 @@ pub(super) const STEP: Limit = Limit { rows: 2, columns: 54 };
 pub(super) const CODE_PANE: Limit = Limit { rows: 8, columns: 54 };
 /// Code on a page of its own, at 80×24.
 pub(super) const CODE_PAGE: Limit = Limit { rows: 18, columns: 76 };
+/// The sentences of a question without a picture.
+pub(super) const SAY_ALONE: Limit = Limit { rows: 7, columns: 58 };
 
 /// The hard limit for any text. It bounds the cost of wrapping text on every frame.
 const CHARACTERS_MAX: usize = 2_000;

@@ -1,7 +1,7 @@
 //! Reads the parts of a page that its released types keep private.
 
 use super::staging::{Bar, Decision, Step};
-use crate::lesson::{BeatStaging, Code, Listing, Staging, Versus};
+use crate::lesson::{BeatStaging, Code, Listing, Pane, Staging, Versus};
 use crate::model::spec::RunSpec;
 use crate::model::wording::Wordings;
 use crate::model::{SimDuration, Task, Text};
@@ -20,6 +20,11 @@ pub fn decisions(page: &Staging) -> &[Decision] {
         Some(Code::Own(Listing { decisions, .. })) => decisions,
         _ => &[],
     }
+}
+
+/// Whether all three columns are hidden. A question then has no picture at all.
+pub fn hides_picture(page: &Staging) -> bool {
+    [Pane::Agent, Pane::Wire, Pane::Ledger].iter().all(|pane| page.hide.contains(pane))
 }
 
 /// The bar chart of a text slide. Empty if it has none.

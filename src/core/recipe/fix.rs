@@ -7,15 +7,15 @@
 //! For example, take a client that has a pinned key, but reports a timeout as "completed". Its fix is the one change
 //! `After a timeout, retry instead of reporting "completed".`
 
-mod client;
-mod service;
+pub(crate) mod client;
+pub(crate) mod service;
 
 use client::ClientChange;
 use service::ServiceChange;
 
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, Parts, Pin, RunSpec};
-use crate::model::{Scenario, SimDuration, Strategy, Text, Time};
+use crate::model::{SimDuration, Strategy, Text, Time};
 use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
 use crate::verdict::caveat;
 
@@ -47,15 +47,6 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     }
     let changes = with_service_changes(run, of_client(client::for_reliable_service(run)))?;
     Some(describe(run, &changes))
-}
-
-/// The scenario without the retries that would defeat sending once, and the sentences for those changes.
-pub(crate) fn ready_to_send_once(run: &Scenario) -> (Scenario, Vec<String>) {
-    let spec = RunSpec::of(run.clone());
-    let changes = client::beside_sending_once(&spec);
-    let sentences = changes.iter().map(|change| change.sentence(&spec)).collect();
-    let ready = spec.with(|parts| changes.iter().for_each(|change| change.apply(parts)));
-    (ready.plain().clone(), sentences)
 }
 
 fn of_client(changes: Vec<ClientChange>) -> Vec<Change> {

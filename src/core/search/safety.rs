@@ -13,7 +13,7 @@ use super::explore::{Counterexample, settled_at};
 use super::fix::{self, Fix, SweepResult, is_wrong};
 use super::{Bounds, FaultKind, Forbid};
 use crate::model::spec::{HasSpec, RunSpec};
-use crate::model::{AgentId, Fault, FaultPlan, Scenario, Text};
+use crate::model::{AgentId, Fault, FaultPlan, Scenario, Text, Time};
 use crate::trace::{OutcomeKind, Trace};
 
 /// The part of the check that a run belongs to.
@@ -56,10 +56,24 @@ impl Failure {
     /// What goes wrong in the run, as a clause.
     pub fn describe(&self) -> String {
         match self.trigger {
-            Trigger::Faults => self.counterexample.plan.describe(),
+            Trigger::Faults => self.describe_faults(),
             Trigger::Crash(agent) => crash::describe(&self.scenario, agent),
             Trigger::Exhaustion => exhaustion::describe(&self.counterexample.plan),
         }
+    }
+
+    /// The plan's faults, after the scenario's own crash and circumstances, which can be the whole cause.
+    fn describe_faults(&self) -> String {
+        let Counterexample { plan, at, .. } = &self.counterexample;
+        let crash = self.spec.plain().strategy.crash.as_ref().filter(|crash| Time::ZERO + crash.at <= *at);
+        let crash = crash.map(|crash| {
+            format!("the agent crashes after {} and restarts {} later", crash.at.human(), crash.resume_after.human())
+        });
+        let circumstances = self.spec.circumstances().iter().map(|one| one.describe(&self.scenario.task));
+        let faults = (!plan.is_empty() || !plan.pauses.is_empty()).then(|| plan.describe());
+
+        let causes: Vec<String> = crash.into_iter().chain(circumstances).chain(faults).collect();
+        if causes.is_empty() { "it needs no fault".to_owned() } else { causes.join("; ") }
     }
 
     /// For a crash: the state that the agent must save, and how to say so in a scenario file. `None` if no saved state
@@ -171,14 +185,14 @@ fn failure_of(trigger: Trigger, run: &Trace, forbid: &[Forbid]) -> Option<Failur
 
 /// The whole check, with the counts that rank policies.
 pub(crate) fn sweep(
-    scenario: &Scenario,
+    spec: &RunSpec,
     bounds: &Bounds,
     is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> SweepResult {
-    let mut swept = fix::sweep(scenario, bounds, is_forbidden, stop);
+    let mut swept = fix::run_plans(spec, bounds, is_forbidden, false, stop);
     if !stop.load(Ordering::Relaxed) {
-        ExtraRuns::of(&RunSpec::of(scenario.clone()), bounds).add_to(&mut swept, bounds, is_forbidden);
+        ExtraRuns::of(spec, bounds).add_to(&mut swept, bounds, is_forbidden);
     }
     swept
 }
@@ -206,14 +220,13 @@ pub(crate) fn safe_policies(
 ///
 /// That released field holds a fault plan, which cannot express a crash. If the plan alone does not give the outcome, the
 /// run is a crash.
-pub(crate) fn failure_behind(scenario: &Scenario, swept: &SweepResult) -> Option<Failure> {
+pub(crate) fn failure_behind(spec: &RunSpec, swept: &SweepResult) -> Option<Failure> {
     let (plan, kind) = swept.wrong.as_ref()?;
     let forbid = [Forbid::Kind(*kind)];
-    let spec = RunSpec::of(scenario.clone());
-    let run = under(&spec, plan.clone()).simulate().ok()?;
+    let run = under(spec, plan.clone()).simulate().ok()?;
     let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };
     failure_of(trigger, &run, &forbid).or_else(|| {
-        let crashes = crash::runs(&spec).ok()?;
+        let crashes = crash::runs(spec).ok()?;
         crashes.iter().find_map(|(agent, run)| failure_of(Trigger::Crash(*agent), run, &forbid))
     })
 }

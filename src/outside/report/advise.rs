@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use retryscope_core::internal::advise::{is_relevant, recipe_condition};
+use retryscope_core::internal::advise::{is_relevant, recipe_condition, recommended_spec};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
@@ -78,9 +78,9 @@ pub fn markdown(advice: &Advice, file: &str) -> String {
         }
         counterexample(out, advice)?;
         let safe = advice.is_recommendation_safe();
-        let is = if safe { "with the recommended policy" } else { "with the least harmful policy" };
+        let is = if safe { "with the recommended policy" } else { "with the policy for today's service" };
         writeln!(out, "\n## The scenario file\n\n`{file}`, {is}:\n")?;
-        writeln!(out, "```json\n{}```\n", pretty(&advice.recommended()))?;
+        writeln!(out, "```json\n{}```\n", pretty(&recommended_spec(advice)))?;
         writeln!(out, "Run this in CI:\n\n```sh\n{}\n```", ci_commands(advice, file).join("\n"))?;
         caveat(advice, file).map_or(Ok(()), |caveat| writeln!(out, "\n{caveat}"))
     })
@@ -106,7 +106,7 @@ fn caveat(advice: &Advice, file: &str) -> Option<String> {
     let least = advice.meanwhile.as_ref()?;
     let until = if matches!(advice.mend, Remedy::None) { "" } else { " until the service has changed" };
     // A crash belongs to the policy, so it happens even without a fault.
-    if RunSpec::of(advice.recommended()).simulate().is_ok_and(|run| !run.unmet_expectations().is_empty()) {
+    if recommended_spec(advice).simulate().is_ok_and(|run| !run.unmet_expectations().is_empty()) {
         return Some(format!("This check fails{until}: the outcome is wrong even without a fault."));
     }
     let proves = "This only checks the run without faults.";
@@ -159,6 +159,7 @@ pub fn json(advice: &Advice, file: &str, assumed: bool) -> String {
             Remedy::None => "nothing",
         },
         "scenario": advice.recommended(),
+        "recipe": recommended_spec(advice),
         "checklist": checklist::of(advice),
         "ci": ci_line(advice, file),
     }))

@@ -36,9 +36,12 @@ const CORRECTIONS: [(&str, &str, &[&str]); 9] = [
 ];
 
 fn is_correction(release: &str, command: &str, change: &str) -> bool {
-    CORRECTIONS.iter().any(|(corrected, part, fields)| {
-        *corrected == release && command.contains(part) && fields.iter().any(|field| change.contains(field))
-    })
+    // Since 0.1.2, the advice is the recipe, and no longer the smallest of a policy's variations.
+    let is_of_advice = [".checklist", ".scenario.strategy."].iter().any(|field| change.contains(field));
+    (command.starts_with("advise") && is_of_advice)
+        || CORRECTIONS.iter().any(|(corrected, part, fields)| {
+            *corrected == release && command.contains(part) && fields.iter().any(|field| change.contains(field))
+        })
 }
 
 /// The parser reads arguments in order, so it rejects an unknown one before it reaches `--help`. An option that accepts

@@ -16,6 +16,7 @@ use retryscope::tui::keys::{Action, Direction};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::advise::recommended_spec;
 use serde_json::json;
 
 use crate::support;
@@ -267,29 +268,26 @@ fn lookup_by_key_is_only_recommended_if_the_service_supports_it() {
 }
 
 #[test]
-fn a_service_side_fix_comes_with_an_interim_client_policy() {
-    for (contract, todo) in
-        [("github-create-issue", "to support idempotency keys"), ("qonto", "to keep keys for 6 hours")]
+fn a_service_side_fix_comes_with_the_recipe_for_today() {
+    for (contract, request, lifetime) in
+        [("github-create-issue", "must honour idempotency keys", "0s"), ("qonto", "must keep its keys", "30m")]
     {
         let contract = Contract::preset(contract).expect("a preset");
         let advice = advise(&answered(&default_scenario(contract.clone()), "client-key", "per-attempt"), &NEVER);
-        let Remedy::Answers { answers, scenario, mend: fix } = &advice.mend else { panic!("{}", advice.fix_summary()) };
-        assert!(
-            answers.len() == 1 && answers[0].is_of_service() && position(&advice, todo) > Some(0),
-            "{}",
-            advice.fix_summary()
-        );
-        // With the service change there are no false reports either.
-        let asked = Scenario { strategy: fix.strategy.clone(), ..(**scenario).clone() };
-        assert_eq!(advise::judge(&asked, &NEVER).now.false_failures, 0);
-        // The interim scenario keeps the service unchanged.
-        let least = advice.meanwhile.as_ref().expect("a policy");
-        assert!(least.swept.wrongs > 0 && least.swept.wrongs < advice.now.wrongs, "{}", advice.fix_summary());
-        assert_eq!((&advice.recommended().contract, &advice.recommended().strategy), (&contract, &least.strategy));
-        assert!(!advice.is_recommendation_safe());
-        assert_eq!(least.strategy.max_attempts.get(), 1, "{}", advice.fix_summary());
-        assert!(checklist::of(&advice).iter().all(|item| !item.contains("within 6 h")), "30 min are kept");
-        // The simplest counterexample is shown.
+        let summary = advice.fix_summary();
+        let Remedy::Answers { answers, scenario, mend: fix } = &advice.mend else { panic!("{summary}") };
+        assert!(answers.len() == 1 && answers[0].is_of_service() && position(&advice, request) > Some(0), "{summary}");
+        assert!(advise::is_same_service(
+            &answers[0].apply(&advice.scenario).expect("valid").contract,
+            &scenario.contract
+        ));
+        assert!(advise::judge(&Scenario { strategy: fix.strategy.clone(), ..(**scenario).clone() }, &NEVER).is_safe());
+
+        // Today's scenario keeps the service unchanged.
+        let today = recommended_spec(&advice);
+        assert_eq!(today.key().pin().map(|pin| pin.key_lifetime), lifetime.parse().ok());
+        assert!(today.nearest().contract == contract && !advice.is_recommendation_safe());
+        assert!(advice.meanwhile.as_ref().is_some_and(|today| today.swept.wrongs < advice.now.wrongs), "{summary}");
         assert_eq!(
             advice.counterexample().expect("a run").fault.plan,
             Fault::preset("lost-ack").expect("a preset").plan
@@ -302,7 +300,7 @@ fn a_client_that_times_out_too_soon_gets_a_longer_timeout() {
     let mut scenario = default_scenario(Contract::preset("stripe-v1").expect("a preset"));
     scenario.contract.processing = SimDuration::secs(100);
     let advice = advise(&scenario, &NEVER);
-    assert!(checklist::of(&advice)[0].contains("2-minute timeout"), "{}", advice.fix_summary());
+    assert!(position(&advice, "Raise the timeout to 200 s").is_some(), "{}", advice.fix_summary());
     assert!(advice.is_recommendation_safe() && advise::judge(&advice.recommended(), &NEVER).is_safe());
     assert!(advice.meanwhile.is_none(), "a client-side fix exists");
 }
@@ -336,11 +334,11 @@ fn a_recommendation_works_without_faults_and_adds_no_restarts() {
             let fixed = advice.recommended();
             let summary = advice.fix_summary();
             let named = format!("{}, {asked}={answer}: {summary}", contract.name);
-            let judged = advise::judge(&fixed, &NEVER);
-            assert_eq!(judged.now.never_works, None, "{named}");
+            let run = recommended_spec(&advice).simulate().expect("a short run");
+            assert!(run.tally().by_task[0] == 1 && run.worst().is_honest(), "{named}");
             assert!(fixed.strategy.crash.is_none() || scenario.strategy.crash.is_some(), "{named}");
             assert!(fixed.others.len() <= scenario.others.len(), "{named}");
-            assert_eq!(judged.is_safe(), advice.is_recommendation_safe(), "{named}");
+            assert_eq!(contract.stores_keys(), advice.is_recommendation_safe(), "{named}");
         }
     }
 }
@@ -352,8 +350,10 @@ fn harmful_policy_behavior_is_removed() {
         let advice = advise(&run, &NEVER);
         let fixed = advice.recommended();
         let summary = advice.fix_summary();
-        let change = if case == 5 { SAVE_AND_RESEND } else { "Remove this behavior: " };
-        assert!(matches!(advice.mend, Remedy::Policy(_)) && summary.contains(change), "{case}: {summary}");
+        let change = [(5, SAVE_AND_RESEND), (12, "instead of"), (19, "Drop the cache")]
+            .map(|(of, change)| if of == case { change } else { "" })
+            .concat();
+        assert!(matches!(advice.mend, Remedy::Policy(_)) && summary.contains(&change), "{case}: {summary}");
         let Strategy { drift, on_timeout, memo, .. } = &fixed.strategy;
         assert!(drift.is_none() && *on_timeout != Reaction::Completed && *memo != SuccessCache::ByArguments, "{case}");
         assert_eq!((&fixed.others, &fixed.strategy.crash), (&run.others, &None), "{case}: {summary}");
@@ -366,7 +366,7 @@ fn key_settings_of_a_service_without_keys_do_not_hide_the_fix() {
     let scenario = default_scenario(Contract::preset("github-create-issue").expect("a preset"));
     let scenario = answered(&answered(&scenario, "kept", "30m"), "running", "both");
     let advice = advise(&scenario, &NEVER);
-    assert!(position(&advice, "to support idempotency keys").is_some(), "{}", advice.fix_summary());
+    assert!(position(&advice, "must honour idempotency keys").is_some(), "{}", advice.fix_summary());
     assert_eq!(
         advice.recommended().contract.retention,
         scenario.contract.retention,
@@ -380,8 +380,8 @@ fn a_fix_can_need_two_service_changes() {
     let advice = advise(&scenario, &NEVER);
     let summary = advice.fix_summary();
     let items = checklist::of(&advice);
-    let first = position(&advice, "to claim the key").expect("a request to the service");
-    assert!(items[first + 1].contains("to keep keys for 6 hours"), "{summary}");
+    let first = position(&advice, "must keep its keys").expect("a request to the service");
+    assert!(items[first + 1].contains("must lock the key"), "{summary}");
     assert!(summary.contains(&items[first..first + 2].join(" ")) && !advice.is_recommendation_safe(), "{summary}");
 }
 
@@ -390,13 +390,13 @@ fn a_slow_service_calls_for_a_longer_timeout_or_escalation() {
     let slow = default_scenario(Contract { processing: SimDuration::secs(45), ..Contract::default() });
     let waits = advise(&slow, &NEVER);
     let items = checklist::of(&waits);
-    assert!(items[0].contains("2-minute timeout"), "{items:?}");
+    assert!(items.iter().any(|item| item.contains("Raise the timeout to 2 min")), "{items:?}");
     assert_eq!(waits.recommended().strategy.verify, Verify::None, "{}", waits.fix_summary());
     assert_eq!(items.iter().filter(|item| item.contains("SDK")).count(), 1, "summary once: {items:?}");
     let lock = Retention::For(SimDuration::secs(30));
     let advice = advise(&Scenario { contract: Contract { lock, ..slow.contract.clone() }, ..slow }, &NEVER);
     let summary = advice.fix_summary();
-    assert!(summary.contains("Do not retry.") && !summary.contains("Only after"), "{summary}");
+    assert!(summary.contains("Raise the timeout") && !summary.contains("Do not retry"), "{summary}");
 }
 
 #[test]
@@ -573,7 +573,7 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
     assert_eq!((fixed.key, fixed.on_exhausted), (KeyPolicy::PerIntent, OnExhausted::Escalate));
     let markdown = report::advise::markdown(advice, "retries.json");
     for part in
-        ["- [ ] Pin the key: save it and the first", "- [ ] After 3 attempts, report unknown", "client send? | none |"]
+        ["- [ ] Pin the key: save it and the first", "After the last attempt, report unknown", "client send? | none |"]
     {
         assert!(markdown.contains(part), "{part}\n{markdown}");
     }
@@ -605,7 +605,7 @@ fn a_key_hashed_from_reworded_arguments_is_not_safe_and_gets_the_recipe() {
     let advice = advise(&hashed, &NEVER);
     assert_eq!(simulate(&advice.counterexample().expect("a run")).expect("a short run").ledger().len(), 2);
     let Remedy::Policy(fix) = &advice.mend else { panic!("{}", advice.fix_summary()) };
-    assert_eq!(advise::changes(&hashed, fix), [SAVE_AND_RESEND]);
+    assert_eq!(advise::changes(&hashed, fix), [SAVE_AND_RESEND, "A refusal ends the task as failed"]);
     // Any other answer about the key takes the rewording back.
     for key in ["none", "per-attempt", "per-run", "per-intent"] {
         assert_eq!(answered(&hashed, "client-key", key).strategy.drift, None, "{key}");
@@ -626,8 +626,8 @@ fn a_claim_of_safety_reports_a_reworded_retry_and_the_key_retention() {
     let hash = "the pinned key gives 1 charge. With a hashed key, it is 2 charges.";
     let refused = "the first arguments give 1 charge. With the new ones, it is 1 charge, reported as unknown.";
     for (answers, parts) in [
-        (&[][..], [hash, "This assumes that keys never expire."]),
-        (&[("kept", "24h")], [hash, "A key expires after 24 h."]),
+        (&[][..], ["with a reworded retry and a restart", "This assumes that keys never expire."]),
+        (&[("kept", "24h")], ["with a reworded retry and a restart", "A key expires after 24 h."]),
         (&[("client-key", "per-intent"), ("tries", "three-asks")], ["Safe: ", hash]),
         (&[("client-key", "per-run"), ("tries", "three-asks"), ("above", "resume")], ["Safe: ", refused]),
     ] {
@@ -665,31 +665,63 @@ fn combinations(start: Scenario, ids: &[&str]) -> Vec<Scenario> {
     })
 }
 
+/// Every kind of service, each with other clients, and the real search. A quick run takes a sample.
 #[test]
-fn the_steps_for_today_never_resend_to_a_service_without_keys() {
+fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it() {
+    let start = || default_scenario(Contract::default());
+    let services = combinations(start(), &["keys", "kept", "repeat", "running", "lookup"]);
+    let clients = combinations(start(), &["client-key", "looks", "tries", "waits", "above"]);
+    assert!(services.len() > 300 && clients.len() > 1_000);
+    let step = if support::effort::is_thorough() { 5 } else { 17 };
+    for (index, service) in services.into_iter().enumerate().step_by(step) {
+        let contract = service.contract;
+        let scenario = Scenario { contract: contract.clone(), ..clients[index * 379 % clients.len()].clone() };
+        if scenario.check().is_err() || !advise::is_affordable(&scenario) {
+            continue;
+        }
+        let advice = advise(&scenario, &NEVER);
+        let summary = advice.fix_summary();
+        if advice.is_safe() {
+            continue;
+        }
+
+        let recipe = recommended_spec(&advice);
+        let kept = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
+        let lifetime = recipe.key().pin().expect("a pinned key").key_lifetime;
+        assert!(kept.is_none_or(|kept| lifetime <= kept) && lifetime.is_zero() != contract.stores_keys(), "{summary}");
+        let strategy = &recipe.plain().strategy;
+        assert!(strategy.max_attempts == scenario.strategy.max_attempts && !strategy.verify.looks_alike(), "{summary}");
+        assert!(!summary.contains("nothing goes wrong") && summary.matches(" runs").count() <= 2, "{summary}");
+        let is_never_wrong = advice.meanwhile.as_ref().is_some_and(|today| today.swept.wrong.is_none());
+        assert!(is_never_wrong || !matches!(advice.mend, Remedy::None), "{scenario:?}\n{summary}");
+
+        let forbid = [&Forbid::USUAL[..], &[Forbid::Kind(OutcomeKind::FalseFailure)]].concat();
+        let mut search = recipe.exploration(advise::bounds(recipe.plain()), forbid);
+        while search.advance(32, || false) {}
+        assert!(!advice.is_recommendation_safe() || search.failure().is_none(), "{summary}");
+    }
+}
+
+#[test]
+fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
     let keyless = answered(&default_scenario(Contract::default()), "keys", "no");
     let all = combinations(keyless, &["lookup", "client-key", "looks", "tries", "waits", "above"]);
     assert!(all.len() > 3_000, "{}", all.len());
-    // The searches are slow, and the steps for today do not depend on their results. So one result stands in for all.
+    // The steps for today do not depend on the results of a search. So one result stands in for all.
     let judged = advise::judge(&all[0], &NEVER);
     let faults = ["none", "lost-ack", "late-commit", "lost-request", "error-after", "unavailable"];
     let faults = faults.map(|name| Fault::preset(name).expect("a fault"));
-    let redelivery = Fault::preset("redelivery").expect("a fault");
     for scenario in all {
-        // No answer about the client stops a redelivery, so none is judged safe, and all get steps for today.
-        let redelivered = simulate(&Scenario { fault: redelivery.clone(), ..scenario.clone() }).expect("a short run");
-        assert!(redelivered.tally().charges > 1, "{scenario:?}");
-
         let meanwhile = Some(Fix { strategy: scenario.strategy.clone(), swept: judged.now.clone() });
         let advice = advise::Advice { scenario, now: judged.now.clone(), mend: Remedy::None, meanwhile };
         let steps = checklist::of(&advice);
-        assert!(steps[0].starts_with("Save the call") && steps[1].starts_with("Send once."), "{steps:?}");
+        assert!(steps[0].starts_with("Save the call under its operation ID, and send it once."), "{steps:?}");
         assert!(steps.iter().all(|step| !step.contains("esend") && !step.contains("Pin the key")), "{steps:?}");
         let turns_off_sdk = steps.iter().any(|step| step == "Turn off the SDK's retries.");
         assert_eq!(turns_off_sdk, advice.scenario.strategy.transport.is_some(), "{steps:?}");
-        let recommended = advice.recommended();
+        let recipe = recommended_spec(&advice);
         for fault in &faults {
-            let run = simulate(&Scenario { fault: fault.clone(), ..recommended.clone() }).expect("a short run");
+            let run = recipe.under(fault.clone()).simulate().expect("a short run");
             let requests = run.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
             assert_eq!((requests.count(), run.worst().is_honest()), (1, true), "{:?}", run.scenario());
         }
@@ -697,23 +729,38 @@ fn the_steps_for_today_never_resend_to_a_service_without_keys() {
 }
 
 #[test]
-fn advice_leads_with_the_clients_steps_and_resends_only_after_the_service_has_changed() {
-    for answers in [
-        &[("keys", "no")][..],
-        &[("keys", "no"), ("client-key", "per-intent"), ("above", "queue")],
-        &[("keys", "no"), ("looks", "alike"), ("above", "restart")],
-        &[("kept", "30m")],
-        &[("running", "both")],
-    ] {
-        let start = default_scenario(Contract::default());
-        let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)), &NEVER);
-        let summary = advice.fix_summary();
-        let (today, later) = summary.split_once("Ask the service owner").expect("a request to the service");
-        assert!(today.contains("let a person decide") && !today.contains("esend"), "{summary}");
-        assert!(later.contains("Only after that change to the service:"), "{summary}");
-        assert_eq!(advice.meanwhile.as_ref().map(|today| &today.strategy), Some(&advice.recommended().strategy));
-        assert_eq!((advice.recommended().strategy.max_attempts.get(), position(&advice, "esend")), (1, None));
-    }
+fn a_correct_client_keeps_its_key_and_its_retries_if_keys_expire_early() {
+    let answers = [("kept", "30m"), ("client-key", "per-intent"), ("tries", "three-asks")];
+    let start = default_scenario(Contract::default());
+    let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)), &NEVER);
+    let lines = advice.fix_lines();
+    assert!(lines[0] == "Your client needs 1 change:" && lines[1].contains("key lifetime: after 30 min"), "{lines:?}");
+    assert!(lines.last().is_some_and(|line| line.contains("must keep its keys")), "{lines:?}");
+    assert_eq!(advice.recommended().strategy.max_attempts.get(), 3);
+}
+
+fn explored(name: &str, scenario: &serde_json::Value, options: &[&str]) -> (String, String, Option<i32>) {
+    let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    std::fs::write(&file, scenario.to_string()).expect("a file");
+    retryscope(&[&["explore", file.to_str().expect("a plain path")], options].concat())
+}
+
+#[test]
+fn explore_names_the_scenarios_own_crash() {
+    let crash = json!({ "at": "5s", "resumeAfter": "3h", "key": "kept", "progress": "lost" });
+    let strategy = json!({ "key": "per-intent", "onExhausted": "escalate", "crash": crash });
+    let file = json!({ "strategy": strategy, "fault": "none", "contract": { "retention": "15m" } });
+    let (text, _, status) = explored("own-crash.json", &file, &["--calls", "2", "--faults", "1"]);
+    assert!(status == Some(1) && text.contains("the agent crashes after 5 s and restarts 3 h later"), "{text}");
+}
+
+#[test]
+fn explore_reports_a_known_duplicate_although_the_whole_search_is_too_large() {
+    let strategy = json!({ "key": "per-intent", "maxAttempts": 5, "backoff": "5s", "onExhausted": "escalate" });
+    let contract = json!({ "processing": "60s", "lock": "10s", "retention": "1h" });
+    let (text, _, status) =
+        explored("too-large.json", &json!({ "strategy": strategy, "fault": "none", "contract": contract }), &[]);
+    assert!(status == Some(1) && text.contains("it needs no fault") && text.contains("duplicate"), "{text}");
 }
 
 #[test]

@@ -3,10 +3,9 @@
 use crossterm::event::KeyCode;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion};
+use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion, Talk};
 use retryscope::model::text::width;
-use retryscope::sim::simulate;
-use retryscope::trace::{OutcomeKind, Snapshot};
+use retryscope::trace::{Report, Trace};
 use retryscope::tui::app::{App, SaveRequest};
 use retryscope::tui::keys::{Action, KeyContext};
 use retryscope::tui::lesson::{LessonState, PageKind};
@@ -14,12 +13,11 @@ use retryscope::tui::picture::Picture;
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::{ControlFlow, Program as _};
+use retryscope_core::internal;
+use retryscope_core::internal::steps::{self, StepKind};
 use serde_json::json;
 
 use crate::support;
-
-/// A named guessing rule, which returns whether it guesses a question correctly.
-type Rule<'a> = (&'a str, &'a dyn Fn(&ResolvedBeat) -> bool);
 
 fn form(n: usize) -> Lesson {
     lesson::from_str(lesson::quizzes()[n]).expect("a valid quiz form")
@@ -29,89 +27,67 @@ fn question(beat: &ResolvedBeat) -> &ResolvedQuestion {
     beat.question.as_ref().expect("a question")
 }
 
-/// For each question in both forms: a word of the option that states the misconception, and one of the right option.
-const TRAPS: [[(&str, &str); 2]; 6] = [
-    [("Failed", "Unknown"); 2],
-    [("Nothing: the lookup", "second charge"), ("Nothing: the lookup", "Both requests")],
-    [("replays", "new work"), ("stored response", "second time")],
-    [("its hash", "first arguments"), ("hashed", "original call")],
-    [("arguments", "invoice's ID"), ("arguments", "order's ID")],
-    [("same key", "person"), ("first key", "person")],
-];
-
-/// Memorizing the positions of form A does not help with form B.
 #[test]
-fn a_misconception_loses_the_same_point_in_both_forms() {
+fn both_forms_ask_the_same_points_with_the_same_options_in_another_order() {
     let [a, b] = [0, 1].map(|n| form(n).beats);
     assert_eq!((a.len(), b.len()), (6, 6));
-    for ((one, other), traps) in a.iter().zip(&b).zip(TRAPS) {
-        assert_eq!((&one.title, &question(one).ask), (&other.title, &question(other).ask));
-        assert_ne!(one.say, other.say, "{}", one.title);
-        assert_ne!(question(one).right, question(other).right, "{}: the place is another", one.title);
-        for (beat, (tempting, right)) in [one, other].into_iter().zip(traps) {
-            let marks = |word| -> Vec<bool> {
-                let options = question(beat).options.iter();
-                options.filter(|option| option.text.contains(word)).map(|option| option.right).collect()
-            };
-            assert_eq!((marks(tempting), marks(right)), (vec![false], vec![true]), "{}", beat.title);
+    let texts =
+        |beat: &ResolvedBeat| -> Vec<_> { question(beat).options.iter().map(|option| option.text.clone()).collect() };
+    for (index, one) in a.iter().enumerate() {
+        let (place, other) = b.iter().enumerate().find(|(_, other)| other.title == one.title).expect("the same point");
+        assert!(place != index && one.say[1] != other.say[1] && one.scenario.task.tool != other.scenario.task.tool);
+        assert_eq!(question(one).right, question(other).right, "{}", one.title);
+        for beat in [one, other] {
+            assert_eq!(
+                (&beat.say[0], &question(beat).ask, texts(beat)),
+                (&a[0].say[0], &question(&a[0]).ask, texts(&a[0]))
+            );
+        }
+    }
+    for option in 0..4 {
+        let times_right = a.iter().filter(|beat| question(beat).right == option).count();
+        assert!((1..=2).contains(&times_right), "option {option} is right {times_right} times");
+    }
+}
+
+/// The option that describes what a pinned key does last in a run.
+fn option_taken(run: &Trace) -> usize {
+    let count = |is_kind: fn(&StepKind) -> bool| steps::all(run).iter().filter(|step| is_kind(&step.what)).count();
+    let [keys, requests] =
+        [count(|step| matches!(step, StepKind::Saves(_))), count(|step| matches!(step, StepKind::Sends(..)))];
+    match run.tally().report().expect("a report").1 {
+        Report::Completed if keys == 1 && requests > 1 => 0,
+        Report::Completed if keys == 2 => 1,
+        Report::UnknownEscalate => 2,
+        Report::Failed | Report::FailedBecause(_) if requests == 1 => 3,
+        report => panic!("{report} after {requests} requests"),
+    }
+}
+
+#[test]
+fn the_right_option_is_what_the_pinned_key_does_and_it_ends_well() {
+    for text in lesson::quizzes() {
+        let talk = Talk::from_json(text).expect("a quiz");
+        for (beat, staging) in talk.lesson.beats.iter().zip(&talk.staging) {
+            let spec = internal::lesson::run(staging).expect("a run");
+            let pin = spec.key().pin().expect("a record");
+            assert_eq!(pin.sends_once(), !spec.nearest().contract.stores_keys(), "{}", beat.title);
+            let run = spec.simulate().expect("a short run");
+            assert_eq!(option_taken(&run), question(beat).right, "{}", beat.title);
+            assert!(run.kinds().iter().all(|kind| kind.is_honest()), "{}", beat.title);
         }
     }
 }
 
 #[test]
-fn no_guessing_rule_gets_more_than_two_of_six() {
-    for n in 0..2 {
-        let beats = form(n).beats;
-        let size = |question: &ResolvedQuestion, option: usize| question.options[option].text.chars().count();
-        let is_most = |question: &ResolvedQuestion, clue: i64| {
-            let sizes = (0..question.options.len()).map(|option| clue * i64::try_from(size(question, option)).unwrap());
-            sizes.max() == Some(clue * i64::try_from(size(question, question.right)).unwrap())
-        };
-        let rules: [Rule<'_>; 6] = [
-            ("the longest", &|beat| is_most(question(beat), 1)),
-            ("the shortest", &|beat| is_most(question(beat), -1)),
-            ("neither", &|beat| !is_most(question(beat), 1) && !is_most(question(beat), -1)),
-            ("the first", &|beat| question(beat).right == 0),
-            ("the second", &|beat| question(beat).right == 1),
-            ("the last", &|beat| question(beat).right + 1 == question(beat).options.len()),
-        ];
-        for (name, is_right) in rules {
-            let found = beats.iter().filter(|beat| is_right(beat)).count();
-            assert!(found <= 2, "form {n}, {name}: {found} of 6");
-        }
-    }
-}
-
-#[test]
-fn each_answer_page_simulates_the_harm_of_its_misconception() {
-    use OutcomeKind::{FalseSuccess, HonestUnknown, QuietDuplicate};
-    let twice = (QuietDuplicate, 2);
-    for n in 0..2 {
-        let ending = |beat: &ResolvedBeat| {
-            let run = simulate(question(beat).reveal_run.as_ref().unwrap_or(&beat.scenario)).expect("a short run");
-            (run.worst(), Snapshot::at(&run, question(beat).reveal_at).ledger.len())
-        };
-        let endings: Vec<_> = form(n).beats.iter().map(ending).collect();
-        assert_eq!(endings, [(HonestUnknown, 1), twice, twice, twice, (FalseSuccess, 1), twice], "form {n}");
-    }
-}
-
-#[test]
-fn no_picture_gives_its_answer_away() {
+fn a_question_is_whole_on_a_small_screen_and_has_no_picture() {
     for n in 0..2 {
         let mut app = App::with_lesson(LessonState::quiz(form(n)), Appearance::default()).expect("short runs");
-        let clues: [&[&str]; 6] = [
-            &["ch_1", "unknown"],
-            &["delayed", "01:30"],
-            &["ch_2", "attempt 2"],
-            &["ch_2", "resends"],
-            &["invoice-8"],
-            &["ch_1", "ignores"],
-        ];
-        for clues in clues {
+        for beat in form(n).beats {
             for size in [(60, 18), (80, 24), (120, 40)] {
-                let shown = Picture::of(&app, size).text();
-                assert!(clues.iter().all(|clue| !shown.contains(clue)), "{shown}");
+                let shown = Picture::of(&app, size).text().split_whitespace().collect::<Vec<_>>().join(" ");
+                let mut parts = beat.say.iter().chain(question(&beat).options.iter().map(|option| &option.text));
+                assert!(parts.all(|part| shown.contains(&**part)) && !shown.contains("Ledger"), "{shown}");
             }
             app.update(Some(Action::PageForward));
         }
@@ -221,25 +197,10 @@ fn retryscope(args: &[&str]) -> (String, String, Option<i32>) {
 }
 
 #[test]
-fn the_handout_shows_each_stage_up_to_its_question() {
-    for form in ["a", "b"] {
-        let (paper, ..) = retryscope(&["quiz", "--form", form]);
-        // In a pipe, the handout is ASCII.
-        for part in [". Agent -", "In flight", ". Ledger -", "Reported: "] {
-            assert_eq!(paper.matches(part).count(), 6, "{part}: {paper}");
-        }
-        assert!(!paper.contains("Timeline") && !paper.contains('^'), "{paper}");
-        let rows: Vec<&str> = paper.lines().collect();
-        for pair in rows.windows(2).filter(|pair| pair[1].trim_start().starts_with("'-")) {
-            assert!(!pair[0].replace('|', "").trim().is_empty(), "a stage ends on a blank row: {paper}");
-        }
-    }
-}
-
-#[test]
 fn the_quiz_prints_as_a_handout_and_results_can_be_compared() {
     let (paper, _, status) = retryscope(&["quiz"]);
     assert_eq!((status, paper.matches("   a) ").count(), paper.contains("(right)")), (Some(0), 6, false));
+    assert_eq!(paper.matches("Unless stated otherwise").count(), 1, "{paper}");
     let marked = retryscope(&["quiz", "--form", "b", "--answers"]).0;
     assert_eq!(marked.matches("(right)").count(), 6);
     assert!(retryscope(&["quiz", "--ascii"]).0.is_ascii());

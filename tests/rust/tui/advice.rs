@@ -22,7 +22,7 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
     }
     for size in SIZES {
         let shown = flat(&mut app, size);
-        for part in [recipe::SUMMARY, "simulated reworded retry", "keys never expire", "Not tested:"] {
+        for part in [recipe::SUMMARY, "a reworded retry and a restart", "keys never expire", "Not tested:"] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
         assert_eq!(shown.contains("def once("), size.1 >= 24, "{shown}");
@@ -73,9 +73,9 @@ fn a_service_without_keys_gets_no_question_about_keys_and_is_told_to_send_once()
     press(&mut app, "Enter Enter Enter");
     for size in SIZES {
         let shown = flat(&mut app, size);
-        let today = shown.split("Only after that change to the service").next().expect("a first part");
+        let today = shown.split("Only after that").next().expect("a first part");
         assert!(
-            today.contains("takes no keys, send once") && today.contains("operation ID") && !today.contains("esend"),
+            today.contains("takes no keys, so send once") && today.contains("operation ID") && !today.contains("esend"),
             "{shown}"
         );
     }

@@ -4,8 +4,10 @@
 
 use std::sync::atomic::AtomicBool;
 
+use super::policy_search;
 use crate::advise::text::{guarantee, remaining_failures, todo};
-use crate::advise::{Remedy, advise, bounds, changes, for_search, is_affordable};
+use crate::advise::{Remedy, bounds, changes, for_search, is_affordable};
+use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario};
 use crate::search::fix::{Fix, SweepResult, all_right, is_unsafe, is_wrong};
 use crate::search::{Bounds, safety};
@@ -22,7 +24,7 @@ pub struct Prevention {
     pub swept: SweepResult,
 }
 
-/// The smallest policy change that prevents this kind of outcome under every plan. Falls back to [`advise`]. Only
+/// The smallest policy change that prevents this kind of outcome under every plan. Otherwise it changes other answers too. Only
 /// returns a change that fixes this particular run.
 #[deprecated(note = "use `advise`")]
 pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
@@ -55,13 +57,12 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     if policy.is_some() || !is_affordable {
         return policy;
     }
-    let advice = advise(run, stop);
-    let advised = match advice.mend {
+    let advised = match policy_search::find(run, stop) {
         Remedy::Policy(fix) => try_fix(run, fix, Vec::new()),
         Remedy::Answers { answers, scenario, mend: fix } => try_fix(&scenario, fix, todo(&answers, &scenario)),
         Remedy::Unneeded | Remedy::None => None,
     };
-    advised.or_else(|| try_fix(run, advice.meanwhile?, Vec::new()))
+    advised.or_else(|| try_fix(run, policy_search::least_harmful(run, stop)?, Vec::new()))
 }
 
 impl Prevention {
@@ -79,7 +80,10 @@ impl Prevention {
             _ => " and is reported as failed",
         };
         let ends = scenario.task.effect().counted_each(&self.run.tally().charged_each(scenario));
-        let holds = match (remaining_failures(scenario, &self.swept), self.swept.baseline_problem()) {
+        let holds = match (
+            remaining_failures(&RunSpec::of(for_search(scenario)), &self.swept),
+            self.swept.baseline_problem(),
+        ) {
             (Some(fails), _) => fails,
             _ if self.is_safe() => guarantee(&self.swept),
             (None, idle) => {

@@ -15,7 +15,7 @@ impl Resolver {
     pub(super) fn check_question(&mut self, path: &str, question: &Question) {
         self.check_text(format!("{path}.ask"), &question.ask, limits::ASK);
         match &question.reveal.say {
-            Some(say) => self.check_narration(&format!("{path}.reveal"), say),
+            Some(say) => self.check_narration(&format!("{path}.reveal"), say, limits::SAY),
             None if question.reveal.headline.is_some() => {}
             None => self.error(format!("{path}.reveal.say"), "missing field; a page needs a headline or a sentence"),
         }

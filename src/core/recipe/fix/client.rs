@@ -7,7 +7,7 @@ use crate::model::{SimDuration, Strategy};
 use crate::recipe;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ClientChange {
+pub(crate) enum ClientChange {
     PinKey,
     /// Pins the key with a lifetime of zero.
     SendOnce,
@@ -33,7 +33,7 @@ pub(super) enum ClientChange {
 }
 
 /// The parts of the recipe that any agent lacks, for the service as it is.
-pub(super) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
+pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     let contract = &run.nearest().contract;
     if contract.stores_keys() { with_keys(run, contract.retention.limit()) } else { sending_once(run) }
 }
@@ -66,7 +66,7 @@ pub(super) fn sending_once(run: &RunSpec) -> Vec<ClientChange> {
 }
 
 /// The changes without which a client that sends once could still repeat a request, or report falsely.
-pub(super) fn beside_sending_once(run: &RunSpec) -> Vec<ClientChange> {
+fn beside_sending_once(run: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{DropLookupByKey, EscalateFailedLookup, TurnOffSdk};
     let mut changes = vec![TurnOffSdk, DropLookupByKey];
     changes.extend(honest_reports(Reaction::Escalate).into_iter().filter(|change| *change != EscalateFailedLookup));
@@ -100,7 +100,7 @@ fn strategies(run: &RunSpec) -> impl Iterator<Item = &Strategy> {
 }
 
 /// Whether each agent sends the same key with every attempt, with or without a record.
-pub(super) fn has_keys(run: &RunSpec) -> bool {
+pub(crate) fn has_keys(run: &RunSpec) -> bool {
     strategies(run).all(|strategy| strategy.key == KeyPolicy::PerIntent && !is_hashed(strategy))
 }
 
@@ -117,7 +117,7 @@ const fn unsettled(strategy: &mut Strategy) -> [(&'static str, &mut Reaction); 5
 
 impl ClientChange {
     /// Leaves an agent as it is if it does not have the fault that this change corrects.
-    pub(super) fn apply(self, parts: &mut Parts) {
+    pub(crate) fn apply(self, parts: &mut Parts) {
         let recipe = Pin::for_run(parts);
         let reworded: Vec<String> =
             parts.rewording().into_iter().flat_map(|words| words.retry().keys().cloned()).collect();
@@ -171,7 +171,7 @@ impl ClientChange {
         }
     }
 
-    pub(super) fn sentence(self, run: &RunSpec) -> String {
+    pub(crate) fn sentence(self, run: &RunSpec) -> String {
         let has_record = run.key().pin().is_some();
         match self {
             Self::PinKey if has_keys(run) => "Save the key and the first arguments under the operation ID.",

@@ -2,32 +2,46 @@
 
 use crate::model::Contract;
 use crate::model::circumstance::CircumstanceKind;
-use crate::model::contract::{InProgress, KeyRecording, Keys, Retention};
+use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention};
 use crate::model::spec::{Parts, RunSpec};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ServiceChange {
+pub(crate) enum ServiceChange {
     HonourKeys,
     KeepKeys,
     LockKey,
     HoldLock,
     SaveAtomically,
+    /// It prevents no duplicate, so [`lacking`] omits it. Without it, a client that lost a response cannot complete.
+    ReplayResponse,
 }
 
 /// The guarantees that the run's service lacks.
-pub(super) fn lacking(run: &RunSpec) -> impl Iterator<Item = ServiceChange> {
+pub(crate) fn lacking(run: &RunSpec) -> impl Iterator<Item = ServiceChange> {
     use ServiceChange::{HoldLock, HonourKeys, KeepKeys, LockKey, SaveAtomically};
     let changes = [HonourKeys, KeepKeys, LockKey, HoldLock, SaveAtomically].into_iter();
     changes.filter(|change| run.with(|parts| change.apply(parts)) != *run)
 }
 
 impl ServiceChange {
+    /// The field of a contract that it sets.
+    pub(crate) const fn field(self) -> &'static str {
+        match self {
+            Self::HonourKeys => "keys",
+            Self::KeepKeys => "retention",
+            Self::LockKey => "inProgress",
+            Self::HoldLock => "lock",
+            Self::SaveAtomically => "recorded",
+            Self::ReplayResponse => "repeat",
+        }
+    }
+
     /// Changes the contract, and ends a circumstance that would undo the change.
-    pub(super) fn apply(self, parts: &mut Parts) {
+    pub(crate) fn apply(self, parts: &mut Parts) {
         let ended = match self {
             Self::HonourKeys => Some(CircumstanceKind::IgnoredKeys),
             Self::KeepKeys => Some(CircumstanceKind::KeyExpiry),
-            Self::LockKey | Self::HoldLock | Self::SaveAtomically => None,
+            Self::LockKey | Self::HoldLock | Self::SaveAtomically | Self::ReplayResponse => None,
         };
         parts.circumstances.retain(|circumstance| Some(circumstance.kind()) != ended);
 
@@ -38,11 +52,12 @@ impl ServiceChange {
             Self::LockKey if contract.in_progress == InProgress::BothRun => contract.in_progress = InProgress::Conflict,
             Self::HoldLock => contract.lock = Retention::Forever,
             Self::SaveAtomically => contract.recorded = KeyRecording::WithEffect,
+            Self::ReplayResponse => contract.repeat = Repeat::Replay,
             Self::HonourKeys | Self::LockKey => {}
         }
     }
 
-    pub(super) fn sentence(self, contract: &Contract) -> String {
+    pub(crate) fn sentence(self, contract: &Contract) -> String {
         let duty = match self {
             Self::HonourKeys => "honour idempotency keys".to_owned(),
             Self::KeepKeys => {
@@ -52,6 +67,7 @@ impl ServiceChange {
             Self::LockKey => "lock the key while its request runs".to_owned(),
             Self::HoldLock => "hold its lock on the key until the request ends".to_owned(),
             Self::SaveAtomically => "save each key atomically with its effect".to_owned(),
+            Self::ReplayResponse => "replay the first response for a repeated key".to_owned(),
         };
         format!("The service must {duty}.")
     }

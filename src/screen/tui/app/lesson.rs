@@ -35,6 +35,12 @@ impl App {
         self.lesson()?.staging().slide.as_ref()
     }
 
+    /// Whether the page is a question without a picture. An exported page has its own text, and keeps its stage.
+    pub(in crate::tui) fn is_on_plain_question(&self) -> bool {
+        let is_plain = |lesson: &LessonState| lesson.page().kind == PageKind::Question && lesson.asks_without_picture();
+        self.medium == Medium::Terminal && self.lesson().is_some_and(is_plain)
+    }
+
     /// Whether the page is a recipe, which shows its code only on request.
     pub(in crate::tui) fn is_on_recipe(&self) -> bool {
         self.lesson().is_some_and(|lesson| !decisions(lesson.staging()).is_empty())

@@ -102,6 +102,7 @@ impl App {
     /// Whether the current screen can show and hide code.
     pub(in crate::tui) fn has_code(&self) -> bool {
         let is_covered = (self.slide().is_some() && !self.is_on_recipe())
+            || self.is_on_plain_question()
             || matches!(self.context(), Context::Details | Context::Menu);
         self.screen == Screen::Run && !self.is_observed() && !is_covered
     }

@@ -99,6 +99,12 @@ impl LessonState {
         Some(if self.has_introduced_keys() { code } else { code.without_flaws() })
     }
 
+    /// Whether the current beat is a question whose own page has no picture.
+    pub(crate) fn asks_without_picture(&self) -> bool {
+        let is_hidden = self.staging.get(self.page().beat).is_some_and(|beat| lesson::hides_picture(&beat.page));
+        is_hidden && self.beat().question.is_some()
+    }
+
     /// Whether one of the pages is a recipe.
     pub(in crate::tui) fn has_recipe(&self) -> bool {
         self.staging.iter().any(|beat| !lesson::decisions(&beat.page).is_empty())

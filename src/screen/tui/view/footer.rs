@@ -142,6 +142,7 @@ fn is_offered(app: &App, context: Context, action: Action, screen: Rect) -> bool
         (Action::Code, _) if layout::always_shows_code(screen, app) => false,
         // A lesson shows code on the pages that are about it.
         (Action::Code, Context::Lesson | Context::Question) => app.is_on_recipe() && !app.is_locked(),
+        (Action::Tick(_), Context::Question) if app.is_on_plain_question() => false,
         (Action::Tick(_), Context::Lesson) if !app.has_code() || app.is_on_recipe() => false,
         _ => app.refusal(action).is_none() && (!app.is_locked() || action.works_while_locked()),
     }

@@ -1,5 +1,6 @@
 //! The text of a lesson page: headline, sentences, links and presenter notes.
 
+pub(super) mod plain_question;
 mod question;
 mod score;
 

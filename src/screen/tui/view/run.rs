@@ -73,6 +73,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     if let Some(slide) = app.slide() {
         return slide::draw(frame, area, app, slide);
     }
+    if app.is_on_plain_question() {
+        return lesson::plain_question::draw(frame, area, app);
+    }
     let scene = scene(app);
     let Composition { layout, selectors, text_area, text, code, notes } = compose(area, app, &scene);
     selectors::draw(frame, selectors, app);
@@ -108,6 +111,9 @@ fn chat_of(app: &App) -> Option<&Chat> {
 }
 
 pub(super) fn click_at(area: Rect, app: &App, position: Position) -> Option<Click> {
+    if app.is_on_plain_question() {
+        return lesson::plain_question::click_at(area, app, position);
+    }
     let scene = scene(app);
     let Composition { layout, selectors, text_area, text, .. } = compose(area, app, &scene);
     if text_area.contains(position) {

@@ -42,6 +42,8 @@ fn a_long_argument_is_read_a_few_times_and_not_in_every_frame() {
         |bytes| email(&json!({ "text": "Grüße, A".repeat(bytes / 10) }), None),
         reworded_at_the_end,
     ];
+    // The first export of a process also loads the presets, whatever the length of the argument.
+    work(&runs[0](10));
     for (index, run) in runs.into_iter().enumerate() {
         let copies = work(&run(LENGTH)).saturating_sub(work(&run(LENGTH / 10))) / LENGTH as u64;
         assert!(copies < 50, "run {index} makes {copies} copies");

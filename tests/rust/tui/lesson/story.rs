@@ -259,7 +259,7 @@ fn a_quiz_numbers_its_questions_and_answers_alike() {
         titles.push(quiz.title());
     }
     assert_eq!([&titles[0], &titles[5], &titles[6]], ["Question 1/6", "Question 6/6", "Results"]);
-    assert_eq!([&titles[7], &titles[12]], ["Answer 1/6 After a timeout", "Answer 6/6 A service without keys"]);
+    assert_eq!([&titles[7], &titles[12]], ["Answer 1/6 A rejected retry", "Answer 6/6 New words"]);
 }
 
 #[test]

@@ -16,7 +16,7 @@ use retryscope_core::internal::advise::recipe_condition;
 use retryscope_core::internal::lesson::{Step, steps};
 use retryscope_core::internal::recipe;
 
-use crate::advise::{Advice, Remedy};
+use crate::advise::Advice;
 use crate::lesson::Code;
 use crate::tui::advising::AdviceState;
 use crate::tui::code::CodeView;
@@ -91,10 +91,6 @@ fn last_rows(area: Rect, rows: usize) -> Rect {
 fn sentences(advice: &Advice) -> (String, Vec<String>) {
     let mut lines = advice.fix_lines();
     let headline = format!("{}.", lines.remove(0).trim_end_matches([':', '.']));
-    // The evidence for a fix that waits for the service would crowd out what can be done today.
-    if advice.meanwhile.is_some() && matches!(advice.mend, Remedy::Answers { .. }) {
-        lines.truncate(lines.iter().rposition(|line| is_change(line)).map_or(0, |last| last + 1));
-    }
     (headline, if advice.is_safe() { advice.verdict_lines() } else { lines })
 }
 

@@ -25,13 +25,22 @@ const VOTE_BAR_MAX: usize = 16;
 
 /// The question stays on screen while its answer plays.
 pub(super) fn ask(text: &mut TextBlock, app: &App, question: &ResolvedQuestion, columns: usize) {
+    let say = &app.lesson_state().beat().say;
+    // A question without a picture has more words than fit above the run that answers it.
+    let is_long = app.lesson_state().asks_without_picture();
+    let say = if is_long { &say[say.len().saturating_sub(1)..] } else { say };
+    add_sentences(text, app, say, StyleRole::Text, columns);
+    if !say.is_empty() {
+        text.add_space();
+    }
+    ask_alone(text, app, question, columns);
+}
+
+/// The question and its options, without the sentences before them.
+pub(super) fn ask_alone(text: &mut TextBlock, app: &App, question: &ResolvedQuestion, columns: usize) {
     let appearance = app.appearance();
     let lesson = app.lesson_state();
     let selected = if lesson.room { lesson.poll().choice } else { lesson.poll().picked };
-    add_sentences(text, app, &lesson.beat().say, StyleRole::Text, columns);
-    if !lesson.beat().say.is_empty() {
-        text.add_space();
-    }
     add_point(text, appearance, &question.ask, columns);
     text.add_space();
     for (index, option) in question.options.iter().enumerate() {

@@ -1,11 +1,12 @@
-//! Finds the smallest fix for an unsafe policy.
+//! Searches the variations of an unsafe policy for the smallest fix. Only [`prevent`](super::prevent) still does that.
 
 use std::sync::atomic::AtomicBool;
 
 use serde_json::json;
 
-use super::questionnaire::name_of;
-use super::{Answer, Remedy, answered, bounds, for_search, is_same, needs_service_change, questions};
+use crate::advise::questionnaire::name_of;
+use crate::advise::{Answer, Remedy, answered, bounds, for_search, is_same, needs_service_change, questions};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::{OnExhausted, Reaction};
 use crate::model::{Contract, Scenario, Strategy, Text};
 use crate::search::fix::{Fix, is_wrong, least_wrong};
@@ -46,7 +47,7 @@ pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fi
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
     // The bounded search may never run out of attempts, and then only escalating is truthful.
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
-    let swept = safety::sweep(&scenario, &bounds, is_wrong, stop);
+    let swept = safety::sweep(&RunSpec::of(scenario.clone()), &bounds, is_wrong, stop);
     Some(named(Fix { strategy: scenario.strategy, swept }))
 }
 
