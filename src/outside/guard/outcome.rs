@@ -46,12 +46,28 @@ pub(super) fn read_reason(reason: &Value) -> Reason {
     let text = reason.as_str().unwrap_or_default().trim();
     let rule = reader::read(Input::ClientError(text), Call::default()).rule;
     if text.is_empty() {
-        Reason::Missing
+        Reason::NoResult
     } else if matches!(rule, Rule::Timeout | Rule::Disconnect | Rule::ServerError(_)) {
         Reason::Timeout
+    } else if proves_missing_result(text) {
+        Reason::NoResult
     } else {
         Reason::Other
     }
+}
+
+/// Whether an official SDK sends this reason only if its caller got no result.
+///
+/// The C# SDK sends no reason. The TypeScript, Rust, Ruby and Swift SDKs pass on their caller's, and version 1 of the
+/// TypeScript SDK does so even after it has returned the result, so its `AbortError` proves nothing.
+fn proves_missing_result(reason: &str) -> bool {
+    let is_python = reason == "caller cancelled";
+    let is_go = reason == "context canceled";
+    // The Kotlin SDK sends the message of the coroutine's `CancellationException`, or "Unknown" if it has none.
+    let cancelled_class = reason.strip_suffix(" was cancelled").filter(|class| !class.contains(' '));
+    let is_kotlin = matches!(reason, "Unknown" | "Parent job is Cancelling")
+        || cancelled_class.is_some_and(|class| class == "Job" || class.ends_with("Coroutine"));
+    is_python || is_go || is_kotlin
 }
 
 /// The text of a result or an error, as a model would read it.
@@ -96,8 +112,18 @@ mod tests {
     #[test]
     fn a_cancellation_is_a_timeout_only_if_it_names_one() {
         for (reason, expected) in [
-            (Value::Null, Reason::Missing),
-            (" ".into(), Reason::Missing),
+            (Value::Null, Reason::NoResult),
+            (" ".into(), Reason::NoResult),
+            ("caller cancelled".into(), Reason::NoResult),
+            ("context canceled".into(), Reason::NoResult),
+            ("DeferredCoroutine was cancelled".into(), Reason::NoResult),
+            ("Job was cancelled".into(), Reason::NoResult),
+            ("The request was cancelled".into(), Reason::Other),
+            ("timed out after 0.5s".into(), Reason::Timeout),
+            ("SdkError: Request timed out".into(), Reason::Timeout),
+            ("request timeout".into(), Reason::Timeout),
+            ("maximum total timeout exceeded".into(), Reason::Timeout),
+            ("Timed out waiting for 1000 ms".into(), Reason::Timeout),
             ("timeout".into(), Reason::Timeout),
             ("McpError: MCP error -32001: Request timed out".into(), Reason::Timeout),
             ("TimeoutError: The operation was aborted due to timeout".into(), Reason::Timeout),

@@ -155,3 +155,20 @@ fn another_call_waits_only_briefly_for_one_that_never_ends() {
     assert_error(&guard.intercepted("send", &mail("hello")), &["is still running", "it will be sent"]);
     guard.completes("send", &mail("hello"), &success("sent"));
 }
+
+#[test]
+fn a_reason_that_an_sdk_sends_only_without_a_result_has_lost_the_reply_but_is_still_a_stop() {
+    for reason in ["caller cancelled", "context canceled", "StandaloneCoroutine was cancelled"] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        let (id, request) = guard.forwarded("send", &mail("hi"));
+        guard.respond(&request, &success("sent 1"));
+        guard.result_of(id);
+        guard.cancel_because(id, reason);
+        assert_replay(&guard.intercepted("send", &mail("hi")), "sent 1");
+
+        let (id, request) = guard.forwarded("order", &mail("hi"));
+        guard.cancel_because(id, reason);
+        assert_cancelled(&guard, &request);
+    }
+}

@@ -37,7 +37,7 @@ impl<M: Clone> Coordinator<M> {
         } else {
             let Some((receipt, at)) = self.take_receipt(request) else { return false };
             // The cancellation crossed the reply, which the client then ignores.
-            let is_lost = reason == Reason::Missing || may_be_timeout(receipt.deadline);
+            let is_lost = reason == Reason::NoResult || may_be_timeout(receipt.deadline);
             if is_lost && now < at + BRIEF_RETENTION {
                 self.retract(store, &receipt);
             }

@@ -51,8 +51,9 @@ pub(in crate::guard) struct TaskEnd {
 pub(in crate::guard) enum Reason {
     /// It names a timeout or a broken connection.
     Timeout,
-    /// There is none, as with Stop in VS Code. This is a Stop too, but after the reply it means that the reply was lost.
-    Missing,
+    /// There is none, as with Stop in VS Code, or it is one that an SDK sends only if its caller got no result. This is a
+    /// Stop too, but after the reply it means that the reply was lost.
+    NoResult,
     /// Any other. Before the client's timeout, this is a person's Stop.
     Other,
 }
