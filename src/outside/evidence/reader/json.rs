@@ -189,6 +189,8 @@ impl<'a> Content<'a> {
             Some(self.read_error(value))
         } else if member.is(List::FailureFlag) && *value == true {
             Some(self.flagged(true).read_text(member.name))
+        } else if member.is(List::RunningFlag) && *value == true {
+            Some(Rule::StillRunning.into())
         } else if member.is(List::SuccessFlag) && (*value == false || *value == "false") {
             Some(Rule::OtherError.into())
         } else if member.is(List::ExitCodeMember) {

@@ -59,7 +59,7 @@ fn is_read_as(list: List, example: &str) -> bool {
         List::ErrorOpening => unflagged(example).kind() == Kind::OrdinaryError,
         List::Confirmation => unflagged(example) == Rule::Confirmed,
         List::Negation => flagged(example) < Rule::PartialFailure,
-        List::Running => unflagged(example) == Rule::StillRunning,
+        List::Running | List::RunningProcess | List::RunningFlag => unflagged(example) == Rule::StillRunning,
         List::ConnectTimeout | List::NotConnected | List::OwnStep => flagged(example) == Rule::RelayedNotSent,
         List::RateLimit => flagged(example) == Rule::RateLimit,
         List::NotStarted => flagged(example) == Rule::NotStarted,

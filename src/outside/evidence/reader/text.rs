@@ -10,6 +10,10 @@ use crate::evidence::words;
 const OPENING_WORDS: usize = 4;
 /// A longer sentence after the first is content, not a status.
 const STATUS_WORDS_MAX: usize = 8;
+/// How many lines at each end of a result may give the state of a process.
+const STATE_LINES: usize = 3;
+/// How a heading, a comment, or a line of a list, a table or a diff starts.
+const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
 
 pub(super) fn read(text: &str, content: Content<'_>) -> Reading {
     if !page::is_page(text) {
@@ -57,8 +61,6 @@ fn read_unreported(text: &str, lines: &Lines, content: Content<'_>) -> Rule {
     let (sentence, rest) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let is_short = |text: &str| text.split_whitespace().nth(STATUS_WORDS_MAX).is_none();
     let is_status = |text: &&str| is_short(text) || opening(text) == Some(List::ErrorOpening);
-    // An indented line, or one with a timestamp, is part of a listing or a log.
-    let is_content = |line: &str| line.starts_with(char::is_whitespace) || has_timestamp(line);
     let ends_with_content = text.lines().next_back().is_some_and(|line| is_content(line) || only_closes(line));
     let last = if ends_with_content { "" } else { &lines.last };
     let later = [rest, last].into_iter().filter(is_status);
@@ -68,9 +70,31 @@ fn read_unreported(text: &str, lines: &Lines, content: Content<'_>) -> Rule {
         None if is_short(sentence) && Matches::new(sentence).has(List::Running) && !is_checklist(lines) => {
             Rule::StillRunning
         }
+        None if has_running_process(text, content) => Rule::StillRunning,
         None if opening(&lines.first) == Some(List::Confirmation) => Rule::Confirmed,
         None => Rule::NoError,
     }
+}
+
+/// An indented line, or one with a timestamp, is part of a listing or a log.
+fn is_content(line: &str) -> bool {
+    line.starts_with(char::is_whitespace) || has_timestamp(line)
+}
+
+/// Whether a line near the start or the end says that the tool's process has not finished.
+fn has_running_process(text: &str, content: Content<'_>) -> bool {
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let start: Vec<&str> = lines.by_ref().take(STATE_LINES).collect();
+    let outer_lines = start.into_iter().chain(lines.rev().take(STATE_LINES));
+
+    outer_lines.filter(|line| !is_content(line) && !line.starts_with(MARKUP)).any(|line| {
+        let line = Lines::new(line, content.arguments, END_BYTES).first;
+        // "Created ticket: Backup job still running" describes the ticket.
+        let describes_object = opening(&line) == Some(List::Confirmation);
+        let statement = if describes_object { line.split(": ").next().unwrap_or_default() } else { &line };
+        let found = Matches::new(&without_quotes(statement, Quotes::All));
+        found.has(List::RunningProcess) && !found.share_clause(List::RunningProcess, List::Negation)
+    })
 }
 
 /// Whether a text lists items with their states, as in `#1 [pending] Paint the fence`. Those are not the call's state.
@@ -84,8 +108,7 @@ fn is_checklist(lines: &Lines) -> bool {
 
 /// The failure that a sentence names outright, although nothing flags it as an error.
 fn read_statement(sentence: &str) -> Option<Rule> {
-    // A heading, a comment, or a line of a list, a table or a diff.
-    if sentence.starts_with(['#', '/', '*', '-', '+', '|', '>']) {
+    if sentence.starts_with(MARKUP) {
         return None;
     }
     // "Created ticket: Login timed out" is a success, but "Sent, but the request timed out" is not.
