@@ -52,6 +52,11 @@ pub(super) fn base_name(tool: &str) -> &str {
     tool.rsplit("__").next().unwrap_or(tool)
 }
 
+/// What the names of one server's tools have in common: `mcp__shop` in `mcp__shop__pay`, or `browser` in `browser_click`.
+pub(super) fn server_name(tool: &str) -> &str {
+    tool.rsplit_once("__").or_else(|| tool.split_once(['_', '-', '.'])).map_or(tool, |(server, _)| server)
+}
+
 impl Access {
     /// Classifies a tool, RPC method or script by its name. `None` if the name does not say.
     ///

@@ -350,3 +350,21 @@ fn a_statement_that_keeps_failing_has_no_effect_and_joins_no_other() {
     assert_eq!(findings(&chat(&[empty.clone(), empty.clone(), insert("INSERT 0 1")])), 0);
     assert_eq!(analyze(&chat(&[empty.clone(), empty, insert(TIMEOUT), insert("INSERT 0 1")])).findings[0].attempts, 2);
 }
+
+#[test]
+fn code_on_the_same_server_may_meet_the_condition_of_a_refused_call() {
+    for refusal in
+        ["Error: This tool can only be used when a file chooser is open.", "Error: no file chooser was found"]
+    {
+        for (prefix, runner, result, expected) in [
+            ("mcp__web__browser_", "mcp__web__browser_run_code", "clicked", 0),
+            ("browser_", "browser_evaluate", "clicked", 0),
+            ("mcp__web__browser_", "mcp__web__browser_run_code", "Error: no such button", 1),
+            ("mcp__web__browser_", "mcp__notebook__run_code", "slept", 1),
+        ] {
+            let upload = |result| call(&format!("{prefix}file_upload"), &json!({"paths": ["a.txt"]}), result);
+            let code = call(runner, &json!({"code": "await page.click('#pick')"}), result);
+            assert_eq!(findings(&chat(&[upload(refusal), code, upload("done")])), expected, "{runner}: {result}");
+        }
+    }
+}

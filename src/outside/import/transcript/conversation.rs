@@ -61,6 +61,8 @@ pub(super) struct Conversation {
     change_steps: Vec<u64>,
     /// The steps of commands that are not recognised as writes.
     command_steps: Vec<u64>,
+    /// The steps at which such a command, or a piece of code, succeeded, by the server that ran it.
+    server_command_steps: HashMap<Fingerprint, Vec<u64>>,
     /// The calls of each id that wait for a result. Ids may be reused, and the latest call gets the result.
     open: HashMap<String, Vec<Pending>>,
     latest_id: String,
@@ -94,6 +96,7 @@ struct Read {
     lookup: Lookup,
     /// Identifies the command, if it is one.
     command: Option<Fingerprint>,
+    server: Fingerprint,
     started_at: Option<u64>,
 }
 
@@ -130,6 +133,7 @@ impl Conversation {
             reads: Vec::new(),
             change_steps: Vec::new(),
             command_steps: Vec::new(),
+            server_command_steps: HashMap::new(),
             open: HashMap::new(),
             latest_id: String::new(),
             running: HashMap::new(),
@@ -196,7 +200,8 @@ impl Conversation {
             // The user has already said that such a command only reads.
             let command = command.filter(|_| !uses[0].is_declared);
             self.rerun_commands += usize::from(command.is_some_and(|it| self.timed_out_commands.remove(&it)));
-            self.reads.push(Read { lookup, command, started_at: stamp.time });
+            let server = Fingerprint::of(access::server_name(&call.name));
+            self.reads.push(Read { lookup, command, server, started_at: stamp.time });
             return Pending::Read(self.reads.len() - 1);
         }
         if !is_matched && (uses[0].access == Access::Idempotent || !patterns.is_empty()) {
@@ -269,6 +274,12 @@ impl Conversation {
                 let has_timed_out = failure::of_tool_result(&result.text, true) == Outcome::TimedOut;
                 self.reads[index].lookup.found = if has_timed_out { Found::Lost } else { Found::Failed };
                 self.timed_out_commands.extend(self.reads[index].command.filter(|_| has_timed_out));
+            }
+            Some(Pending::Read(index)) => {
+                let Read { command, server, .. } = self.reads[index];
+                if command.is_some() && failure::of_tool_result(&result.text, false).is_success() {
+                    self.server_command_steps.entry(server).or_default().push(self.step);
+                }
             }
             Some(Pending::Change) if failure::of_tool_result(&result.text, result.is_error).is_success() => {
                 self.change_steps.push(self.step);

@@ -33,7 +33,7 @@ impl Conversation {
         let mut latest: HashMap<Fingerprint, usize> = HashMap::new();
         for later in 0..writes.len() {
             let Some(earlier) = latest.insert(writes[later].identity(), later) else { continue };
-            if has_step_between(&self.change_steps, &writes[earlier], &writes[later]) {
+            if self.has_change_between(&writes[earlier], &writes[later]) {
                 continue;
             }
             for index in [earlier, later] {
@@ -76,7 +76,15 @@ impl Conversation {
     fn is_direct_repeat(&self, write: &Write, repeat: &Write) -> bool {
         // A command such as `gh auth login` meets a condition, although it is not recognised as a write.
         let follows_command = write.command.is_some() && has_step_between(&self.command_steps, write, repeat);
-        !follows_command && !has_step_between(&self.change_steps, write, repeat)
+        !follows_command && !self.has_change_between(write, repeat)
+    }
+
+    /// Code that runs on a tool's own server may change what the tool works on, as a script does in a browser.
+    fn has_change_between(&self, write: &Write, repeat: &Write) -> bool {
+        let server = Fingerprint::of(access::server_name(&write.operation));
+        let follows_code = write.command.is_none()
+            && self.server_command_steps.get(&server).is_some_and(|steps| has_step_between(steps, write, repeat));
+        follows_code || has_step_between(&self.change_steps, write, repeat)
     }
 }
 
