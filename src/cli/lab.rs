@@ -10,7 +10,7 @@ use std::io::{ErrorKind, Write as _, stderr, stdout};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::slice;
 
-use retryscope_outside::internal::lab::client_start_error;
+use retryscope_outside::internal::lab::{client_start_error, has_streamed_call, stop_streaming};
 
 use self::countdown::Countdown;
 pub use self::options::{LabFormat, LabOptions};
@@ -131,8 +131,9 @@ fn run_table(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Fa
     // The other runs are compared with the fault-free one, so it goes first.
     let fault_free = setups.iter().position(|setup| setup.scenario.fault.plan.is_empty());
     let others = setups.iter().filter(|setup| !setup.scenario.fault.plan.is_empty());
-    for (setup, number) in fault_free.map(|index| &setups[index]).into_iter().chain(others).zip(1..) {
-        _ = writeln!(stderr(), "{number} of {}: {}", setups.len(), setup.scenario.fault.name);
+    let mut queue: Vec<Setup> = fault_free.map(|index| &setups[index]).into_iter().chain(others).cloned().collect();
+    while let Some(setup) = queue.get(runs.len()) {
+        _ = writeln!(stderr(), "{} of {}: {}", runs.len() + 1, queue.len(), setup.scenario.fault.name);
         lab.engine.reset(Some(setup.clone()));
         if let (Some(_), Some(first)) = (fault_free, runs.first()) {
             lab.engine.compare_with(first);
@@ -142,6 +143,14 @@ fn run_table(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Fa
             return Ok(status);
         }
         client_start_error(&lab.engine).map_or(Ok(()), Err)?;
+
+        // Many MCP clients resend a call only if its connection broke before the response began.
+        if runs.len() == setups.len() && has_streamed_call(&lab.engine) {
+            queue.extend(options.early_reset_runs(setups));
+            if queue.len() > setups.len() {
+                stop_streaming(&lab.engine);
+            }
+        }
     }
     fault_free::check(options, lab, signals, &mut runs)?;
     if let Some(status) = signals.status() {

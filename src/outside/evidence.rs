@@ -5,6 +5,7 @@
 //! [`Doubt`] names the option that settles it.
 //!
 //! - [`fields`] and [`payload`] read names and bodies. `json_size` limits what is parsed, and `spelling` unifies Unicode.
+//! - `json_text` reads and edits JSON without changing the spelling of the rest.
 //! - `reader` decides whether a response is a success, a rejection or an error that may have followed an effect.
 //! - [`Identity`] and [`Response`] reduce one request and one response to fingerprints.
 //!   Word lists and similarity may raise a doubt, but never remove one.
@@ -20,6 +21,7 @@ pub mod fields;
 pub(crate) mod history;
 mod identity;
 pub(crate) mod json_size;
+pub(crate) mod json_text;
 mod ledger;
 mod outline;
 pub mod payload;

@@ -10,7 +10,6 @@ mod comparison;
 mod contract;
 mod error;
 mod history;
-mod json_text;
 mod judge;
 mod key;
 mod observations;

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, ArgGroup, Args, ValueEnum};
-use retryscope_outside::internal::lab::{mask_command, set_at_most_once, set_default_contract, set_default_match};
+use retryscope_outside::internal::lab::{
+    for_early_reset, mask_command, set_at_most_once, set_default_contract, set_default_match, set_keyed_contract,
+};
 
 use super::mcp::McpOptions;
 use crate::cli::input;
@@ -122,6 +124,7 @@ pub struct LabOptions {
     /// Header or field that identifies a task
     ///
     /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order, metadata.order.
+    /// With --any-path, it also names the place from which the vendor reads the idempotency key.
     #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     #[arg(help_heading = VERDICT)]
     key: Option<String>,
@@ -268,6 +271,23 @@ impl LabOptions {
         runs
     }
 
+    /// The runs that `all` adds for an MCP client whose resets have all come after the headers of a stream.
+    pub(super) fn early_reset_runs(&self, setups: &[Setup]) -> Vec<Setup> {
+        if !self.faults.iter().any(|name| name == ALL) {
+            return Vec::new();
+        }
+        let lost = match self.lost {
+            None => LossMode::Reset,
+            Some(lost @ (LossMode::Reset | LossMode::Session)) => lost,
+            Some(LossMode::Hold | LossMode::Resume) => return Vec::new(),
+        };
+        let repeat = |setup: &Setup| {
+            let fault = for_early_reset(&setup.scenario.fault)?;
+            Some(Setup { scenario: Scenario { fault, ..setup.scenario.clone() }, lost, ..setup.clone() })
+        };
+        setups.iter().take(self.selected_faults().len()).filter_map(repeat).collect()
+    }
+
     fn selected_faults(&self) -> Vec<Fault> {
         let mut selected = Vec::new();
         for name in &self.faults {
@@ -353,6 +373,7 @@ impl LabOptions {
         set_at_most_once(&mut options, self.at_most_once);
         set_default_match(&mut options, self.patterns.is_empty());
         set_default_contract(&mut options, self.contract.is_none() && self.scenario.is_none());
+        set_keyed_contract(&mut options, self.contract.as_ref().is_some_and(|it| it.name.as_str() == "keyed"));
         options.mcp = self.mcp.settings();
         options.real_time = true;
         options.keep_host = self.keep_host;

@@ -3,7 +3,11 @@
 /// The lower-case letters and digits of a name.
 fn normalized(name: &str) -> String {
     let name = name.strip_prefix("x-").or_else(|| name.strip_prefix("X-")).unwrap_or(name);
-    name.chars().filter(|letter| letter.is_alphanumeric()).map(|letter| letter.to_ascii_lowercase()).collect()
+    let mut letters = name.to_ascii_lowercase();
+    if !letters.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        letters.retain(char::is_alphanumeric);
+    }
+    letters
 }
 
 /// Whether a name holds an idempotency key, in the IETF draft's spelling or a vendor's.
@@ -82,7 +86,7 @@ pub fn is_credential(name: &str) -> bool {
 }
 
 /// Whether a header other than `Cookie` says who is calling.
-pub(super) fn identifies_caller(name: &str) -> bool {
+pub(crate) fn identifies_caller(name: &str) -> bool {
     const ENDINGS: [&str; 9] =
         ["apikey", "authtoken", "accesstoken", "user", "username", "tenant", "account", "customer", "organization"];
     let letters = normalized(name);

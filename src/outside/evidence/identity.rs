@@ -101,10 +101,6 @@ impl Identity {
         Some(self.key? == other.key?)
     }
 
-    pub(crate) fn has_same_payload(&self, other: &Self) -> bool {
-        self.payload.exact == other.payload.exact
-    }
-
     /// Whether the payloads differ at most in volatile fields, and in either free text or clock readings.
     pub(crate) fn resembles(&self, other: &Self) -> bool {
         self.payload.essential == other.payload.essential || self.outline.content == other.outline.content

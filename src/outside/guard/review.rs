@@ -4,6 +4,7 @@ use std::path::Path;
 
 use chrono::{DateTime, SecondsFormat};
 use serde::Serialize;
+use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::error::{Error, ErrorKind, JournalError};
@@ -11,9 +12,14 @@ use super::journal::{Calls, Journal};
 use super::outcome::summary;
 use super::record::{Change, Record, Resolution, State, now};
 use super::store::{self, Durability, Table as _, Target, Update};
+use crate::evidence::json_text;
+use crate::evidence::secrets::Masker;
 use crate::mcp::message::Message;
 
-/// A call whose outcome the client does not know.
+/// The guard refuses a request that is nested more deeply.
+const JSON_DEPTH_MAX: usize = 128;
+
+/// A call whose outcome the client does not know, with its secrets masked.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -41,10 +47,9 @@ pub fn unresolved(journal: &Path) -> Result<Vec<UnresolvedCall>, Error> {
 }
 
 fn describe(calls: &Calls<'_>, record: Record) -> store::Result<UnresolvedCall> {
-    let json = |text: String| RawValue::from_string(text).map_err(|_| JournalError::Corrupt);
     let payload = calls.payload(record.id)?;
     let sent_at = DateTime::from_timestamp_micros(record.started_at).ok_or(JournalError::Corrupt)?;
-    Ok(UnresolvedCall {
+    let call = UnresolvedCall {
         id: record.id.to_string(),
         state: match record.state_at(now(), |process| calls.is_alive(process)) {
             State::Running | State::Task => "running",
@@ -54,10 +59,35 @@ fn describe(calls: &Calls<'_>, record: Record) -> store::Result<UnresolvedCall> 
         sent_at: sent_at.to_rfc3339_opts(SecondsFormat::Secs, true),
         server: calls.server_name(record.id)?,
         tool: record.tool,
-        arguments: json(payload.arguments)?,
-        key: record.key.map(json).transpose()?,
+        arguments: raw_json(payload.arguments)?,
+        key: record.key.map(raw_json).transpose()?,
         response: payload.response.map(|response| summary(&Message::parse(response))),
-    })
+    };
+    without_secrets(call)
+}
+
+/// The journal keeps the secrets, because a call may have to be resent.
+fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
+    let mut arguments = json_text::read(call.arguments.get(), JSON_DEPTH_MAX);
+    let mut key: Option<String> = call.key.as_ref().and_then(|key| serde_json::from_str(key.get()).ok());
+    let has_secret = Masker::default().mask(|pass| {
+        key.iter_mut().for_each(|key| pass.key(key));
+        pass.value(&mut arguments);
+        pass.text(&mut call.server);
+        call.response.iter_mut().for_each(|response| pass.text(response));
+    });
+
+    if has_secret {
+        call.arguments = raw_json(json_text::write_like(&arguments, call.arguments.get()))?;
+        if let Some(key) = key {
+            call.key = Some(raw_json(Value::from(key).to_string())?);
+        }
+    }
+    Ok(call)
+}
+
+fn raw_json(text: String) -> store::Result<Box<RawValue>> {
+    RawValue::from_string(text).map_err(|_| JournalError::Corrupt)
 }
 
 /// Records what a person found out about a call. Returns whether the call is still running.

@@ -5,51 +5,65 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::task::{Key, Task};
-use crate::evidence::secrets::Masker;
 pub(super) use crate::evidence::secrets::mask_text;
+use crate::evidence::secrets::{Masker, Pass};
 use crate::trace::{Trace, record};
+
+/// The parts of a record's line that can hold the client's own text.
+const RECORD_POINTERS: [&str; 4] = ["/args", "/run/scenario/task/args", "/run/observed/notes", "/observed/notes"];
 
 /// Each task numbers its own secrets.
 pub(super) fn mask_task(task: &mut Task) {
-    let mut masker = Masker::default();
-    // A secret may be quoted before the place that shows it to be one.
-    mask_parts(&mut masker, &mut task.clone());
-    mask_parts(&mut masker, task);
+    Masker::default().mask(|pass| visit_task(pass, task));
 }
 
 /// `None` if the record is no longer valid without its secrets.
 pub(super) fn mask_record(trace: &Trace) -> Option<Trace> {
-    let mut masker = Masker::default();
+    let mut lines: Vec<String> = record::to_text(trace).lines().map(str::to_owned).collect();
+    Masker::default().mask(|pass| lines.iter_mut().for_each(|line| visit_record_line(pass, line)));
+
     let mut reader = record::Reader::default();
-    for line in record::to_text(trace).lines() {
-        let mut line: Value = serde_json::from_str(line).ok()?;
-        for pointer in ["/args", "/run/scenario/task/args", "/run/observed/notes", "/observed/notes"] {
-            line.pointer_mut(pointer).into_iter().for_each(|part| masker.value(part, false));
-        }
-        reader.line(&line.to_string()).ok()?;
+    for line in lines {
+        reader.line(&line).ok()?;
     }
     reader.finish().ok()
 }
 
-fn mask_parts(masker: &mut Masker, task: &mut Task) {
+fn visit_record_line(pass: &mut Pass<'_>, line: &mut String) {
+    let mut json: Value = serde_json::from_str(line).unwrap_or_default();
+    for pointer in RECORD_POINTERS {
+        json.pointer_mut(pointer).into_iter().for_each(|part| pass.value(part));
+    }
+    *line = json.to_string();
+}
+
+fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
+    for call in &mut task.calls {
+        if let Key::Known(key) = &mut call.key {
+            let mut shown = key.to_string();
+            pass.key(&mut shown);
+            *key = shown.into();
+        }
+    }
+
     for call in &mut task.calls {
         if let Some(arguments) = &mut call.arguments {
             let mut fields = arguments.to_map().into();
-            masker.value(&mut fields, false);
+            pass.value(&mut fields);
             *arguments = Arc::new(arguments.shown_as(&fields));
         }
-        if let Key::Known(key) = &mut call.key {
-            *key = masker.text(key).into();
-        }
-        call.result = call.result.as_deref().map(|result| masker.text(result).into());
+        call.result.iter_mut().for_each(|result| visit_text(pass, result));
     }
-    for lookup in &mut task.lookups {
-        lookup.operation = masker.text(&lookup.operation).into();
-    }
-    for note in &mut task.notes {
-        *note = masker.text(note);
-    }
-    task.operation = masker.text(&task.operation).into();
-    task.trace = task.trace.as_deref().map(|trace| masker.text(trace).into());
-    task.last_message = task.last_message.as_deref().map(|message| masker.text(message).into());
+    task.lookups.iter_mut().for_each(|lookup| visit_text(pass, &mut lookup.operation));
+    task.notes.iter_mut().for_each(|note| pass.text(note));
+    visit_text(pass, &mut task.operation);
+    task.trace.iter_mut().for_each(|trace| visit_text(pass, trace));
+    task.last_message.iter_mut().for_each(|message| visit_text(pass, message));
+}
+
+/// A task stores its texts as `Arc<str>` or `Box<str>`.
+fn visit_text<T: AsRef<str> + From<String>>(pass: &mut Pass<'_>, text: &mut T) {
+    let mut shown = text.as_ref().to_owned();
+    pass.text(&mut shown);
+    *text = shown.into();
 }

@@ -6,6 +6,7 @@ use crate::evidence::secrets::Masker;
 use crate::lab::engine::Engine;
 use crate::lab::options::Options;
 use crate::lab::summary::RunSummary;
+use crate::model::Fault;
 use crate::model::json::plain;
 
 /// Sets `--at-most-once`.
@@ -21,11 +22,32 @@ pub fn client_start_error(engine: &Engine) -> Option<String> {
 /// States whether the user left out `--match`.
 pub const fn set_default_match(options: &mut Options, is_default: bool) {
     options.has_default_match = is_default;
+    options.states_match = !is_default;
 }
 
 /// States whether the user left out both `--contract` and `--scenario`.
 pub const fn set_default_contract(options: &mut Options, is_default: bool) {
     options.has_default_contract = is_default;
+}
+
+/// States whether the user gave `--contract keyed`.
+pub const fn set_keyed_contract(options: &mut Options, is_stated: bool) {
+    options.states_keyed_contract = is_stated;
+}
+
+/// Whether the mock has answered an MCP tool call with an event stream, whose headers come before any reset.
+pub fn has_streamed_call(engine: &Engine) -> bool {
+    engine.has_streamed_call()
+}
+
+/// Makes the mock answer MCP tool calls with JSON in all further runs.
+pub fn stop_streaming(engine: &Engine) {
+    engine.stop_streaming();
+}
+
+/// The same fault under the name that it has in such a run. `None` if it resets no connection.
+pub fn for_early_reset(fault: &Fault) -> Option<Fault> {
+    crate::lab::faults::for_early_reset(fault)
 }
 
 /// Whether the run passes only if its client completes without a fault, which no run has shown.
@@ -46,6 +68,6 @@ pub fn apply_fault_free_run(run: &mut RunSummary, fault_free: &RunSummary) {
 /// A command line without its secrets.
 pub fn mask_command(words: Vec<String>) -> Vec<String> {
     let mut words = Value::from(words);
-    Masker::default().value(&mut words, false);
+    Masker::default().mask(|pass| pass.value(&mut words));
     words.as_array().into_iter().flatten().map(plain).collect()
 }

@@ -6,11 +6,12 @@ mod attempts;
 pub(super) mod call;
 mod deprecated;
 mod diagnostics;
+mod doubts;
 mod ending;
 pub(super) mod key;
 mod masking;
 mod reach;
-mod retry_body;
+mod retry;
 mod state;
 pub(super) mod suite;
 mod upstream;
@@ -29,8 +30,8 @@ use self::call::Call;
 pub use self::deprecated::aliases::*;
 pub use self::diagnostics::InvalidRequests;
 pub(super) use self::reach::{Baseline, Shortfall};
-pub(super) use self::retry_body::RetryBody;
-use self::state::State;
+pub(super) use self::retry::{Loss, LossKind, RetryBody};
+use self::state::{State, Streaming};
 use self::suite::Suite;
 pub(crate) use self::upstream::LAND_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
@@ -254,6 +255,23 @@ impl Engine {
         setup.when = FaultSchedule::AsPlanned;
         self.disarm();
         self.reset(Some(setup));
+    }
+
+    /// Whether the mock has answered an MCP tool call with an event stream, in any run.
+    pub(crate) fn has_streamed_call(&self) -> bool {
+        self.lock().streaming == Streaming::Used
+    }
+
+    /// Makes the mock answer MCP tool calls with JSON from now on, so that a reset comes before any response.
+    pub(crate) fn stop_streaming(&self) {
+        self.lock().streaming = Streaming::Stopped;
+    }
+
+    /// Records that the mock answers a tool call with an event stream. Returns false if it must use JSON instead.
+    pub(crate) fn begin_stream(&self) -> bool {
+        let streaming = &mut self.lock().streaming;
+        *streaming = Streaming::Used.max(*streaming);
+        *streaming == Streaming::Used
     }
 
     /// Records that the lab has started the client's command for the current run.

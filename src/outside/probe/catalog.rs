@@ -133,5 +133,7 @@ impl Check {
 
 fn sends_json(options: &Options) -> bool {
     let body = options.data.as_deref().unwrap_or_default().replace("{{unique}}", "1");
-    options.tool.is_some() || super::json_text::members(&body).is_some() || super::json_text::items(&body).is_some()
+    options.tool.is_some()
+        || crate::evidence::json_text::members(&body).is_some()
+        || crate::evidence::json_text::items(&body).is_some()
 }

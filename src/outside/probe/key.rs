@@ -7,8 +7,8 @@ use hyper::header::{HeaderMap, HeaderName};
 use serde_json::Value;
 
 use super::Error;
-use super::json_text::{self, DEPTH_MAX};
 use crate::evidence::fields;
+use crate::evidence::json_text::{self, DEPTH_MAX};
 
 /// 64 bits that differ between calls and processes: the standard library seeds each `RandomState` from the OS.
 pub(super) fn random() -> u64 {

@@ -5,16 +5,14 @@
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use super::{Options, json_text};
-use crate::evidence::secrets::{Declared, Masker};
+use super::Options;
+use crate::evidence::json_text;
+use crate::evidence::secrets::{Declared, Masker, Pass};
 use crate::model::Text;
 
 const EXCERPT_CHARS: usize = 400;
-/// A part of a path such as `v2` or `2010` is too short to be a token.
-const VERSION_BYTES_MAX: usize = 4;
 
 pub(super) struct Redactor {
-    /// Each text gets a copy, so that its masks do not depend on earlier texts.
     masker: Masker,
 }
 
@@ -41,33 +39,22 @@ impl Redactor {
 
     /// A short, printable line without secrets.
     pub(super) fn text(&self, text: &str) -> String {
-        excerpt(&self.masker.clone().text(text))
-    }
-
-    /// Like [`text`](Self::text), for the user's own endpoint. A path of plain words, such as
-    /// `/webhooks/payment-succeeded`, is its name and no token.
-    pub(super) fn route(&self, route: &str) -> String {
-        let path = route.find('/').map_or(route, |start| &route[start..]);
-        let is_word =
-            |word: &str| word.len() <= VERSION_BYTES_MAX || word.bytes().all(|byte| byte.is_ascii_lowercase());
-        if path.split(['/', '-', '_']).all(is_word) {
-            excerpt(&self.masker.mask_declared(route))
-        } else {
-            self.text(route)
-        }
+        excerpt(&self.mask(text.to_owned(), |pass, text| pass.text(text)))
     }
 
     /// Like [`text`](Self::text), for JSON or a form.
     pub(super) fn body(&self, body: &str) -> String {
-        let mut masker = self.masker.clone();
-        let Some(json) = read_json(body) else { return excerpt(&masker.form(body)) };
-
-        // A secret may be quoted before the place that shows it to be one.
-        masker.value(&mut json.clone(), false);
-        let mut value = json;
-        masker.value(&mut value, false);
+        let Some(json) = read_json(body) else {
+            return excerpt(&self.mask(body.to_owned(), |pass, form| pass.form(form)));
+        };
+        let json = self.mask(json, |pass, json| pass.value(json));
         // A declared secret may be echoed as a number.
-        excerpt(&masker.mask_declared(&json_text::write_like(&value, body.trim())))
+        excerpt(&self.mask(json_text::write_like(&json, body.trim()), |pass, text| pass.declared(text)))
+    }
+
+    fn mask<T>(&self, mut input: T, visit: impl Fn(&mut Pass<'_>, &mut T)) -> T {
+        self.masker.clone().mask(|pass| visit(pass, &mut input));
+        input
     }
 }
 
@@ -118,8 +105,8 @@ mod tests {
     #[test]
     fn a_route_keeps_its_name_and_loses_its_token() {
         let redactor = Redactor::new(&Options::default());
-        assert_eq!(redactor.route("POST /v2/webhooks/payment-succeeded"), "POST /v2/webhooks/payment-succeeded");
-        assert_eq!(redactor.route("POST /webhooks/Made0up0value0abcdef"), "POST /webhooks/[redacted]");
+        assert_eq!(redactor.text("POST /v2/webhooks/payment-succeeded"), "POST /v2/webhooks/payment-succeeded");
+        assert_eq!(redactor.text("POST /webhooks/Made0up0value0abcdef"), "POST /webhooks/[redacted]");
     }
 
     #[test]

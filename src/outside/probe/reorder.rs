@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use super::json_text::{self, DEPTH_MAX, Member};
+use crate::evidence::json_text::{self, DEPTH_MAX, Member};
 
 /// Reverses the members of each object and changes the spacing. Numbers and strings keep their spelling.
 pub(super) fn reorder(json: &str) -> String {

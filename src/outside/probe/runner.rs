@@ -211,7 +211,7 @@ impl<'a> Runner<'a> {
         let redactor = &self.target.redactor;
         let exchange = Exchange {
             role,
-            route: redactor.route(&request.route()),
+            route: redactor.text(&request.route()),
             key: request.operation.key.clone(),
             body: redactor.body(request.http.body()),
             sent: transfer.sent - self.started,

@@ -66,7 +66,7 @@ impl Target {
     }
 
     pub(super) fn describe(&self, template: &Template) -> String {
-        let place = template.endpoint.url().map(|url| origin(url) + &self.redactor.route(url.path()));
+        let place = template.endpoint.url().map(|url| origin(url) + &self.redactor.text(url.path()));
         match (template.framing.tool(), place) {
             (Some(tool), Some(url)) => format!("tool {tool} at {url}"),
             (Some(tool), None) => format!("tool {tool} over stdio"),

@@ -16,9 +16,9 @@ use serde_json::Value;
 use tokio::sync::Barrier;
 use tokio::time::timeout;
 
-use super::json_text;
 use super::template::{Endpoint, Framing, Peer, Request};
 use super::trial::Ending;
+use crate::evidence::json_text;
 use crate::http::client::ClientError;
 use crate::mcp::client::Session;
 use crate::mcp::pending::fresh_id;

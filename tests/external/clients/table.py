@@ -34,6 +34,9 @@ Run = dict[str, Any]
 # A client's runs under every fault, by mode.
 Results = dict[str, list[Run]]
 
+# The result of each run in which the lab compared a retry with its first attempt.
+compared_retries: list[str] = []
+
 
 def measure(command: list[str], faults: str, *options: str) -> list[Run]:
     """Runs a client once under each fault."""
@@ -42,7 +45,12 @@ def measure(command: list[str], faults: str, *options: str) -> list[Run]:
     process = subprocess.run(lab, capture_output=True, text=True, timeout=LAB_TIMEOUT_S, check=False)
     if process.returncode not in (0, 1):
         sys.exit(f"{' '.join(lab)}\nexited with {process.returncode}:\n{process.stderr}")
-    return json.loads(process.stdout)["runs"]
+    runs: list[Run] = json.loads(process.stdout)["runs"]
+    compared_retries.extend(run["retryBody"] for run in runs if run["retryBody"])
+    # None of these clients loses anything in a retry.
+    if alarms := [run["notes"] for run in runs if run["retryBody"] == "lost"]:
+        sys.exit(f"{' '.join(lab)}\nraised a needless alarm: {alarms}")
+    return runs
 
 
 def measure_mode(client: Client, mode: str) -> list[Run]:
@@ -128,6 +136,7 @@ def main() -> None:
         elif portable(new) != portable(old):
             sys.stderr.writelines(unified_diff(portable(old).splitlines(True), portable(new).splitlines(True)))
             sys.exit(f"The results differ from {page}. If they are right, run UPDATE_CLIENTS=1 .ci/clients")
+    print(f"The lab compared the retries of {len(compared_retries)} runs, and raised no needless alarm")
 
 
 main()

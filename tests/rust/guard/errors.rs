@@ -210,3 +210,39 @@ fn a_call_is_not_unknown_while_its_client_waits() {
     guard.respond(&second, &success("paid"));
     assert_replay(&guard.result_of(joined), "paid");
 }
+
+#[test]
+fn a_result_is_pending_if_it_says_that_its_process_is_still_running() {
+    for (result, is_pending) in [
+        (
+            "Process started with PID 7\nInitial output:\n\nstep 1\nstep 2\nstep 3\n\u{23f3} Process is running. Read it later.",
+            true,
+        ),
+        ("Wall time 10 s\nProcess running with session ID 7\nOutput:\na\nb\nc\nd", true),
+        ("The command has not exited yet, and keeps running in the background as job 3.", true),
+        (r#"{"pid":7,"output":"","isRunning":true}"#, true),
+        (r#"{"pid":7,"status":"running"}"#, true),
+        ("Process started with PID 7\nProcess exited with code 0", false),
+        ("Stopped PID 7.\nNo process is still running.", false),
+        ("Created ticket: The nightly backup job is still running on the old host", false),
+    ] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        guard.completes("send", &mail("hi"), &success(result));
+        assert_eq!(guard.forwards("send", &mail("hi")), !is_pending, "{result}");
+    }
+}
+
+#[test]
+fn the_list_masks_secrets_and_keeps_the_rest() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    let key = "welcome:ann@shop.test";
+    let arguments = json!({"id": u64::MAX, "apiKeys": ["made-up-value"], "idempotencyKey": key});
+    guard.completes("send", &arguments, &failure("Request timed out for made-up-value"));
+    for format in ["text", "json"] {
+        let (_, listed, _) = setup.run(&["list", "--format", format]);
+        assert!(listed.contains("timed out for [secret-1]") && !listed.contains("made-up-value"), "{listed}");
+        assert!(listed.contains(key) && listed.contains(&u64::MAX.to_string()), "{listed}");
+    }
+}

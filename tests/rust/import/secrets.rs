@@ -74,6 +74,10 @@ const TEXTS: &[&str] = &[
     "echo DUMMY | docker login --password-stdin",
     "gh secret set A --body DUMMY",
     "Incorrect API key provided: DUMMY",
+    "https://shop.test/reset-password/DUMMY0123456789abc https://shop.test/invite/7/DUMMY9876543210abc",
+    "https://shop.test/login?next=%2Fa%3Ftoken%3DDUMMY",
+    "POST /services/T01/B02/DUMMYDUMMYDUMMYDUMMY",
+    "API_KEYS=DUMMY stripe_key=DUMMY0123456789 recovery_codes=DUMMY2",
 ];
 
 #[test]
@@ -91,6 +95,8 @@ fn a_secret_is_masked_in_a_command_an_argument_a_result_and_a_message() {
 fn a_secret_is_masked_in_structured_arguments() {
     for input in [
         json!({"apiKey": "DUMMY"}),
+        json!({"passwords": ["DUMMY"], "api_keys": {"prod": "DUMMY2"}, "accessTokens": ["DUMMY3"], "consumer_key": "DUMMY4"}),
+        json!({"routing_key": "DUMMY0123456789", "tokens": ["DUMMY9876543210"], "client_assertion": "DUMMY"}),
         json!({"options": {"headers": {"Authorization": "Bearer DUMMY"}}}),
         json!({"credentials": {"user": "ann", "phrase": ["DUMMY"]}}),
         json!({"env": [{"name": "API_TOKEN", "value": "DUMMY"}]}),
@@ -127,6 +133,10 @@ fn other_values_are_not_masked() {
         "author": "ann", "max_tokens": 5, "token_type": "bearer", "issue_key": "SHOP-1", "charge": "ch_3MmlLrLkdIwHu7ix0snN0B15",
         "line": "curl -H \"Authorization: Bearer $TOKEN\" http://localhost:3000/a@b && mkdir -p out", "auth": true,
         "text": "Reset your password today.", "argv": ["psql", "-U", "ann", "-p", "5432"],
+        "input_tokens": 12, "tokens": ["a", "word"], "routing_key": "orders.created.eu", "cache_key": "9f86d081884c7d65",
+        "script": ["./auth.sh", "production"],
+        "files": "services/payment-processor/pay.py .git/hooks/prepare-commit-msg src/auth.rs:12 npm_modules_backup_2024",
+        "request": "curl -H 'Idempotency-Key: welcome:ann@shop.test' shop.test/hooks/useWindowDimensions",
     });
     assert_eq!(analyze(&retried("send", &input)).findings[0].calls[0].arguments, input);
 }

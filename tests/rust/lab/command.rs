@@ -7,15 +7,16 @@ mod unix;
 
 use std::env;
 use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::process::{Output, Stdio};
 use std::thread;
 
 use retryscope::lab::child;
 use retryscope::lab::save::RecordFile;
 use retryscope::lab::session::{Session, SessionOptions};
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use crate::lab::mcp::client::Client;
 use crate::lab::sockets::{PATIENCE, connect, open, request, setup, until};
 use crate::support;
 
@@ -58,6 +59,9 @@ fn client() {
         };
         _ = is_reset() && is_reset();
         return;
+    }
+    if behaviour == "resends-before-stream" {
+        return call_tool_until_a_response_begins(address.trim_start_matches("http://").parse().expect("an address"));
     }
     if behaviour == "busy" {
         let run = env::var("RETRYSCOPE_RUN").expect("the run's name");
@@ -180,6 +184,41 @@ fn all_faults_include_resets_unless_lost_is_given() {
     };
     assert_eq!(runs(&[]), [("lost-ack".to_owned(), Some(1)), ("lost-ack (reset)".to_owned(), Some(2))]);
     assert_eq!(runs(&["--lost", "reset"]), [("lost-ack".to_owned(), Some(2))]);
+}
+
+/// An MCP client that gives up once a response has begun, and resends otherwise.
+fn call_tool_until_a_response_begins(address: SocketAddr) {
+    let client = Client::begin(address);
+    let arguments = json!({ "customer": "acme", "amountCents": 4900 });
+    let params = json!({ "name": "create_charge", "arguments": arguments });
+    let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params });
+    let response = (0..2).find_map(|_| client.post(&call, "application/json, text/event-stream").ok());
+    // The result is of no interest, but leaving at once would cancel the call.
+    _ = response.map(|mut response| response.event());
+}
+
+#[test]
+fn all_faults_reset_an_mcp_call_both_after_and_before_its_headers() {
+    let mut lab = support::program();
+    lab.args([
+        "lab",
+        "--port",
+        "0",
+        "--time-scale",
+        "0.0001",
+        "--faults",
+        "all",
+        "--lost",
+        "reset",
+        "--format",
+        "text",
+    ]);
+    lab.arg("--").arg(env::current_exe().expect("this program")).args(["--ignored", "--exact", "lab::command::client"]);
+    let table = text(&lab.env(BEHAVIOUR, "resends-before-stream").output().expect("the lab runs").stdout);
+
+    let rows: Vec<Vec<&str>> = table.lines().map(|line| line.split_whitespace().collect()).collect();
+    let lost_ack = rows.iter().position(|row| row.starts_with(&["lost-ack", "1"])).unwrap_or_else(|| panic!("{table}"));
+    assert!(rows[lost_ack + 1].starts_with(&["!", "early", "reset", "2"]), "{table}");
 }
 
 #[test]

@@ -8,8 +8,10 @@ use retryscope::lab::options::Options;
 use retryscope::lab::summary::RunSummary;
 use retryscope::model::Contract;
 use retryscope::trace::Verdict;
+use retryscope_outside::internal::lab::{set_default_contract, set_keyed_contract};
 use serde_json::json;
 
+use crate::lab::any_path;
 use crate::lab::service::ACME;
 use crate::lab::sockets::{exchange, open, request, setup};
 
@@ -17,6 +19,8 @@ const HEADER: [&str; 3] = ["/letters", "idempotency-key: k\r\n", r#"{"to":"A"}"#
 const FIELD: [&str; 3] = ["/letters", "", r#"{"to":"A","idempotency_key":"k"}"#];
 const NESTED: [&str; 3] = ["/letters", "", r#"{"to":"A","options":{"idempotency_key":"k"}}"#];
 const HEADER_AS_FIELD: [&str; 3] = ["/letters", "", r#"{"to":"A","Idempotency-Key":"k"}"#];
+const OWN_HEADER: [&str; 3] = ["/letters", "idempotence-key: k\r\n", r#"{"to":"A"}"#];
+const OWN_FIELD: [&str; 3] = ["/letters", "", r#"{"to":"A","txn":{"ref":"k"},"uuid":"k"}"#];
 const QUERY: [&str; 3] = ["/letters?requestId=k", "", r#"{"to":"A"}"#];
 
 fn setup_as(contract: &str, fault: &str) -> Setup {
@@ -49,6 +53,11 @@ fn a_pass_says_where_the_key_was() {
         ("keyed", Some("to"), FIELD, "the idempotency_key field of the body"),
         ("keyed", Some("Idempotency-Key"), HEADER, "the Idempotency-Key header"),
         ("keyed", Some("idempotency_key"), FIELD, "the idempotency_key field of the body"),
+        ("keyed", Some("options.idempotency_key"), NESTED, "the options.idempotency_key field of the body"),
+        ("keyed", Some("Idempotence-Key"), OWN_HEADER, "the Idempotence-Key header"),
+        ("keyed", Some("uuid"), OWN_FIELD, "the uuid field of the body"),
+        ("keyed", Some("txn[ref]"), OWN_FIELD, "the txn.ref field of the body"),
+        ("keyed", Some("requestId"), QUERY, "the requestId query parameter"),
         ("stripe-v1", None, HEADER, "the Idempotency-Key header"),
         ("square", None, FIELD, "the idempotency_key field of the body"),
         ("google-aip-155", None, QUERY, "the requestId query parameter"),
@@ -66,6 +75,9 @@ fn a_key_does_not_count_outside_the_place_that_is_named() {
         ("keyed", Some("Idempotency-Key"), FIELD, "the Idempotency-Key header"),
         ("keyed", Some("Idempotency-Key"), HEADER_AS_FIELD, "the Idempotency-Key header"),
         ("keyed", Some("idempotency_key"), HEADER, "the idempotency_key field"),
+        ("keyed", Some("idempotency_key"), NESTED, "the idempotency_key field"),
+        ("keyed", Some("Idempotence-Key"), HEADER, "the Idempotence-Key header"),
+        ("keyed", Some("ref"), OWN_FIELD, "the ref field"),
         ("stripe-v1", None, FIELD, "the Idempotency-Key header"),
         ("paypal", None, HEADER, "the PayPal-Request-Id header"),
         ("square", None, NESTED, "the idempotency_key field"),
@@ -91,4 +103,33 @@ fn the_advice_gives_the_reason_for_the_mocks_own_refusal() {
         let cause = json!(summary)["advice"]["cause"].to_string();
         assert!(cause.contains("Its reason: ") && cause.contains(reason), "{}", one_line(&summary));
     }
+}
+
+#[test]
+fn a_vendors_limits_apply_on_any_path() {
+    for (length, charges) in [(45, 1), (46, 0)] {
+        let body = json!({ "idempotency_key": "k".repeat(length) }).to_string();
+        let summary = resend("square", None, ["/v2/payments", "", &body]);
+        assert_eq!((summary.result.charges, summary.failure(None).is_none()), (charges, charges == 1));
+        assert_eq!(one_line(&summary).contains("must be 1 to 45 visible ASCII characters"), charges == 0);
+    }
+}
+
+#[test]
+fn the_name_of_a_task_is_a_key_only_under_a_stated_contract() {
+    let run = |is_stated: bool, headers: [&str; 2]| {
+        let lab = any_path::open("lost-ack", |options| {
+            options.key = Some("order_id".to_owned());
+            set_default_contract(options, !is_stated);
+            set_keyed_contract(options, is_stated);
+        });
+        for headers in headers {
+            _ = exchange(&lab, &request("POST", "/charge", headers, r#"{"order_id":7}"#));
+        }
+        lab.engine.settle()
+    };
+    assert!(one_line(&run(false, ["", ""])).contains("deduplicate by that field, pass --contract keyed"));
+    assert_eq!(run(true, ["", ""]).failure(None), None);
+    // The name must not hide a key that changes.
+    assert_eq!(run(true, ["idempotency-key: a\r\n", "idempotency-key: b\r\n"]).result.charges, 2);
 }

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use crate::lab::sockets::{charged_each, charges, open, setup, until};
 
 mod buyer;
-mod client;
+pub(crate) mod client;
 mod differential;
 mod proxy;
 mod shop;

@@ -1,4 +1,7 @@
-//! A retry that has lost its body fails the run. Any other difference from the first attempt is only reported.
+//! A retry that has lost anything fails the run. Any other difference from the first attempt is only reported.
+
+mod generated;
+mod pairing;
 
 use std::io::Write as _;
 use std::num::NonZeroU32;
@@ -14,6 +17,7 @@ use crate::lab::service::ACME;
 use crate::lab::sockets::{self, connect, exchange, request, setup, until};
 
 const FILE: &str = "contents of the file";
+const KEY: &str = "idempotency-key: k";
 
 /// The headers and the body of a request.
 type Content = (String, String);
@@ -75,6 +79,42 @@ fn an_empty_or_partial_retry_fails_with_both_sizes() {
 }
 
 #[test]
+fn each_loss_is_named_with_its_own_cause() {
+    let keyed = |body: &str| with_header(KEY, body);
+    let typed = |media_type: &str| with_header(&format!("content-type: {media_type}"), r#"{"a":1}"#);
+    let stale_boundary = (multipart("two", None).0, multipart("one", Some(FILE)).1);
+    for (first, second, reason, cause) in [
+        (keyed(FILE), plain(FILE), "dropped the idempotency key that was in the Idempotency-Key header", "dropped the"),
+        (plain(r#"{"a":1,"clientToken":"k"}"#), plain(r#"{"a":1}"#), "in the clientToken field", "dropped the"),
+        (keyed(r#"{"a":1}"#), keyed(r#""{\"a\":1}""#), "serialised or compressed twice", "a second time"),
+        (keyed(r#"{"a":{"b":1}}"#), keyed(r#"{"a":"{\"b\":1}"}"#), "serialised or compressed twice", "a second time"),
+        (
+            plain(FILE),
+            with_header("content-encoding: gzip", FILE),
+            "its content-encoding header says",
+            "not encoded as",
+        ),
+        (typed("application/json"), typed("text/plain"), "its content-type header says", "not encoded as"),
+        (plain(r#"{"a":1}"#), plain("a=1"), "its content-type header says", "not encoded as"),
+        (plain(r#"{"a":1}"#), plain("{'a': 1}"), "its content-type header says", "not encoded as"),
+        (multipart("one", Some(FILE)), stale_boundary, "its content-type header says", "not encoded as"),
+        (typed("application/json"), plain(r#"{"a":1}"#), "lost its content-type header", "without a header"),
+        (keyed(r#"{"a":1,"b":2}"#), keyed(r#"{"a":3,"c":4}"#), "lost b from its body", "without some fields"),
+        (keyed(r#"{"a":1,"note":"a book"}"#), keyed(r#"{"a":1,"note":""}"#), "field note had no content", "consumed"),
+        (keyed(r#"{"rows":[1,2,3]}"#), keyed(r#"{"rows":[3]}"#), "list rows had 1 item instead of 3", "consumed"),
+        (keyed(r#"{"b64":"YWJjZGVmZ2hpag=="}"#), keyed(r#"{"b64":"ZWZnaGlq"}"#), "8 bytes instead of 16", "consumed"),
+        (keyed("p=%7B%22a%22:1,%22b%22:2%7D"), keyed("p=%7B%22a%22:1%7D"), "lost b from its body", "without some"),
+        (keyed("{\"a\":1}\n{\"a\":2}\n{\"a\":3}"), keyed("{\"a\":1}\n{\"a\":3}"), "lost its body", "consumed"),
+    ] {
+        let summary = retry(&open_for_one_task("lost-request"), &first, &second);
+        let failure = summary.failure(None).unwrap_or_else(|| panic!("{second:?} passed"));
+        assert!(failure.contains(reason), "{second:?}: {failure}");
+        let advice = json!(summary)["advice"].to_string();
+        assert!(advice.contains(cause) && !summary.text(None).contains("login"), "{}", summary.text(None));
+    }
+}
+
+#[test]
 fn any_other_difference_passes_and_is_reported() {
     let resumed = with_header("content-range: bytes 12-19/20", "the file");
     for (first, second, report) in [
@@ -83,8 +123,11 @@ fn any_other_difference_passes_and_is_reported() {
         (plain(r#"{"a":1, "b":2} "#), plain(r#"{"b":2,"a":1}"#), Some("the same as")),
         (multipart("a long boundary", Some(FILE)), multipart("b", Some(FILE)), Some("the same as")),
         (plain(r#"{"a":1,"timestamp":1.25}"#), plain(r#"{"a":1,"timestamp":2}"#), Some("attempt's in timestamp")),
-        (plain(r#"{"a":1,"note":"a book"}"#), plain(r#"{"a":1,"note":""}"#), Some("attempt's in note")),
+        (plain(r#"{"a":1,"note":"a book, please"}"#), plain(r#"{"a":1,"note":"a book"}"#), Some("attempt's in note")),
+        (plain(r#"{"a":[{"b":1},{"c":2}]}"#), plain(r#"{"a":[{"c":2},{"b":1}]}"#), Some("attempt's in a")),
+        (plain("c2VhbGVkIG9uZQ=="), plain("b3RoZXIgYm94IQ=="), Some("differs from the first attempt's.")),
         (plain(r#"{"amount":100}"#), plain(r#"{"amount":10}"#), Some("attempt's in amount")),
+        (with_header(KEY, r#"{"a":1}"#), with_header(KEY, r#"{"a":1,"isResend":true}"#), Some("attempt's in isResend")),
         (plain(FILE), resumed, None),
     ] {
         let summary = retry(&open_for_one_task("lost-request"), &first, &second);

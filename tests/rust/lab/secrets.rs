@@ -5,7 +5,7 @@ use std::process::Stdio;
 use retryscope::lab::Lab;
 use retryscope::report::story;
 use retryscope::trace::record;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::lab::any_path;
 use crate::lab::sockets::{exchange, open, request, setup};
@@ -30,6 +30,11 @@ fn no_output_has_a_secret_from_a_request() {
         ("/signup", "", "password1=made-up-value&secretkey=x"),
         ("/tokens", "", "card[number]=made-up-value&card[exp_year]=2030"),
         ("/tokens", "", r#"{"creditCard":{"number":"made-up-value"}}"#),
+        ("/accounts", "", r#"{"passwords":["made-up-value"]}"#),
+        ("/accounts", "", r#"{"api_keys":{"prod":"made-up-value"}}"#),
+        ("/token", "", "grant_type=authorization_code&code=made-up-value"),
+        ("/notes/made-up-value", "authorization: Bearer made-up-value\r\n", ""),
+        ("/signup", "idempotency-key: ann/made-up-value\r\n", r#"{"password":"made-up-value"}"#),
         ("/token?client_secret=made-up-value", "", ""),
         ("/login", "content-type: multipart/form-data; boundary=b\r\n", part),
     ] {
@@ -68,5 +73,33 @@ fn a_table_masks_the_clients_command() {
         lab.args([support::PROGRAM, "--version", "--client-secret", SECRET]);
         let text = String::from_utf8(lab.stdin(Stdio::null()).output().expect("the lab runs").stdout).expect("UTF-8");
         assert!(text.contains("--client-secret [secret-1]") && !text.contains(SECRET), "{text}");
+    }
+}
+
+#[test]
+fn a_secret_stays_masked_in_later_requests_and_a_retry_still_gets_its_replay() {
+    let lab = any_path::open("none", |_| ());
+    let post = |headers: &str, body: Value| exchange(&lab, &request("POST", "/", headers, &body.to_string())).unwrap();
+    let early = || post("idempotency-key: k\r\n", json!({ "text": "another-made-up-1" }));
+    early();
+    post("", json!({ "password": SECRET, "token": "another-made-up-1" }));
+    post("", json!({ "text": SECRET }));
+    assert!(early().head.contains("idempotent-replayed"));
+    assert!(!outputs(&lab).contains(SECRET));
+}
+
+#[test]
+fn keys_and_routes_stay_readable() {
+    for (path, key) in [
+        ("/v1/webhook_endpoints/we_1Mr5jULkdIwHu7ix", "welcome:ann@shop.test"),
+        ("/webhooks/paymentIntentSucceeded", "secret_santa_2024_ann"),
+        ("/services/payment-processor/refund_requests", "token:order-7"),
+        ("/v1/auth:revoke", "reset-password=ann-2024"),
+    ] {
+        let lab = any_path::open("none", |_| ());
+        let headers = format!("idempotency-key: {key}\r\nauthorization: Digest nonce=\"n\", uri=\"{path}\"\r\n");
+        exchange(&lab, &request("POST", path, &headers, "{}")).unwrap();
+        let text = outputs(&lab);
+        assert!(text.contains(path) && text.contains(key) && !text.contains("[secret-"), "{text}");
     }
 }

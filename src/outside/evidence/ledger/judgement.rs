@@ -174,8 +174,10 @@ impl<'a> Judge<'a> {
             let has_failed = !tasks.all[before].is_acknowledged() && accounts[before].effects == 0;
             let earlier = &tasks.all[before].identity;
             // A request with other fields, such as a dry run, is no attempt at this task.
-            let is_alike =
-                earlier.operation == task.identity.operation && earlier.outline.shape == task.identity.outline.shape;
+            // Under its key, a retry may add a field.
+            let is_same_write = earlier.outline.shape == task.identity.outline.shape
+                || earlier.has_same_key(&task.identity) == Some(true);
+            let is_alike = earlier.operation == task.identity.operation && is_same_write;
             tasks.all[before].is_tested && has_failed && is_alike && !self.was_challenged(before)
         };
         let is_attempt = accounts[index].effects == 0 || index.checked_sub(1).is_some_and(is_faulted_attempt);

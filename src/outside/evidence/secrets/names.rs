@@ -1,5 +1,6 @@
 //! The names of fields, variables and options that hold a secret.
 
+use super::shapes;
 use crate::evidence::{fields, words};
 
 /// These may end a longer word, as in `PGPASSWORD`.
@@ -18,11 +19,28 @@ const ENDINGS: [&str; 13] = [
     "sessionid",
     "sshpass",
 ];
-const WORDS: &str = "pass pwd pw passcode auth credential credentials creds secrets cookies bearer jwt signature sig pin \
-    otp pat cvc cvv";
-/// The words before `key` that make it a credential. Other keys name a record.
-const KEY_KINDS: &str = "api access private secret signing encryption master license subscription account app application \
-    client service role functions admin";
+const WORDS: &str = "pass pwd pw passcode passcodes auth credential credentials creds bearer jwt jwts signature sig pin otp \
+    otps totp pat cvc cvv mnemonic hmac";
+/// Two words that name a secret together.
+const PAIRS: [(&str, &str); 9] = [
+    ("webhook", "url"),
+    ("card", "number"),
+    ("magic", "link"),
+    ("code", "verifier"),
+    ("client", "assertion"),
+    ("saml", "response"),
+    ("seed", "phrase"),
+    ("recovery", "phrase"),
+    ("security", "answer"),
+];
+/// The words before `key` or `tokens` that make it a credential.
+const CREDENTIAL_KINDS: &str = "api access private secret signing encryption master license subscription account app \
+    application client service role functions admin consumer refresh session ssh deploy";
+/// The words before `key` that make it the name of a record or a request.
+const RECORD_KINDS: &str = "idempotence idempotent dedup dedupe deduplication retry request unique operation partition \
+    sort primary foreign row cache object issue project public publishable";
+/// The words before `code` that make it a one-time password.
+const CODE_KINDS: &str = "recovery backup verification security access device mfa reset login invite";
 /// A name that ends with one of these describes a secret, as `token_type` does.
 const DESCRIPTIONS: &str = "name type count file path url stdin";
 /// The programs with an option for a password that is not named like one.
@@ -35,27 +53,72 @@ const PASSWORD_OPTIONS: [(&str, &str); 5] = [
     ("secret", "--body"),
 ];
 
-/// Whether a field, header, variable or option with this name holds a secret.
+/// What a name says about its value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Secrecy {
+    None,
+    /// The name has two meanings: `stripe_key` holds a credential, and `sort_key` or `max_tokens` does not.
+    IfGenerated,
+    Always,
+}
+
+impl Secrecy {
+    pub(super) fn covers(self, value: &str) -> bool {
+        match self {
+            Self::None => false,
+            Self::IfGenerated => shapes::is_token(value),
+            Self::Always => true,
+        }
+    }
+}
+
+/// Whether a field, header, variable or option with this name holds a secret, whatever its value.
 pub(crate) fn is_secret(name: &str) -> bool {
+    secrecy(name) == Secrecy::Always
+}
+
+pub(super) fn secrecy(name: &str) -> Secrecy {
     let words = words::split(name);
-    let Some(last) = words.last() else { return false };
-    let is_pair = |first: &str, second: &str| words.windows(2).any(|pair| pair[0] == first && pair[1] == second);
-    if is_pair("webhook", "url") || is_pair("card", "number") {
-        return true;
+    let Some(last) = words.last() else { return Secrecy::None };
+    let pairs = || words.windows(2).map(|pair| (pair[0].as_str(), singular(&pair[1])));
+    if pairs().any(|pair| PAIRS.contains(&pair)) {
+        return Secrecy::Always;
     }
+
+    let is_key = singular(last) == "key";
+    let names_record = is_key && pairs().next_back().is_some_and(|(kind, _)| words::lists(RECORD_KINDS, kind));
     let is_sentence = name.contains(' ') && words.len() > 3;
-    if fields::is_key(name) || words::lists(DESCRIPTIONS, last) || is_sentence {
-        return false;
+    if names_record || is_sentence || words::lists(DESCRIPTIONS, last) {
+        return Secrecy::None;
     }
+
     // An environment variable, a header or an option, but not a field such as `issue_key`.
     let is_setting = last == "session" || name.ends_with("KEY") || (last == "key" && name.contains('-'));
-    let is_key = |pair: &[String]| pair[1] == "key" && words::lists(KEY_KINDS, &pair[0]);
-    let is_listed = |word: &String| {
-        // A sign-up form may have `password1` and `password2`.
-        let stem = word.trim_end_matches(|letter: char| letter.is_ascii_digit());
-        words::lists(WORDS, word) || ENDINGS.iter().any(|ending| stem.ends_with(ending))
+    let is_credential = |(kind, noun): (&str, &str)| match noun {
+        "key" | "token" => words::lists(CREDENTIAL_KINDS, kind),
+        "code" => words::lists(CODE_KINDS, kind),
+        _ => false,
     };
-    is_setting || words.iter().any(is_listed) || words.windows(2).any(is_key)
+    let by_words = if is_setting || words.iter().any(|word| is_secret_word(word)) || pairs().any(is_credential) {
+        Secrecy::Always
+    } else if (is_key && words.len() > 1) || words::lists("keys tokens assertion", last) {
+        Secrecy::IfGenerated
+    } else {
+        return Secrecy::None;
+    };
+    if fields::is_key(singular(name)) { Secrecy::None } else { by_words }
+}
+
+fn is_secret_word(word: &str) -> bool {
+    // A sign-up form may have `password1` and `password2`.
+    let stem = word.trim_end_matches(|letter: char| letter.is_ascii_digit());
+    // Language models count `tokens`.
+    let is_listed = |ending: &&str| singular(stem).ends_with(ending) && stem != "tokens";
+    words::lists(WORDS, word) || ENDINGS.iter().any(is_listed)
+}
+
+fn singular(word: &str) -> &str {
+    word.strip_suffix('s').filter(|stem| !stem.ends_with('s')).unwrap_or(word)
 }
 
 /// Whether an object with this name describes a payment card, as `card` and `creditCard` do.

@@ -1,8 +1,9 @@
 //! Finds the secrets in a text of any kind: a command, a URL, code, JSON or a message. The text may be cut short.
 
-use super::names::{self, Options};
+use super::names::{self, Options, Secrecy};
+use super::shapes::{self, looks_random};
 use super::{MASK_START, is_redacted};
-use crate::evidence::words;
+use crate::evidence::{fields, words};
 
 const QUOTES: [char; 3] = ['"', '\'', '`'];
 /// The words before the credential in an `Authorization` header.
@@ -11,11 +12,19 @@ const SCHEMES: &str = "bearer basic token digest negotiate apikey bot key oauth"
 const TOKEN_PREFIXES: &str = "sk- sk_ rk_ whsec_ ghp_ gho_ ghs_ ghu_ ghr_ github_pat_ glpat- xox xapp- AKIA ASIA AIza ya29. \
     eyJ npm_ pypi- hf_ SG. shpat_ ntn_ secret_ sbp_";
 const TOKEN_BYTES_MIN: usize = 16;
+/// The words of a path after which a token lets anyone in, as in `/reset-password/TOKEN`.
+const ACCESS_WORDS: &str = "reset password invite invites invitation invitations magic verify confirm activate \
+    unsubscribe token tokens key secret";
 
 /// The secrets, as slices of `text` in order.
 pub(super) fn secrets(text: &str) -> Vec<&str> {
+    // Most names and values are one short word, which neither is a token nor introduces one.
+    if text.len() < TOKEN_BYTES_MIN && !text.starts_with('-') && text.chars().all(is_word_letter) {
+        return Vec::new();
+    }
+
     let pipes_password = text.contains("--password-stdin") || text.contains("--with-token");
-    let mut scanner = Scanner { text, options: Options::default(), is_in_webhook: false, pipes_password };
+    let mut scanner = Scanner { text, options: Options::default(), follows_access_word: false, pipes_password };
     let mut found = Vec::new();
     let mut end = 0;
     while let Some(word) = scanner.next_word(end) {
@@ -25,6 +34,11 @@ pub(super) fn secrets(text: &str) -> Vec<&str> {
         found.extend(secret);
     }
     found
+}
+
+/// The tokens in a text that their prefix alone gives away, as slices of it in order.
+pub(super) fn well_known_tokens(text: &str) -> Vec<&str> {
+    text.split(|letter| !is_word_letter(letter)).filter(|word| has_token_prefix(word)).collect()
 }
 
 /// The secret in a value: what follows a scheme such as `Bearer`. `None` for a variable or a placeholder.
@@ -42,28 +56,28 @@ pub(super) fn offset(text: &str, part: &str) -> usize {
     part.as_ptr().addr() - text.as_ptr().addr()
 }
 
-pub(super) fn looks_random(word: &str) -> bool {
-    word.len() >= 8 && word.contains(|letter: char| letter.is_ascii_digit()) && word.contains(char::is_alphabetic)
+const fn is_word_letter(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || matches!(letter, '_' | '.' | '-')
 }
 
 struct Scanner<'a> {
     text: &'a str,
     options: Options,
-    /// Whether the current URL is a webhook's, whose path is its credential.
-    is_in_webhook: bool,
+    /// Whether an earlier part of the current URL says that its path holds a credential, as a webhook's does.
+    follows_access_word: bool,
     /// Whether a program in the text reads a password from its standard input.
     pipes_password: bool,
 }
 
 impl<'a> Scanner<'a> {
     fn next_word(&mut self, from: usize) -> Option<&'a str> {
-        let is_word = |letter: char| letter.is_ascii_alphanumeric() || "_.-".contains(letter);
         let rest = &self.text[from..];
-        let (gap, rest) = rest.split_at(rest.find(is_word)?);
-        let word = until(rest, |letter| !is_word(letter));
+        let (gap, rest) = rest.split_at(rest.find(is_word_letter)?);
+        let word = until(rest, |letter| !is_word_letter(letter));
         // An escaped line break is not a part of the word after it.
         let word = word.strip_prefix('n').filter(|word| gap.ends_with('\\') && !word.is_empty()).unwrap_or(word);
-        self.is_in_webhook = (self.is_in_webhook && gap == "/") || word.contains("hook") || word == "services";
+        self.follows_access_word =
+            gap == "/" && (self.follows_access_word || opens_access_path(&self.text[..from], rest));
         self.options.note_program(word);
         Some(word)
     }
@@ -72,8 +86,7 @@ impl<'a> Scanner<'a> {
     fn secret_at(&self, word: &'a str) -> Option<&'a str> {
         let (before, from_word) = self.text.split_at(offset(self.text, word));
         let after = &from_word[word.len()..];
-        let is_path_secret = self.is_in_webhook && before.ends_with('/') && word.len() >= TOKEN_BYTES_MIN;
-        if is_path_secret || has_token_prefix(word) {
+        if (self.follows_access_word && is_path_token(word)) || has_token_prefix(word) {
             Some(word.trim_end_matches('.'))
         } else if word == "-----BEGIN" {
             private_key(after)
@@ -86,11 +99,11 @@ impl<'a> Scanner<'a> {
         } else if word == "Bearer" {
             // A shell may join the token from another quotation.
             Some(bare_word(after.strip_prefix(' ')?.trim_start_matches(QUOTES)))
-        } else if names::is_secret(word) || is_secret_in_context(before, word) {
-            named_value(before, after)
+        } else if let Some(secret) = named_secret(before, word, after) {
+            Some(secret)
         } else if word == "echo" && self.pipes_password {
             value(after.trim_start_matches(" -n").trim_start())
-        } else if !before.ends_with([':', '/']) && after.starts_with(':') {
+        } else if !before.ends_with([':', '/']) && after.starts_with(':') && !follows_key_name(before) {
             login_without_scheme(word, from_word)
         } else if word.eq_ignore_ascii_case("identified") {
             // MySQL's `IDENTIFIED BY 'password'`.
@@ -116,6 +129,51 @@ impl<'a> Scanner<'a> {
     }
 }
 
+/// Whether the last word of `before` makes a token in the rest of its path a credential.
+fn opens_access_path(before: &str, rest: &str) -> bool {
+    let word = before.rsplit(|letter| !is_word_letter(letter)).next().unwrap_or_default();
+    // Without its host, Slack's webhook is known only by the ids of its team and its bot.
+    let is_slack = word == "services" && rest.starts_with('T') && until(rest, char::is_lowercase).contains("/B");
+    let words = words::split(word);
+    is_slack || words.iter().any(|word| word.contains("hook") || words::lists(ACCESS_WORDS, word))
+}
+
+/// Whether a part of a path is no name of a route, a file or an object.
+fn is_path_token(word: &str) -> bool {
+    let word = word.trim_end_matches('.');
+    word.len() >= TOKEN_BYTES_MIN
+        && !shapes::is_made_of_words(word)
+        && !shapes::is_object_id(word)
+        && !shapes::is_file_name(word)
+}
+
+/// The secret after a word, if that word is its name.
+fn named_secret<'a>(before: &str, word: &str, after: &'a str) -> Option<&'a str> {
+    // A route or a file, as in `/v1/token:refresh` and `src/auth.rs:12`.
+    let is_in_path = before.ends_with('/') && after.starts_with(':') && !after.starts_with(": ");
+    if after.is_empty() || is_in_path {
+        return None;
+    }
+    let secrecy = if is_secret_in_context(before, word) { Secrecy::Always } else { names::secrecy(word) };
+    match secrecy {
+        Secrecy::None => None,
+        Secrecy::IfGenerated => named_value(before, until_token_limit(after)).filter(|value| secrecy.covers(value)),
+        Secrecy::Always => named_value(before, after),
+    }
+}
+
+/// A value that turns out to be no secret is scanned again, so only a bounded part of it may be read.
+fn until_token_limit(text: &str) -> &str {
+    const TOKEN_BYTES_MAX: usize = 512;
+    let end = (0..=TOKEN_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
+    &text[..end.unwrap_or_default()]
+}
+
+/// Whether a text ends with the name of an idempotency key, as in `Idempotency-Key: ` and `"clientToken":"`.
+fn follows_key_name(before: &str) -> bool {
+    before.rsplit(|letter| !is_word_letter(letter)).find(|word| !word.is_empty()).is_some_and(fields::is_key)
+}
+
 /// `key` and `code` are secrets in a query, and `key` after the word `API`.
 fn is_secret_in_context(before: &str, word: &str) -> bool {
     (before.ends_with(['?', '&']) && matches!(word, "key" | "code")) || (before.ends_with("API ") && word == "key")
@@ -133,8 +191,9 @@ fn is_scheme(word: &str) -> bool {
 
 fn has_token_prefix(word: &str) -> bool {
     let is_mixed = |rest: &str| rest.contains(|letter: char| letter.is_ascii_digit() || letter.is_ascii_uppercase());
+    let is_random = |rest: &str| is_mixed(rest) && !shapes::is_made_of_words(rest);
     word.len() >= TOKEN_BYTES_MIN
-        && TOKEN_PREFIXES.split(' ').any(|prefix| word.strip_prefix(prefix).is_some_and(is_mixed))
+        && TOKEN_PREFIXES.split(' ').any(|prefix| word.strip_prefix(prefix).is_some_and(is_random))
 }
 
 /// Telegram's URLs have the token in their path: `/bot123:TOKEN/sendMessage`.
@@ -179,6 +238,9 @@ fn named_value<'a>(before: &str, after: &'a str) -> Option<&'a str> {
             }
             _ => value(rest),
         }
+    } else if let Some(rest) = rest.strip_prefix("%3D") {
+        // A URL in the query of another URL.
+        Some(until(rest, |letter| !is_word_letter(letter) && letter != '%')).filter(|value| !value.is_empty())
     } else if before.ends_with('<') {
         Some(until(rest.strip_prefix('>')?, |letter| letter == '<'))
     } else if is_quoted_name {

@@ -47,6 +47,15 @@ pub(in crate::lab) fn gateway_status(fault: &Fault) -> Option<StatusCode> {
 /// Ends the name of a run that repeats a fault with a reset in place of a timeout.
 pub(in crate::lab) const RESET_SUFFIX: &str = " (reset)";
 
+/// Ends the name of a run in which the reset comes before the headers of an MCP response.
+pub(in crate::lab) const EARLY_RESET_SUFFIX: &str = " (early reset)";
+
+/// The same fault under a name of its own, for a run in which the mock does not stream. `None` as for [`for_reset`].
+pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
+    let name = Text::new(&format!("{}{EARLY_RESET_SUFFIX}", fault.name));
+    for_reset(fault).map(|fault| Fault { name, ..fault })
+}
+
 /// The same fault under a name of its own, for a run with `--lost reset`. `None` if that would make no difference.
 pub fn for_reset(fault: &Fault) -> Option<Fault> {
     let loses_message = |entry: &CallFault| {

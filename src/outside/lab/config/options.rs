@@ -38,8 +38,12 @@ pub struct Options {
     pub(crate) at_most_once: bool,
     /// Whether the user gave no `--match`, so that no message may blame it.
     pub(crate) has_default_match: bool,
+    /// Whether the user gave `--match`, so that no message may advise it. Both are false in the library.
+    pub(crate) states_match: bool,
     /// Whether the user gave no contract. Under `--any-path`, `--at-most-once` then makes the mock ignore keys.
     pub(crate) has_default_contract: bool,
+    /// Whether the user gave `--contract keyed`. The mock of `--any-path` then also deduplicates by a task's name.
+    pub(crate) states_keyed_contract: bool,
 }
 
 impl Options {

@@ -3,41 +3,73 @@
 //! This works on requests and not on the calls of the run, because a retry without its body may never become a call: the
 //! mock refuses it, or it no longer matches `--match`.
 
+mod suspicions;
+
 use std::io;
 
 use hyper::StatusCode;
 use hyper::body::Bytes;
+use hyper::header::{AUTHORIZATION, PROXY_AUTHORIZATION};
 use hyper::http::request::Parts;
 
+use self::suspicions::{Certainty, Suspicion, Suspicions};
 use super::Engine;
-use super::retry_body::{Loss, RetryBody, SentRequest, TaskHints};
+use super::retry::{Comparison, Loss, LossKind, RetryBody, SentRequest, TaskHints};
 use super::state::State;
 use crate::evidence::Expectation;
 use crate::http::Reply;
+use crate::sim::live::Live;
+use crate::trace::Verdict;
 
 /// The limits on the requests that are kept for comparison. The latest two are kept whatever their size.
 const KEPT_MAX: usize = 64;
 const KEPT_BYTES_MAX: usize = 64 * 1024 * 1024;
 
+/// How a request ended for its client.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Status {
-    Waiting,
+enum Ending {
+    Succeeded,
     /// The client has a reason to send it again.
     Failed,
-    Succeeded,
-    /// It needs no retry: it is no write, it was refused for its content, or a retry has succeeded.
-    Settled,
+    /// The client has to send it again with credentials.
+    Challenged,
+    /// A refusal, such as a declined card, that calls for a changed request, which may be shorter.
+    Refused,
+}
+
+impl Ending {
+    const fn of(status: Option<u16>) -> Self {
+        match status {
+            Some(..=399) => Self::Succeeded,
+            Some(401 | 407) => Self::Challenged,
+            None | Some(403 | 408 | 409 | 423 | 425 | 429 | 500..) => Self::Failed,
+            Some(_) => Self::Refused,
+        }
+    }
 }
 
 struct Entry {
     id: u64,
     request: SentRequest,
-    is_write: bool,
-    status: Status,
+    /// Whether it is a write that no complete retry has replaced with success.
+    is_open_write: bool,
+    /// `None` while its client waits.
+    ending: Option<Ending>,
     /// The latest requests that have repeated it in full.
     retries: Vec<u64>,
-    /// A retry that stopped within its body. The service never saw that one, so a full retry can make up for it.
-    stopped_retry: Option<Loss>,
+    /// Whether it is known to be the retry of some request, and so is no other's.
+    is_paired: bool,
+}
+
+impl Entry {
+    fn awaits_retry(&self) -> bool {
+        self.is_open_write
+            && match self.ending {
+                Some(Ending::Failed) => true,
+                Some(Ending::Challenged) => !self.request.has_blank_body(),
+                Some(Ending::Succeeded | Ending::Refused) | None => false,
+            }
+    }
 }
 
 /// The recent requests of one run, oldest first.
@@ -45,88 +77,137 @@ struct Entry {
 pub(super) struct Attempts {
     entries: Vec<Entry>,
     last_id: u64,
-    /// The most important result of any comparison.
-    finding: Option<RetryBody>,
+    /// The greatest difference in any complete retry.
+    difference: Option<RetryBody>,
+    suspicions: Suspicions,
 }
 
 impl Attempts {
-    /// `None` if no retry has been seen.
-    pub(super) fn retry_body(&self) -> Option<RetryBody> {
-        let stopped = self.entries.iter().find_map(|entry| entry.stopped_retry.clone());
-        self.finding.clone().max(stopped.map(RetryBody::Lost))
+    /// `None` if no retry has been seen. `verdict` is the one that the count of effects gives.
+    pub(super) fn retry_body(&self, verdict: Option<Verdict>, live: &Live) -> Option<RetryBody> {
+        self.suspicions.loss(verdict, live).cloned().map(RetryBody::Lost).or_else(|| self.difference.clone())
     }
 
-    fn add(&mut self, request: SentRequest, is_write: bool, hints: TaskHints<'_>) -> u64 {
+    fn add(&mut self, request: SentRequest, is_write: bool, hints: &TaskHints<'_>) -> u64 {
         self.last_id += 1;
-        let status = Status::Waiting;
-        self.entries.push(Entry {
-            id: self.last_id,
-            request,
-            is_write,
-            status,
-            retries: Vec::new(),
-            stopped_retry: None,
-        });
+        let id = self.last_id;
+        let retries = Vec::new();
+        self.entries.push(Entry { id, request, is_open_write: is_write, ending: None, retries, is_paired: false });
+
         let latest = self.entries.len() - 1;
-        for earlier in 0..latest {
-            self.compare(earlier, latest, hints);
-        }
+        let failed: Vec<usize> = (0..latest).filter(|index| self.entries[*index].awaits_retry()).collect();
+        self.compare(failed, latest, hints);
         self.prune();
-        self.last_id
+        id
     }
 
+    /// A retry that stopped within its body. The service never saw it.
     fn add_stopped(&mut self, request: &SentRequest, bytes: usize) {
-        let is_first = |entry: &&mut Entry| entry.status == Status::Failed && entry.request.target == request.target;
-        if let Some(first) = self.entries.iter_mut().find(is_first) {
-            first.stopped_retry = first.request.stopped_retry(bytes);
-        }
+        let first = self.entries.iter().find(|entry| entry.awaits_retry() && entry.request.has_same_target(request));
+        let Some(first) = first else { return };
+        let Some(loss) = first.request.stopped_retry(bytes) else { return };
+        self.last_id += 1;
+        self.suspicions.add(Suspicion {
+            first: first.id,
+            retry: self.last_id,
+            loss,
+            certainty: Certainty::Repairable,
+            has_blank_body: bytes == 0,
+            lacks_credentials: false,
+        });
     }
 
-    fn end(&mut self, id: u64, status: Status, hints: TaskHints<'_>) {
+    fn end(&mut self, id: u64, ending: Ending, hints: &TaskHints<'_>) {
+        self.suspicions.end_retry(id, ending);
         if let Some(index) = self.entries.iter().position(|entry| entry.id == id) {
-            let entry = &mut self.entries[index];
-            entry.status = if entry.is_write { status } else { Status::Settled };
+            self.entries[index].ending = Some(ending);
             // After a timeout, the retry can arrive before the lab notices that the client has left.
             for later in index + 1..self.entries.len() {
-                self.compare(index, later, hints);
+                if self.entries[index].awaits_retry() {
+                    self.compare(vec![index], later, hints);
+                }
             }
         }
-        if status == Status::Succeeded {
-            self.entries.retain(|entry| !entry.retries.contains(&id));
+        if ending == Ending::Succeeded {
+            for first in self.entries.iter_mut().filter(|entry| entry.retries.contains(&id)) {
+                first.is_open_write = false;
+                self.suspicions.repair(first.id);
+            }
         }
         self.prune();
     }
 
-    fn compare(&mut self, earlier: usize, later: usize, hints: TaskHints<'_>) {
-        let Ok([first, retry]) = self.entries.get_disjoint_mut([earlier, later]) else { return };
-        if first.status != Status::Failed || first.request.target != retry.request.target {
+    /// Compares a request with the failed ones that have its key, or else with all of them.
+    fn compare(&mut self, mut failed: Vec<usize>, later: usize, hints: &TaskHints<'_>) {
+        let retry = &self.entries[later].request;
+        let shares_key = |index: &usize| self.entries[*index].request.shares_key(retry, hints);
+        let has_shared_key = failed.iter().any(shares_key);
+        if has_shared_key {
+            failed.retain(shares_key);
+        }
+        let compare = |first: usize| Some((first, self.entries[first].request.compare(retry, hints)?));
+        let comparisons: Vec<(usize, Comparison)> = failed.into_iter().filter_map(compare).collect();
+
+        let is_complete = comparisons.iter().any(|(_, comparison)| matches!(comparison, Comparison::Complete(_)));
+        let is_another_retry = !has_shared_key && (is_complete || self.entries[later].is_paired);
+        self.entries[later].is_paired |= has_shared_key || is_complete;
+        for (first, comparison) in comparisons {
+            match comparison {
+                Comparison::Complete(difference) => self.add_complete_retry(first, later, difference),
+                _ if is_another_retry => {}
+                Comparison::Incomplete(loss) => self.suspect(first, later, loss, Certainty::Certain),
+                Comparison::MaybeIncomplete(loss) => self.suspect(first, later, loss, Certainty::OtherTaskPossible),
+            }
+        }
+    }
+
+    fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryBody) {
+        let Entry { id, ending, .. } = self.entries[later];
+        let first = &mut self.entries[first];
+        if first.retries.len() == KEPT_MAX {
+            first.retries.remove(0);
+        }
+        first.retries.push(id);
+        first.is_open_write &= ending != Some(Ending::Succeeded);
+        self.suspicions.repair(first.id);
+        self.difference = self.difference.take().max(Some(difference));
+    }
+
+    fn suspect(&mut self, first: usize, later: usize, loss: Loss, certainty: Certainty) {
+        let [first, retry] = [first, later].map(|index| &self.entries[index]);
+        // After a failed login, a client may log in with other fields.
+        let may_be_login = first.ending == Some(Ending::Challenged) && loss.kind() == LossKind::Fields;
+        if may_be_login && certainty == Certainty::OtherTaskPossible {
             return;
         }
-        let Some(finding) = first.request.compare(&retry.request, hints) else { return };
-        if !matches!(finding, RetryBody::Lost(_)) {
-            first.stopped_retry = None;
-            if first.retries.len() == KEPT_MAX {
-                first.retries.remove(0);
-            }
-            first.retries.push(retry.id);
-            if retry.status == Status::Succeeded {
-                first.status = Status::Settled;
-            }
+
+        let has_credentials = |entry: &Entry| {
+            [AUTHORIZATION, PROXY_AUTHORIZATION].iter().any(|name| entry.request.headers().contains_key(name))
+        };
+        self.suspicions.add(Suspicion {
+            first: first.id,
+            retry: retry.id,
+            loss,
+            certainty,
+            has_blank_body: retry.request.has_blank_body(),
+            lacks_credentials: has_credentials(first) && !has_credentials(retry),
+        });
+        if let Some(ending) = retry.ending {
+            self.suspicions.end_retry(retry.id, ending);
         }
-        self.finding = self.finding.take().max(Some(finding));
     }
 
     fn prune(&mut self) {
         // A request that has ended well only matters as the retry of one that may still turn out to have failed.
         let mut follows_waiting = false;
         self.entries.retain(|entry| {
-            follows_waiting |= entry.status == Status::Waiting;
-            follows_waiting || entry.status == Status::Failed
+            follows_waiting |= entry.ending.is_none();
+            follows_waiting || entry.awaits_retry()
         });
 
         let bytes = |entries: &[Entry]| entries.iter().map(|entry| entry.request.body.len()).sum::<usize>();
         while self.entries.len() > KEPT_MAX || (self.entries.len() > 2 && bytes(&self.entries) > KEPT_BYTES_MAX) {
-            let has_ended_well = |entry: &Entry| matches!(entry.status, Status::Succeeded | Status::Settled);
+            let has_ended_well = |entry: &Entry| entry.ending.is_some() && !entry.awaits_retry();
             self.entries.remove(self.entries.iter().position(has_ended_well).unwrap_or(0));
         }
     }
@@ -181,11 +262,12 @@ impl Attempt {
         reply
     }
 
-    fn update<T>(&self, change: impl FnOnce(&mut Attempts, TaskHints<'_>) -> T) -> Option<T> {
-        let key_name = self.engine.options().key.as_deref();
-        let mut state = self.engine.lock();
-        let hints = TaskHints { key_name, has_one_task: state.has_one_task() };
-        (state.run == self.run).then(|| change(&mut state.current.attempts, hints))
+    fn update<T>(&self, change: impl FnOnce(&mut Attempts, &TaskHints<'_>) -> T) -> Option<T> {
+        let state = &mut *self.engine.lock();
+        let has_one_task = state.has_one_task();
+        let hints =
+            TaskHints { options: self.engine.options(), contract: &state.setup.scenario.contract, has_one_task };
+        (state.run == self.run).then(|| change(&mut state.current.attempts, &hints))
     }
 }
 
@@ -198,14 +280,7 @@ impl Drop for Attempt {
                 self.update(|attempts, _| attempts.add_stopped(request, *bytes));
             }
             Stage::Received { id } => {
-                let status = match response {
-                    Some(..=399) => Status::Succeeded,
-                    // After these, a client sends the same body again, perhaps with new credentials.
-                    None | Some(401 | 403 | 407..=409 | 423 | 425 | 429 | 500..) => Status::Failed,
-                    // Any other refusal, such as a declined card, calls for a changed request, which may be shorter.
-                    Some(_) => Status::Settled,
-                };
-                self.update(|attempts, hints| attempts.end(*id, status, hints));
+                self.update(|attempts, hints| attempts.end(*id, Ending::of(response), hints));
             }
             Stage::Receiving { .. } | Stage::Ignored => {}
         }

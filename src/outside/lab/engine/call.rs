@@ -3,16 +3,16 @@
 use std::time::SystemTime;
 
 use hyper::body::Bytes;
-use hyper::header::HeaderMap;
+use hyper::header::{COOKIE, HeaderMap};
 use hyper::http::request::Parts;
 use serde_json::{Map, Value};
 
-use super::key::{FoundKey, KeyRule, KeySources};
-use crate::evidence::{self, Identity, fields, payload, secrets};
+use super::key::{FoundKey, KeyPlace, KeyRule, KeySources, VendorRule};
+use crate::evidence::{self, Fingerprint, Identity, fields, payload, secrets};
 use crate::http::client::header_pairs;
 use crate::http::key::{take_key, truncate_key};
 use crate::http::multipart::Multipart;
-use crate::http::{encoding, form};
+use crate::http::{ApiError, encoding, form};
 use crate::model::json;
 use crate::model::key::fingerprint;
 use crate::model::task::Args;
@@ -33,6 +33,10 @@ pub(crate) struct Call {
     pub is_key_secret: bool,
     /// The key with its place, even if it does not count there. The mock payment API records this itself.
     pub found_key: Option<FoundKey>,
+    /// The operation, in a protocol that puts all operations on one route.
+    pub action: Option<Fingerprint>,
+    /// The values of the headers that hold a credential. The trace shows no headers, but the arguments may repeat one.
+    pub credentials: Vec<String>,
 }
 
 impl Call {
@@ -44,15 +48,14 @@ impl Call {
         headers: &HeaderMap,
         key_name: Option<&str>,
     ) -> Self {
-        Self::new(route, label, payload, headers, key_name, &KeyRule::of_option(key_name))
+        Self::new(route, label, payload, headers, key_name, &KeyRule::for_service(key_name))
     }
 
-    /// An HTTP request to a real service, or to the mock of `--any-path`. A vendor's rule overrides that of `--key`.
-    pub(crate) fn http(head: &Parts, body: &Bytes, key_name: Option<&str>, vendor: Option<KeyRule>) -> Self {
+    /// An HTTP request to a real service, or to the mock of `--any-path`.
+    pub(crate) fn http(head: &Parts, body: &Bytes, key_name: Option<&str>, rule: &KeyRule) -> Self {
         let route = format!("{} {}", head.method, head.uri.path_and_query().map_or("/", |path| path.as_str()));
         let payload = read_payload(&decoded(&head.headers, body), &head.headers, key_name);
-        let rule = vendor.unwrap_or_else(|| KeyRule::of_option(key_name));
-        Self::new(&route, "body", payload, &head.headers, key_name, &rule)
+        Self::new(&route, "body", payload, &head.headers, key_name, rule)
     }
 
     fn new(
@@ -63,8 +66,7 @@ impl Call {
         key_name: Option<&str>,
         rule: &KeyRule,
     ) -> Self {
-        let query = route.split_once('?').and_then(|(_, query)| form::read(query).ok());
-        let query = query.map_or(Value::Null, Value::Object);
+        let query = read_query(route.split_once('?').map(|(_, query)| query));
         let sources = KeySources { headers, payload: &payload, query: &query };
         let found_key = rule.find(sources);
         let name = key_name.and_then(|name| sources.task_name(name));
@@ -78,7 +80,13 @@ impl Call {
             .with_key(any_key)
             .with_name(name.as_deref());
 
-        take_key(&mut payload, &fields::is_key);
+        let action = action(headers, &payload, &query).or_else(|| rpc_operation(&payload)).map(Fingerprint::of);
+        let credentials = credentials(headers, any_key);
+
+        // The trace shows the key by itself.
+        let key_field = found_key.as_ref().map(|key| &key.place).filter(|place| matches!(place, KeyPlace::Field(_)));
+        let key_field = key_field.and_then(|place| place.name().rsplit('.').next());
+        take_key(&mut payload, &|name| fields::is_key(name) || key_field == Some(name));
         let shown = header_action(headers).map_or_else(|| route.to_owned(), |action| format!("{route} {action}"));
         let mut args = Map::from_iter([("tool".to_owned(), shown.into())]);
         if !payload.is_null() {
@@ -86,16 +94,40 @@ impl Call {
         }
         let args = Args::new(args).expect("only `customer` and `amountCents` are validated");
 
-        let counted_key = found_key.as_ref().filter(|key| key.belongs_in.is_none()).map(|key| key.value.as_str());
+        let counted_key = found_key.as_ref().and_then(FoundKey::counted_value);
         let is_key_a_name = counted_key.is_none();
         let is_key_secret = is_key_a_name && key_name.is_some_and(secrets::is_secret);
         let key = counted_key.or(name.as_deref()).map(truncate_key);
-        Self { key, args, identity, is_key_a_name, is_key_secret, found_key }
+        Self { key, args, identity, is_key_a_name, is_key_secret, found_key, action, credentials }
     }
 }
 
+/// Refuses a request whose key the vendor would refuse.
+pub(crate) fn validate_key(head: &Parts, body: &Bytes, vendor: &'static VendorRule) -> Result<(), ApiError> {
+    let payload = read_payload(&decoded(&head.headers, body), &head.headers, None);
+    vendor.validate(KeySources { headers: &head.headers, payload: &payload, query: &read_query(head.uri.query()) })
+}
+
+/// A query that cannot be read has no parameters.
+pub(crate) fn read_query(query: Option<&str>) -> Value {
+    query.and_then(|query| form::read(query).ok()).map_or(Value::Null, Value::Object)
+}
+
+/// Cookies are left out, because many of them hold the ids of carts and orders.
+fn credentials(headers: &HeaderMap, key: Option<&str>) -> Vec<String> {
+    let is_credential =
+        |(name, value): &(&str, &str)| *name != COOKIE && key != Some(value) && secrets::is_secret(name);
+    header_pairs(headers).filter(is_credential).map(|(_, value)| value.to_owned()).collect()
+}
+
+/// The method of a JSON-RPC request, or the document of a GraphQL request.
+fn rpc_operation(payload: &Value) -> Option<&str> {
+    let method = payload.get("jsonrpc").and(payload["method"].as_str());
+    method.or_else(|| payload["query"].as_str().filter(|document| document.contains('{')))
+}
+
 /// A body without its compression, if that can be removed.
-pub(super) fn decoded(headers: &HeaderMap, body: &Bytes) -> Bytes {
+fn decoded(headers: &HeaderMap, body: &Bytes) -> Bytes {
     encoding::decode(headers, body).unwrap_or_else(|| body.clone())
 }
 
@@ -105,7 +137,7 @@ fn action<'a>(headers: &'a HeaderMap, payload: &'a Value, query: &'a Value) -> O
     header_action(headers).or_else(|| in_fields(payload)).or_else(|| in_fields(query))
 }
 
-pub(super) fn header_action(headers: &HeaderMap) -> Option<&str> {
+fn header_action(headers: &HeaderMap) -> Option<&str> {
     ["x-amz-target", "soapaction"].into_iter().find_map(|name| headers.get(name)?.to_str().ok())
 }
 
@@ -124,7 +156,7 @@ fn without_attempt_parameters(route: &str, has_key: bool) -> String {
 }
 
 /// Reads JSON, a form or the `key_name` element of XML. Anything else is reduced to a fingerprint.
-pub(super) fn read_payload(body: &[u8], headers: &HeaderMap, key_name: Option<&str>) -> Value {
+fn read_payload(body: &[u8], headers: &HeaderMap, key_name: Option<&str>) -> Value {
     if body.is_empty() {
         return Value::Null;
     }
@@ -143,7 +175,8 @@ pub(super) fn read_payload(body: &[u8], headers: &HeaderMap, key_name: Option<&s
 }
 
 fn read_form(text: &str) -> Option<Value> {
-    let mut form = form::read(text).ok().filter(|form| form.values().any(|value| *value != ""))?;
+    // Base64 may end with `==`, which is no value.
+    let mut form = form::read(text).ok().filter(|form| form.values().any(|value| *value != "" && *value != "="))?;
     // The reader keeps only the last value of a repeated name, which would make different orders look the same.
     let pairs: Vec<(&str, &str)> = text.split('&').filter_map(|pair| pair.split_once('=')).collect();
     for (name, field) in &mut form {

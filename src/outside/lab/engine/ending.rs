@@ -84,8 +84,9 @@ impl Engine {
             }
             if let Some(due) = state.live.last_request_due() {
                 let remedy = if due > horizon { "Raise the scenario's horizon" } else { "Let the lab wait" };
+                let verb = if (state.setup.time_scale - 1.0).abs() < f64::EPSILON { "pass" } else { "lower" };
                 state.live.warn(&format!(
-                    "A delayed request was never delivered, so its effect is unknown. {remedy}, or pass --time-scale."
+                    "A delayed request was never delivered, so its effect is unknown. {remedy}, or {verb} --time-scale."
                 ));
                 state.live.mark_unknown();
             }

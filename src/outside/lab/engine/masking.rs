@@ -14,7 +14,7 @@ use crate::http::key::truncate_key;
 use crate::model::task::Args;
 use crate::sim::live::{ARGS_BYTES_MAX, Charge, Full};
 
-/// The ledger of the mock payment API looks up charges by these arguments.
+/// The ledger of the mock payment API looks up charges by these arguments, so they are never masked.
 const LEDGER_FIELDS: [&str; 4] = ["customer", "amountCents", "object", "payment_intent"];
 
 /// The secrets of one run.
@@ -29,18 +29,35 @@ pub(super) struct Secrets {
 impl Secrets {
     /// Masks a call to a real service or to the mock of `--any-path`.
     pub(super) fn mask_call(&mut self, call: &mut Call) {
-        self.masker.forget_echoes();
-        if let Some(key) = &mut call.key {
-            *key = truncate_key(&if call.is_key_secret { self.masker.mask(key) } else { self.masker.text(key) });
-        }
-        if let Some(masked) = self.mask_args(&call.args) {
-            call.args = masked;
+        let mut args = call.args.to_value();
+        // The mock compares the attempts under a key, so secrets that become known between two must not tell them apart.
+        let subject = call.key.as_ref().map(Fingerprint::of);
+        let has_secret = self.masker.mask_next(subject, |pass| {
+            match &mut call.key {
+                Some(key) if call.is_key_secret => pass.secret(key),
+                Some(key) => pass.key(key),
+                None => {}
+            }
+            pass.value(&mut args);
+            call.credentials.iter().for_each(|credential| pass.hidden_credential(credential));
+        });
+        if has_secret {
+            call.key = call.key.as_deref().map(truncate_key);
+            call.args = with_ledger_fields(args, &call.args);
         }
     }
 
     /// Masks a call to the mock payment API, and keeps its arguments for [`Self::restore`].
     pub(super) fn mask_payment(&mut self, call: &mut Call) -> Result<(), Full> {
-        let Some(masked) = self.mask_args(&call.args) else { return Ok(()) };
+        if call.args.map().keys().all(|name| LEDGER_FIELDS.contains(&name.as_str())) {
+            return Ok(());
+        }
+        let mut args = call.args.to_value();
+        if !self.masker.mask(|pass| pass.value(&mut args)) {
+            return Ok(());
+        }
+
+        let masked = with_ledger_fields(args, &call.args);
         let fingerprint = Fingerprint::of(masked.map());
         if !self.originals.contains_key(&fingerprint) {
             self.original_bytes += call.args.to_value().to_string().len();
@@ -55,29 +72,20 @@ impl Secrets {
 
     /// The charge as its client made it.
     pub(super) fn restore(&self, mut charge: Charge) -> Charge {
-        if let Some(original) = self.originals.get(&Fingerprint::of(charge.args.map())) {
+        if !self.originals.is_empty()
+            && let Some(original) = self.originals.get(&Fingerprint::of(charge.args.map()))
+        {
             charge.args = original.clone();
         }
         charge
     }
+}
 
-    /// `None` if there is no secret.
-    fn mask_args(&mut self, args: &Args) -> Option<Args> {
-        // The result must not depend on earlier calls, or a retry could differ from its first attempt.
-        self.masker.forget_echoes();
-        let mut masked = Value::Object(args.map().clone());
-        self.masker.value(&mut masked, false);
-        if masked.as_object() == Some(args.map()) {
-            return None;
-        }
-
-        // A secret may be quoted before the place that shows it to be one.
-        masked = Value::Object(args.map().clone());
-        self.masker.value(&mut masked, false);
-        let Value::Object(mut fields) = masked else { return None };
-        for name in LEDGER_FIELDS {
-            fields.extend(args.map().get(name).map(|value| (name.to_owned(), value.clone())));
-        }
-        Some(Args::new(fields).expect("the validated fields are unchanged"))
+/// The masked arguments, with the original values of the fields by which the ledger looks up charges.
+fn with_ledger_fields(masked: Value, original: &Args) -> Args {
+    let Value::Object(mut fields) = masked else { unreachable!("masking keeps an object") };
+    for name in LEDGER_FIELDS {
+        fields.extend(original.map().get(name).map(|value| (name.to_owned(), value.clone())));
     }
+    Args::new(fields).expect("the validated fields are unchanged")
 }

@@ -165,6 +165,13 @@ impl State {
         self.live.faulted_calls().next().is_some() && self.evidence.as_ref().is_some_and(|it| gave_up(&it.ledger))
     }
 
+    /// Whether the client's last request got an error that the lab had injected, and the client then gave up.
+    pub(super) fn stopped_at_injected_error(&self) -> bool {
+        let is_injected = |call: u32| self.live.faulted_calls().any(|faulted| faulted == call);
+        let is_last = |call: u32| call as usize == self.live.calls();
+        self.current.last_error_call.is_some_and(|call| is_last(call) && is_injected(call)) && self.gave_up_at_once()
+    }
+
     /// Whether a response was lost, and the client ended the run by giving up on it.
     pub(super) fn ended_in_timeout(&self) -> bool {
         let last = u32::try_from(self.live.calls()).unwrap_or(u32::MAX);

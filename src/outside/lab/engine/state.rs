@@ -53,6 +53,15 @@ pub(super) struct State {
     pub has_default_match: bool,
     /// Whether any earlier run had a write request.
     pub has_earlier_write: bool,
+    pub streaming: Streaming,
+}
+
+/// Whether the mock answers MCP tool calls with event streams. It only ever moves on to a later variant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Streaming {
+    Unused,
+    Used,
+    Stopped,
 }
 
 /// The state that a reset discards.
@@ -90,6 +99,8 @@ pub(super) struct RunState {
     pub key_places: KeyPlaces,
     /// The latest refusal of a key by the mock's contract.
     pub key_refusal: Option<Refusal>,
+    /// The latest call that was answered with an error.
+    pub last_error_call: Option<u32>,
     pub attempts: Attempts,
     secrets: Secrets,
 }
@@ -123,6 +134,7 @@ impl State {
             is_any_path: options.any_path.is_some(),
             has_default_match: options.has_default_match,
             has_earlier_write: false,
+            streaming: Streaming::Unused,
         };
         state.expect_stated(None);
         state
@@ -305,6 +317,7 @@ impl State {
     fn fail_at_gateway(&mut self, call: u32) {
         fail_at_gateway(&mut self.live, call);
         if let Some(Waiter { respond, gateway: Some(status), .. }) = self.current.calls.remove(&call) {
+            self.current.last_error_call = Some(call);
             _ = respond.send(Err(CallError::Gateway(status)));
         }
     }
@@ -328,8 +341,11 @@ impl State {
         }
         let charge = match answer {
             Response::Broken { .. } => return,
-            Response::Success { charge: Some(charge), .. } => self.charge(charge),
-            _ => None,
+            Response::Success { charge, .. } => charge.and_then(|charge| self.charge(charge)),
+            _ => {
+                self.current.last_error_call = Some(call);
+                None
+            }
         };
         _ = waiter.respond.send(Ok((answer, charge)));
     }

@@ -4,9 +4,10 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use super::at_most_once::Violation;
+use super::doubts::doubt_warning;
 use super::key::KeyPlaces;
 use super::reach::{Baseline, Shortfall};
-use super::retry_body::RetryBody;
+use super::retry::RetryBody;
 use super::state::State;
 use super::{Engine, Setup};
 use crate::evidence::{Assessment, Expectation, Ledger};
@@ -16,7 +17,7 @@ use crate::model::fault::ServiceOutcome;
 use crate::model::number::counted;
 use crate::model::text::{capital, fit};
 use crate::model::{SimDuration, Text, Time};
-use crate::sim::live::Live;
+use crate::sim::live::{FaultSchedule, Live};
 use crate::trace::{Refusal, Report, Verdict};
 
 /// How many tasks a warning names.
@@ -24,8 +25,7 @@ const TASKS_SHOWN: usize = 5;
 
 const DUPLICATE_NOT_SHOWN: &str = "The events do not show which task took effect twice.";
 const REPEAT_EXPECTED: &str = "The events mark an identical request as a duplicate, but --expect allows for it.";
-const SEVERAL_KINDS: &str = "Without a count, every kind of request is taken for a write, and gets the fault once. If one \
-    is a login or a query, select the write with --match.";
+const SEVERAL_KINDS: &str = "Without a count, every kind of request is taken for a write, and gets the fault once.";
 pub(in crate::lab) const TRY_RESET: &str = "The client did not resend after a timeout. Many clients resend only after a \
     connection reset, which --lost reset tests.";
 pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The lab's URL starts with http://, so retries \
@@ -62,6 +62,8 @@ pub(crate) struct Judgement {
     /// Whether requests of several kinds were all taken for writes.
     pub has_several_kinds: bool,
     pub has_resent_task: bool,
+    /// Whether the client gave up at the first error, which the lab had injected.
+    pub has_stopped_at_injected_error: bool,
     /// Whether any request repeated a task or followed a failure.
     pub may_have_retry: bool,
     /// Whether the client left out a write that it had sent in an earlier run.
@@ -94,6 +96,10 @@ impl Engine {
         current.baseline = Some(baseline);
     }
 
+    pub(in crate::lab) fn has_baseline(&self) -> bool {
+        self.lock().current.baseline.is_some()
+    }
+
     /// States how many effects the client intends in the current run, before its first request. `None` and a reset
     /// restore `--expect`.
     pub fn expect(&self, effects: Option<NonZeroU32>) {
@@ -117,7 +123,6 @@ impl State {
             self.live.warn(&warning);
             self.live.mark_unknown();
         }
-        let has_lost_body = matches!(self.current.attempts.retry_body(), Some(RetryBody::Lost(_)));
         let Some(evidence) = &mut self.evidence else { return self.live.finish(horizon) };
         self.live.finish_with(horizon, |live| {
             let judgement = evidence.judge(live, &self.setup, options);
@@ -135,8 +140,9 @@ impl State {
             }
             // A trace that lacks the duplicate must not read as a pass.
             let hides_duplicate = is_duplicate && (!shows_duplicate || live.dropped_events() > 0);
-            let hides_lost_body = has_lost_body && *verdict == Some(Verdict::ExactlyOnce);
-            if !doubts.is_empty() || hides_duplicate || hides_lost_body {
+            let has_loss = matches!(self.current.attempts.retry_body(*verdict, live), Some(RetryBody::Lost(_)));
+            let hides_loss = has_loss && *verdict == Some(Verdict::ExactlyOnce);
+            if !doubts.is_empty() || hides_duplicate || hides_loss {
                 live.mark_unknown();
             }
             evidence.conclusion = Some(judgement);
@@ -153,9 +159,18 @@ impl State {
         let count_delay = self.current.diagnostics.count_delay;
         judgement.is_mcp = self.current.has_tool_call;
         judgement.count_delay = count_delay;
+        judgement.retry_body = self.current.attempts.retry_body(judgement.assessment.verdict, &self.live);
         judgement.shortfall = self.shortfall(&judgement.assessment, options);
+        // A retry that has lost its fields looks like another kind of request, but the fault did hit the write.
+        let has_loss = matches!(judgement.retry_body, Some(RetryBody::Lost(_)));
+        judgement.shortfall.take_if(|shortfall| has_loss && matches!(shortfall, Shortfall::MissedWrite { .. }));
+        judgement.has_stopped_at_injected_error = !judgement.is_mcp && self.stopped_at_injected_error();
+        if has_loss {
+            let untested = untested_warning(&std::mem::take(&mut judgement.untested), &self.setup, options);
+            judgement.warnings.retain(|warning| Some(warning) != untested.as_ref());
+        }
         let is_untested = judgement.shortfall.is_some_and(Shortfall::is_untested);
-        if options.at_most_once && !is_untested && self.live.calls() > 0 {
+        if options.at_most_once && !is_untested && !has_loss && self.live.calls() > 0 {
             let is_outlasted = matches!(judgement.shortfall, Some(Shortfall::DelayOutlasted(_)));
             let violation = self.violation(&judgement.assessment, options);
             judgement.violation = violation.or(is_outlasted.then_some(Violation::NothingProvoked));
@@ -164,7 +179,7 @@ impl State {
         judgement.has_skipped_write = self.has_skipped_write();
         judgement.lacks_fault_free_run = self.has_client_failed() && self.current.baseline.is_none();
         judgement.has_unmatched_request = self.has_unmatched_request();
-        judgement.has_several_kinds = self.current.undeclared_kinds.len() > 1;
+        judgement.has_several_kinds = !has_loss && self.current.undeclared_kinds.len() > 1;
         let suggests_reset = judgement.shortfall.is_none() && !judgement.has_resent_task && self.ended_in_timeout();
         let may_need_https = !is_untested && !judgement.is_mcp && self.gave_up_at_once();
         let warnings = &mut judgement.warnings;
@@ -177,11 +192,11 @@ impl State {
         }));
         warnings.extend(suggests_reset.then(|| TRY_RESET.to_owned()));
         warnings.extend(may_need_https.then(|| NEVER_RETRIED.to_owned()));
-        warnings.extend(judgement.has_several_kinds.then(|| SEVERAL_KINDS.to_owned()));
+        warnings.extend(judgement.has_several_kinds.then(|| several_kinds_warning(options)));
         self.with_requests(judgement, options)
     }
 
-    /// Adds where the keys were, and what became of the bodies in retries.
+    /// Adds where the keys were, and what a retry has lost.
     fn with_requests(&self, mut judgement: Judgement, options: &Options) -> Judgement {
         judgement.key_places = self.current.key_places.clone();
         judgement.key_refusal = self.current.key_refusal;
@@ -193,7 +208,6 @@ impl State {
             ));
         }
 
-        judgement.retry_body = self.current.attempts.retry_body();
         if let Some(RetryBody::Lost(loss)) = &judgement.retry_body {
             judgement.warnings.push(format!("{}.", capital(&loss.reason())));
             // The number of effects is right, but one of them may not be what the client intended.
@@ -231,7 +245,7 @@ impl Evidence {
         let untested = describe_calls(live, untested);
         let uncounted = describe_calls(live, &assessment.uncounted);
 
-        let mut warnings: Vec<String> = assessment.doubts.iter().map(ToString::to_string).collect();
+        let mut warnings: Vec<String> = assessment.doubts.iter().map(|doubt| doubt_warning(*doubt, options)).collect();
         warnings.extend(list(&uncounted).map(|requests| format!("Not counted: {requests}.")));
         warnings.extend(assessment.remarks.iter().map(ToString::to_string));
         if let Some(key) = &options.key
@@ -240,7 +254,7 @@ impl Evidence {
         {
             warnings.push(format!("No request had a header or field named {key:?}, so --key had no effect."));
         }
-        warnings.extend(untested_warning(&untested));
+        warnings.extend(untested_warning(&untested, setup, options));
         warnings.extend(time_scale_warning(live, setup));
         warnings.extend(imitation_warning(live));
         Judgement {
@@ -257,6 +271,7 @@ impl Evidence {
             has_several_kinds: false,
             has_resent_task: self.ledger.has_resent_task(),
             may_have_retry: self.ledger.may_have_retry(),
+            has_stopped_at_injected_error: false,
             has_skipped_write: false,
             lacks_fault_free_run: false,
             baseline: Baseline::default(),
@@ -287,10 +302,20 @@ fn list(descriptions: &[String]) -> Option<String> {
     Some(if descriptions.len() > TASKS_SHOWN { shown + " and more (--format json lists all)" } else { shown })
 }
 
-fn untested_warning(untested: &[String]) -> Option<String> {
+fn several_kinds_warning(options: &Options) -> String {
+    let remedy = if options.states_match { "narrow --match to the write" } else { "select the write with --match" };
+    format!("{SEVERAL_KINDS} If one is a login or a query, {remedy}.")
+}
+
+fn untested_warning(untested: &[String], setup: &Setup, options: &Options) -> Option<String> {
     let shown = list(untested)?;
     let tasks = counted(untested.len(), "task");
-    Some(format!("No fault touched {tasks}: {shown}. Use --every, --match or a scenario to reach each task."))
+    let remedy = match (setup.when == FaultSchedule::AsPlanned, options.states_match) {
+        (true, false) => "Use --every, --match or a scenario",
+        (true, true) => "Use --every or a scenario",
+        (false, _) => "Inject the fault more often, or use a scenario,",
+    };
+    Some(format!("No fault touched {tasks}: {shown}. {remedy} to reach each task."))
 }
 
 /// Keys expire in real time, so a shortened delay can hide an expired key.

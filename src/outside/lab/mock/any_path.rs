@@ -7,10 +7,10 @@ use hyper::http::request::Parts;
 use hyper::{Method, Request, Response};
 use serde_json::json;
 
-use super::key::KeyLocation;
 use crate::http::buffer::RequestBuffer;
 use crate::http::{ApiError, BufferedResponse, Reply, closing, encoding, into_reply, reset, set_header};
-use crate::lab::engine::call::Call;
+use crate::lab::engine::call::{Call, validate_key};
+use crate::lab::engine::key::{KeyRule, VendorRule};
 use crate::lab::engine::{Attempt, CallHooks, Engine};
 use crate::lab::error_format::{ErrorFormat, mark_replayed};
 use crate::trace::{self, ChargeId};
@@ -47,7 +47,14 @@ impl AnyPath {
         let call = self.call(head, &body);
         attempt.set_body(&body, call.is_some());
         let Some(call) = call else { return Ok(into_reply(self.success(None))) };
+        if let Some(vendor) = VendorRule::of(&self.engine.setup().scenario.contract)
+            && let Err(error) = validate_key(head, &body, vendor)
+        {
+            self.engine.refuse_write(&error);
+            return Ok(into_reply(ErrorFormat::Problem.error(&error)));
+        }
         drop((body, space));
+
         let response = match self.engine.submit(call, CallHooks::default()).await {
             Ok(Some((trace::Response::Success { charge, replayed }, _))) => {
                 let mut response = self.success(charge);
@@ -83,8 +90,8 @@ impl AnyPath {
             self.engine.record_unmatched();
             return None;
         }
-        let vendor = KeyLocation::of_vendor(&self.engine.setup().scenario.contract).map(KeyLocation::rule);
-        let mut call = Call::http(head, body, options.key.as_deref(), vendor);
+        let rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
+        let mut call = Call::http(head, body, options.key.as_deref(), &rule);
         call.identity = call.identity.with_declared_write(!patterns.is_empty());
         // The mock would deduplicate by it, which the vendor does not.
         if call.is_key_a_name {

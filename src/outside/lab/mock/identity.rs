@@ -41,7 +41,16 @@ pub(super) fn identify(engine: &Engine, headers: &HeaderMap, payer: &Payer, key:
         .with_key(key.as_deref())
         .with_name(name.as_deref())
         .with_customer(customer);
-    Call { key, args, identity, is_key_a_name: false, is_key_secret: false, found_key: None }
+    Call {
+        key,
+        args,
+        identity,
+        is_key_a_name: false,
+        is_key_secret: false,
+        found_key: None,
+        action: None,
+        credentials: Vec::new(),
+    }
 }
 
 fn task_name(field: &str, headers: &HeaderMap, key: Option<&str>, args: &Args) -> Option<String> {

@@ -6,9 +6,9 @@ use hyper::{Method, StatusCode};
 use serde_json::Value;
 
 use super::api::{self, ApiRequest, ApiResponse, Purpose};
-use super::key::KeyLocation;
+use super::key::take_key;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form, utf8};
-use crate::lab::engine::key::KeySources;
+use crate::lab::engine::key::FoundKey;
 use crate::lab::engine::{CallHooks, Engine};
 use crate::lab::error_format::{ErrorFormat, mark_replayed};
 use crate::model::Time;
@@ -59,16 +59,14 @@ fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiEr
 fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
     let mut fields = parse_arguments(request)?.map().clone();
     let contract = &engine.setup().scenario.contract;
-    let location = KeyLocation::of(contract);
-    let query = form::read(request.uri().query().unwrap_or_default()).unwrap_or_default().into();
-    let sources = KeySources { headers: request.headers(), payload: &fields.clone().into(), query: &query };
+    let found = take_key(contract, request, &mut fields)?;
+    let key = found.as_ref().and_then(FoundKey::counted_value).map(str::to_owned);
+
     // If the API takes no keys, no place is the right one.
     let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
-    if let Some(found) = location.rule().find(sources).filter(|found| takes_keys || found.belongs_in.is_none()) {
+    if let Some(found) = found.filter(|found| takes_keys || found.belongs_in.is_none()) {
         engine.record_key(found);
     }
-
-    let key = location.take(request, &mut fields)?;
     Ok(ApiRequest::Charge { key, args: Args::new(fields).map_err(ApiError::bad)? })
 }
 

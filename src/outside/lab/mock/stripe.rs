@@ -25,7 +25,7 @@ use self::error::StripeError;
 use self::params::Params;
 use self::payments::Payment;
 use super::api::{self, Purpose};
-use super::key::{KeyLocation, idempotency_key};
+use super::key::{idempotency_key, take_key};
 use crate::http::key::KEY;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form};
 use crate::lab::engine::Engine;
@@ -100,7 +100,8 @@ impl Stripe {
         let headers = request.headers();
         let caller = Caller::of(headers)?;
         // Stripe's SDKs send the standard header, so it counts under every contract.
-        let key = KeyLocation::of(contract).take(request, &mut params.0)?.or(idempotency_key(headers)?);
+        let found = take_key(contract, request, &mut params.0)?;
+        let key = found.and_then(|key| key.counted_value().map(str::to_owned)).or(idempotency_key(headers)?);
         let key = key.map(|key| caller.scope(key));
         caller.add_account(&mut params);
         let stored_key = if contract.stores_keys() { key.as_deref() } else { None };

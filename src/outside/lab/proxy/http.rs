@@ -17,6 +17,7 @@ use crate::http::client::ClientError;
 use crate::http::{ApiError, Reply, into_reply, reset};
 use crate::lab::engine::CallHooks;
 use crate::lab::engine::call::Call;
+use crate::lab::engine::key::KeyRule;
 use crate::lab::error_format::ErrorFormat;
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
@@ -35,7 +36,8 @@ impl HttpProxy {
         is_declared_write: bool,
     ) -> io::Result<Reply> {
         let format = ErrorFormat::of(request.head.uri.path());
-        let mut call = Call::http(&request.head, &request.body, self.forwarder.engine.options().key.as_deref(), None);
+        let key_name = self.forwarder.engine.options().key.as_deref();
+        let mut call = Call::http(&request.head, &request.body, key_name, &KeyRule::for_service(key_name));
         call.identity = call.identity.with_declared_write(is_declared_write);
         let request = Arc::new(request);
         let (replies, mut received) = unbounded_channel();

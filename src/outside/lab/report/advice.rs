@@ -1,6 +1,7 @@
 //! The usual cause and fix of a failed run.
 
 mod context;
+mod remedies;
 
 use retryscope_core::internal::recipe;
 use serde::Serialize;
@@ -8,7 +9,7 @@ use serde::Serialize;
 pub(super) use self::context::Context;
 use super::problem::Problem;
 use crate::evidence::Doubt;
-use crate::lab::engine::{Shortfall, Violation};
+use crate::lab::engine::{LossKind, Shortfall, Violation};
 use crate::model::text::wrap;
 use crate::report::markdown::cell;
 use crate::trace::Refusal;
@@ -18,7 +19,6 @@ const NEVER_RESEND: &str = "Turn off retries for this call, also in the SDK.";
 const HOW_TO_REPORT: &str = "To report unknown, print that word as the last line of standard output.";
 const SERVICE_EXAMPLE: &str = "`retryscope starter` writes a correct service and client.";
 const SEVERAL_KINDS: &str = "Without a count, a login or a query that is sent by POST is taken for an effect too.";
-const SELECT_WRITE: &str = "Select the write with --match.";
 const NEW_OPERATION: &str =
     "If the client stores its results, include the value of RETRYSCOPE_RUN in the operation ID.";
 const OUTLASTED: &str = "The delay ended before the client timed out, or before it looked up the result.";
@@ -120,28 +120,24 @@ impl Problem {
             ),
             Self::OnlyName => (
                 "The request has no idempotency key, and the service does not deduplicate by the --key field.",
-                Fix::client(&[recipe::SUMMARY, &context.without_keys()]),
+                Fix::client(&[recipe::SUMMARY, context.honour_name(), &context.without_keys()]),
             ),
             Self::MisplacedKey => (
                 "The idempotency key is not in the place from which the service reads it.",
                 Fix::test(&[
                     context.move_key(),
                     "If an SDK puts it there, check its version and how you pass the key.",
+                    context.name_other_place(),
                 ]),
             ),
             Self::KeyRefused(refusal) => ("The mock's contract refused the request.", refused_key(refusal, context)),
-            Self::LostBody => (
-                "The first attempt has consumed the stream or file from which the client reads the body.",
-                Fix::test(&[
-                    "Keep the body in memory, or open or rewind its source for each attempt. If the two requests are \
-                     different tasks, pass --key with a header or query parameter that names the task.",
-                ]),
-            ),
+            Self::Loss(kind) => lost(kind, context),
             Self::FullPage => (
                 "The service confirmed a write that did not change the count.",
                 Fix::test(&[
-                    "If the list is paginated, select its total with --pointer, or count every row with a larger page \
-                     size or a filter. If the count is complete, the service lost the write or needs --settle.",
+                    context.count_all_pages(),
+                    "If the count is complete, the service lost the write.",
+                    context.wait_for_background_writes(),
                 ]),
             ),
             Self::NewKey => (
@@ -175,8 +171,8 @@ impl Problem {
                 "The client ignores a failed request, or the service reports success without a counted effect.",
                 Fix::client(&[
                     context.check_count(),
-                    "If the service writes in the background, pass --settle. Otherwise, report completed only after a \
-                     success.",
+                    context.wait_for_background_writes(),
+                    "Report completed only after a success.",
                     recipe::SUMMARY,
                     REPORT_UNKNOWN,
                 ]),
@@ -214,7 +210,7 @@ impl Problem {
             Self::RejectedWithoutFault => {
                 ("The write failed although no fault was injected.", Fix::test(&[context.check_client()]))
             }
-            Self::SeveralKinds => (SEVERAL_KINDS, Fix::test(&[SELECT_WRITE])),
+            Self::SeveralKinds => (SEVERAL_KINDS, Fix::test(&[context.select_write()])),
             Self::StoredState => (
                 "The client sent its write in an earlier run, but not in this one. It may replay a result that it stored.",
                 Fix::test(&[
@@ -251,19 +247,41 @@ impl Problem {
                 "The lab itself refused a write, as invalid or beyond its limits, so the service never saw it.",
                 Fix::test(&["Test with a request that the lab can take.", context.replace_mock()]),
             ),
-            Self::UntestedTask => (
-                "A named fault applies only to the first write.",
-                Fix::test(&["Exclude other requests with --match, or repeat the fault with --every."]),
-            ),
-            Self::CutOff => (
-                "The client has no timeout, or a longer one than the run.",
-                Fix::test(&["Give its requests a timeout, raise --for, or pass --lost reset."]),
-            ),
+            Self::UntestedTask => {
+                ("A named fault applies only to the first write.", Fix::test(&[context.reach_other_tasks()]))
+            }
+            Self::CutOff => {
+                ("The client has no timeout, or a longer one than the run.", Fix::test(&[context.end_waiting()]))
+            }
             Self::Violation(violation) => violated(violation, context),
             Self::Shortfall(shortfall) => untested(shortfall, context),
-            Self::Unknown(doubt) => about_test(unknown(doubt)),
+            Self::Unknown(doubt) => about_test(unknown(doubt, context)),
         }
     }
+}
+
+fn lost(kind: LossKind, context: &Context<'_>) -> (&'static str, Fix) {
+    const RESEND: &str = "Build the request once, and send the same one in every attempt.";
+    let (cause, fix) = match kind {
+        LossKind::Content => (
+            "The first attempt has consumed the stream, file or list from which the client reads the body.",
+            "Keep the body in memory, or open or rewind its source for each attempt.",
+        ),
+        LossKind::EncodedTwice => (
+            "The retry serialises or compresses the body a second time, because it starts from the bytes that were sent.",
+            "Encode the body once, and send the same bytes in every attempt.",
+        ),
+        LossKind::Decoding => (
+            "The retry's body is not encoded as its headers say, so a real service cannot read it.",
+            "Encode the body once, and send the same bytes with the same headers in every attempt.",
+        ),
+        LossKind::Key => ("The retry dropped the idempotency key that the first attempt had.", RESEND),
+        LossKind::Fields => ("The retry is built anew, without some fields of the first attempt's body.", RESEND),
+        LossKind::Query => ("The retry is built anew, without a part of the first attempt's query.", RESEND),
+        LossKind::Header => ("The retry is built anew, without a header that the first attempt had.", RESEND),
+    };
+    let is_garbled = matches!(kind, LossKind::EncodedTwice | LossKind::Decoding);
+    (cause, Fix::test(&[fix, if is_garbled { "" } else { context.separate_tasks() }]))
 }
 
 fn refused_key(refusal: Refusal, context: &Context<'_>) -> Fix {
@@ -283,8 +301,8 @@ fn about_test((cause, fix): (&'static str, &'static str)) -> (&'static str, Fix)
 
 fn violated(violation: Violation, context: &Context<'_>) -> (&'static str, Fix) {
     match violation {
-        Violation::Uncounted => about_test(unknown(Some(Doubt::Uncounted))),
-        Violation::SeveralKinds => (SEVERAL_KINDS, Fix::test(&[SELECT_WRITE])),
+        Violation::Uncounted => about_test(unknown(Some(Doubt::Uncounted), context)),
+        Violation::SeveralKinds => (SEVERAL_KINDS, Fix::test(&[context.select_write()])),
         Violation::NoReport => (
             "The lab did not start the client, so it has no exit status or output to read.",
             Fix::test(&["Give the client's command after --, or POST its status to /retryscope/report."]),
@@ -299,7 +317,7 @@ fn violated(violation: Violation, context: &Context<'_>) -> (&'static str, Fix) 
         ),
         Violation::UnnamedTasks => (
             "If tasks may stay undone, a total cannot tell two tasks from one task and its retry.",
-            Fix::test(&["Pass --key with a field that names the task, or test one task per run."]),
+            Fix::test(&[context.name_tasks(), "Or test one task per run."]),
         ),
         Violation::WriteNotIdentified => untested(Shortfall::WriteNotIdentified, context),
         Violation::NothingProvoked => (OUTLASTED, Fix::test(&[&context.lengthen_delay()])),
@@ -313,26 +331,19 @@ fn untested(shortfall: Shortfall, context: &Context<'_>) -> (&'static str, Fix) 
         }
         Shortfall::WriteNotIdentified => (
             "The client gave up, so this run alone does not show which of its requests is the write.",
-            "Use --faults and include none, so that the lab sees the client without a fault. If you did, pass --match.",
+            context.identify_write(),
         ),
-        Shortfall::NotInjected => (
-            "The client sent fewer requests than the fault waits for.",
-            "Lower --every or the scenario's call number, raise --probability, or select the write with --match.",
-        ),
-        Shortfall::MissedWrite { .. } => (
-            "The fault hit a request that did not change the count, such as a login.",
-            "Select the write with --match, or include none in --faults so that the lab learns which request writes.",
-        ),
+        Shortfall::NotInjected => ("The client sent fewer requests than the fault waits for.", context.inject_sooner()),
+        Shortfall::MissedWrite { .. } => {
+            ("The fault hit a request that did not change the count, such as a login.", context.identify_write())
+        }
         Shortfall::DelayOutlasted(_) => return (OUTLASTED, Fix::test(&[&context.lengthen_delay()])),
     })
 }
 
-const fn unknown(doubt: Option<Doubt>) -> (&'static str, &'static str) {
+const fn unknown(doubt: Option<Doubt>, context: &Context<'_>) -> (&'static str, &'static str) {
     match doubt {
-        Some(Doubt::Uncounted) => (
-            "Responses alone do not show how many effects there were.",
-            "Pass --count, --count-command or --count-tool, and --expect N.",
-        ),
+        Some(Doubt::Uncounted) => ("Responses alone do not show how many effects there were.", context.count_effects()),
         Some(Doubt::SlowCount) => (
             "The lab counts before and after each write, and that delay made the client time out.",
             "Use a faster count, or raise the client's timeout for the test.",
@@ -340,13 +351,12 @@ const fn unknown(doubt: Option<Doubt>) -> (&'static str, &'static str) {
         Some(Doubt::HostRewritten) => {
             ("The lab replaces the Host header, which breaks the signature of a request.", "Pass --keep-host.")
         }
-        Some(Doubt::Unsettled) => ("The service writes in the background.", "Pass --settle TIME."),
-        Some(Doubt::CountIncomplete | Doubt::CountFell | Doubt::UncountedWrite) => (
-            "The count does not cover every write, or the service writes in the background.",
-            "Count all rows, exclude other requests with --match, or pass --settle TIME.",
-        ),
+        Some(Doubt::Unsettled) => ("The service writes in the background.", context.settle()),
+        Some(Doubt::CountIncomplete | Doubt::CountFell | Doubt::UncountedWrite) => {
+            ("The count does not cover every write, or the service writes in the background.", context.complete_count())
+        }
         Some(Doubt::IdenticalTasks) => {
-            ("A repeated request may be a retry or an identical task.", "Pass --key with a field that names the task.")
+            ("A repeated request may be a retry or an identical task.", context.name_tasks())
         }
         Some(Doubt::HiddenLoss) => (
             "The service may have dropped one write and repeated another, which a total cannot show.",
@@ -364,7 +374,7 @@ const fn unknown(doubt: Option<Doubt>) -> (&'static str, &'static str) {
             | Doubt::SeveralEffects
             | Doubt::Refused
             | Doubt::CountDiffers,
-        ) => ("The requests do not show how many effects the client intends.", "Pass --expect N with that number."),
+        ) => ("The requests do not show how many effects the client intends.", context.state_effects()),
         None => ("The lab could not observe the whole run.", "Resolve the warning above."),
     }
 }

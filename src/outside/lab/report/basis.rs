@@ -1,10 +1,10 @@
-//! What a pass rests on besides the count: where the key was, and whether a retry's body differed from the first.
+//! What a pass rests on besides the count: where the key was, and how a retry differed from the first attempt.
 
 use std::collections::BTreeSet;
 
 use serde::{Serialize, Serializer};
 
-use crate::lab::engine::{Judgement, RetryBody};
+use crate::lab::engine::{Judgement, Loss, RetryBody};
 
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -28,10 +28,10 @@ impl Basis {
         }
     }
 
-    /// Why the run fails, if a retry lost its body.
-    pub(super) fn lost_body(&self) -> Option<String> {
+    /// What a retry has lost. It fails the run.
+    pub(super) const fn loss(&self) -> Option<&Loss> {
         let Some(RetryBody::Lost(loss)) = &self.retry_body else { return None };
-        Some(loss.reason())
+        Some(loss)
     }
 
     /// A line about the key if there was one, and a line about the retries if there were any.

@@ -4,7 +4,7 @@ use super::result::KeyUse;
 use super::summary::RunSummary;
 use crate::evidence::{Assessment, Doubt, Remark};
 use crate::lab::config::options::Options;
-use crate::lab::engine::{Judgement, Shortfall, Violation};
+use crate::lab::engine::{Judgement, LossKind, Shortfall, Violation};
 use crate::model::contract::{Keys, StoredOutcomes};
 use crate::model::fault::{CallFault, ServiceOutcome};
 use crate::sim::live::Live;
@@ -26,7 +26,8 @@ pub(super) enum Problem {
     MisplacedKey,
     /// The mock's contract refused the key, or its absence.
     KeyRefused(Refusal),
-    LostBody,
+    /// A retry lacks something that the first attempt had.
+    Loss(LossKind),
     /// The count seems to be the size of a page.
     FullPage,
     NewKey,
@@ -85,7 +86,7 @@ impl Problem {
             // The lab's own doing comes first.
             _ if judgement.count_delay.is_some() => Self::Unknown(Some(Doubt::SlowCount)),
             _ if summary.doubts.contains(&Doubt::HostRewritten) => Self::Unknown(Some(Doubt::HostRewritten)),
-            _ if summary.basis.lost_body().is_some() => Self::LostBody,
+            _ if summary.basis.loss().is_some() => Self::Loss(summary.basis.loss()?.kind()),
             (Some(Verdict::Duplicate), _) if judgement.has_several_kinds && !has_repeat => Self::SeveralKinds,
             (Some(Verdict::Duplicate), _) => match Self::of_duplicate(result.key_use, live, assessment, options) {
                 Self::KeylessApi => Self::KeylessApi,

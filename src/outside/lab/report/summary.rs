@@ -209,9 +209,11 @@ impl RunSummary {
 
     /// Why this run fails, whatever becomes of the test suite that it is part of.
     pub(super) fn own_failure(&self, expected: Option<&Expect>) -> Option<String> {
-        // A duplicate is the graver failure, and the warnings still give the sizes.
-        if let Some(reason) = self.basis.lost_body().filter(|_| !self.is_duplicate() || expected.is_some()) {
-            return Some(reason);
+        // A duplicate is the graver failure, and the warnings still name the loss.
+        if let Some(loss) = self.basis.loss()
+            && (!self.is_duplicate() || expected.is_some())
+        {
+            return Some(loss.reason());
         }
         let untested = || self.shortfall.filter(|shortfall| shortfall.is_untested()).map(Shortfall::reason);
         let by_verdict = match (self.at_most_once, expected) {
@@ -234,17 +236,18 @@ impl RunSummary {
             Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
             Some(Verdict::Duplicate) | None => false,
         };
-        let has_whole_bodies = self.basis.lost_body().is_none();
-        has_allowed_verdict && has_whole_bodies && !cut_off && self.shortfall.is_none() && self.violation.is_none()
+        let has_no_loss = self.basis.loss().is_none();
+        has_allowed_verdict && has_no_loss && !cut_off && self.shortfall.is_none() && self.violation.is_none()
     }
 
     /// The outcome in a table.
     pub(super) fn outcome_text(&self) -> &'static str {
-        match self.result.outcome {
-            _ if self.basis.lost_body().is_some() && !self.is_duplicate() => "lost body",
-            _ if self.untested && !self.is_duplicate() => "untested",
-            outcome => outcome.map_or(NOT_KNOWN, outcome_words),
+        let by_outcome = self.result.outcome.map_or(NOT_KNOWN, outcome_words);
+        if self.is_duplicate() {
+            return by_outcome;
         }
+        let by_loss = self.basis.loss().map(|loss| loss.kind().label());
+        by_loss.unwrap_or(if self.untested { "untested" } else { by_outcome })
     }
 
     /// Why `--strict` fails the run, if it is set and does.

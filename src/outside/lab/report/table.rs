@@ -7,7 +7,7 @@ use super::advice::Advice;
 use super::basis::Basis;
 use super::result::{LabResult, QUIET_DUPLICATE, seconds};
 use super::summary::RunSummary;
-use crate::lab::config::faults::RESET_SUFFIX;
+use crate::lab::config::faults::{EARLY_RESET_SUFFIX, RESET_SUFFIX};
 use crate::lab::engine::{InvalidRequests, NEVER_RETRIED, TRY_RESET};
 use crate::model::text::{fit, width};
 use crate::report::json::pretty;
@@ -52,14 +52,19 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
     out
 }
 
-/// Each run with its label. A repetition with a reset follows its original.
+/// Each run with its label. The repetitions with a reset follow their original.
 fn rows(runs: &[RunSummary]) -> Vec<(String, &RunSummary)> {
-    let mut rows: Vec<(String, &RunSummary)> = Vec::new();
-    for run in runs {
-        let original = run.result.fault.strip_suffix(RESET_SUFFIX);
-        match rows.iter().position(|(_, other)| Some(other.result.fault.as_str()) == original) {
-            Some(index) => rows.insert(index + 1, ("  with reset".to_owned(), run)),
-            None => rows.push((fit(&run.result.fault, 20, "..."), run)),
+    const REPETITIONS: [(&str, &str); 2] = [(RESET_SUFFIX, "  with reset"), (EARLY_RESET_SUFFIX, "  early reset")];
+    let find = |name: &str| runs.iter().find(|run| run.result.fault == name);
+    let is_repetition = |run: &RunSummary| {
+        REPETITIONS.iter().any(|(suffix, _)| run.result.fault.strip_suffix(suffix).and_then(find).is_some())
+    };
+
+    let mut rows = Vec::new();
+    for run in runs.iter().filter(|run| !is_repetition(run)) {
+        rows.push((fit(&run.result.fault, 20, "..."), run));
+        for (suffix, label) in REPETITIONS {
+            rows.extend(find(&format!("{}{suffix}", run.result.fault)).map(|run| (label.to_owned(), run)));
         }
     }
     rows

@@ -4,8 +4,9 @@ use hyper::header::CONTENT_TYPE;
 use serde::de::IgnoredAny;
 
 use crate::evidence::fields;
+use crate::evidence::json_text;
 use crate::probe::template::{Template, fill_in_place};
-use crate::probe::{Error, Options, json_text};
+use crate::probe::{Error, Options};
 
 /// A body that the service is meant to reject. It may be malformed on purpose.
 const FAILING: &str = "--failing-data";

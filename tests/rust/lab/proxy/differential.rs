@@ -105,6 +105,13 @@ impl Comparison {
         second.summary.result.verdict.is_some() && second.violation().is_none()
     }
 
+    fn advises_passed_option(&self) -> bool {
+        let text = self.summary.text(None).to_lowercase().split_whitespace().collect::<Vec<_>>().join(" ");
+        let is_stated = self.case.intent == Intent::Stated;
+        let options = [("--settle", true), ("--key", self.case.key_option.is_some()), ("--expect", is_stated)];
+        options.iter().any(|(option, is_passed)| *is_passed && text.contains(&format!("pass {option}")))
+    }
+
     fn violation(&self) -> Option<&'static str> {
         let Self { case, effects, summary: RunSummary { result, doubts, .. } } = self;
         let is_synchronous = case.count.is_some() && case.worker == Worker::Synchronous;
@@ -133,6 +140,8 @@ impl Comparison {
             && (case.intent == Intent::Stated || is_named || case.is_ordinary());
         match result.verdict {
             _ if result.trouble.is_some() => Some("error"),
+            _ if self.advises_passed_option() => Some("advises an option that was passed"),
+            _ if json!(self.summary)["retryBody"] == "lost" => Some("needless alarm about a retry"),
             Some(Verdict::ExactlyOnce) if self.truth() != Verdict::ExactlyOnce => Some("false pass"),
             Some(Verdict::Duplicate) if self.truth() != Verdict::Duplicate => Some("false duplicate"),
             Some(Verdict::Missing) if !effects.contains(&0) => Some("false missing"),

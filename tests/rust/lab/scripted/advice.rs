@@ -121,3 +121,18 @@ fn a_503_is_not_called_safe_to_retry_without_a_key() {
         Run::of(&["--fault", "unavailable"], &policy).expect(1, "even a 503 does not prove that nothing happened");
     }
 }
+
+#[test]
+fn a_client_that_stops_at_an_injected_error_may_not_have_understood_it() {
+    for (fault, resends_after, is_said) in [
+        ("unavailable", vec![], true),
+        ("gateway-502", vec![], true),
+        // It understands the error, or gets none.
+        ("unavailable", vec![503], false),
+        ("lost-request", vec![], false),
+    ] {
+        let policy = Policy { resends_after, has_key: true, ..Policy::default() };
+        let run = Run::of(&["--any-path", "--strict", "--faults", &format!("none,{fault}")], &policy);
+        assert_eq!(run.text.contains("may not have understood that error's body"), is_said, "{}", run.text);
+    }
+}

@@ -156,10 +156,12 @@ async fn respond(
     // A stream commits to status 200 before the outcome is known.
     let may_stream = accepts(headers, sse::MEDIA_TYPE) && !server.engine.options().mcp.http_errors;
     let mut response = match server.dispatch(&session, message) {
-        Action::Execute(call) if may_stream => {
-            return Ok(respond_with_stream(server.clone(), session, call, headers.clone()));
+        Action::Execute(call) => {
+            if may_stream && (server.engine.begin_stream() || !accepts(headers, "application/json")) {
+                return Ok(respond_with_stream(server.clone(), session, call, headers.clone()));
+            }
+            respond_with_json(server, &session, call, headers).await?
         }
-        Action::Execute(call) => respond_with_json(server, &session, call, headers).await?,
         Action::Respond(body) if stateless::applies_to(message) => http::json(stateless::http_status(&body), &body),
         Action::Respond(body) => http::json(StatusCode::OK, &body),
         Action::Ignore => empty(StatusCode::ACCEPTED),

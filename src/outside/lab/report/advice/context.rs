@@ -5,25 +5,38 @@
 
 use crate::evidence::Source;
 use crate::lab::config::options::Options;
-use crate::lab::engine::{Engine, Judgement, Shortfall};
+use crate::lab::engine::key::VendorRule;
+use crate::lab::engine::{Engine, Judgement, LossMode, Shortfall, Violation};
 use crate::lab::report::problem::Problem;
 use crate::model::SimDuration;
+use crate::sim::live::FaultSchedule;
+
+const UNREAD_ERROR: &str = "The client stopped at an error that the lab injected, and may not have understood that error's \
+    body, whose format can differ from the real service's. Its output shows whether it failed to parse the body.";
 
 /// What answers the client's requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Service {
+pub(super) enum Service {
     PaymentMock,
     AnyPath,
     Upstream,
 }
 
 /// How a run was set up.
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(in crate::lab::report) struct Context<'a> {
     /// Whether the requests were MCP tool calls.
     pub(super) is_mcp: bool,
-    options: &'a Options,
-    service: Service,
-    is_counted: bool,
+    pub(super) options: &'a Options,
+    pub(super) service: Service,
+    pub(super) is_counted: bool,
+    /// Whether the fault is injected as planned, and not by `--every` or `--probability`.
+    pub(super) is_planned: bool,
+    pub(super) lost: LossMode,
+    pub(super) has_vendor_contract: bool,
+    /// Whether the lab has seen the client without a fault.
+    pub(super) has_baseline: bool,
+    has_stopped_at_injected_error: bool,
     time_scale: f64,
     shortfall: Option<Shortfall>,
     /// Why the lab could not read the last request that it refused.
@@ -42,12 +55,18 @@ impl<'a> Context<'a> {
         } else {
             Service::Upstream
         };
+        let setup = engine.setup();
         Self {
             is_mcp: judgement.is_mcp,
             options,
             service,
             is_counted: judgement.assessment.effects == Source::Observed,
-            time_scale: engine.setup().time_scale,
+            is_planned: setup.when == FaultSchedule::AsPlanned,
+            lost: setup.lost,
+            has_vendor_contract: VendorRule::of(&setup.scenario.contract).is_some(),
+            has_baseline: engine.has_baseline(),
+            has_stopped_at_injected_error: judgement.has_stopped_at_injected_error,
+            time_scale: setup.time_scale,
             shortfall: judgement.shortfall,
             refusal_reason: engine.refused().why,
             misplacement: judgement.key_places.misplacement(judgement.is_mcp),
@@ -63,6 +82,14 @@ impl<'a> Context<'a> {
             }
             (Problem::KeyRefused(refusal), _) => format!("Its reason: {refusal}."),
             (Problem::FullPage, Some(rows)) => format!("The count stayed at {rows}, which may be one full page."),
+            (
+                Problem::GaveUp
+                | Problem::GaveUpWithoutKey
+                | Problem::SuccessUnseen
+                | Problem::Shortfall(Shortfall::WriteNotIdentified)
+                | Problem::Violation(Violation::FailedWithEffect),
+                _,
+            ) if self.has_stopped_at_injected_error => UNREAD_ERROR.to_owned(),
             _ => String::new(),
         }
     }

@@ -12,23 +12,23 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 /// How many levels of a body are searched or rewritten. Each level reads its text again.
-pub(super) const DEPTH_MAX: usize = 32;
+pub(crate) const DEPTH_MAX: usize = 32;
 
 /// A member of an object. Both texts are slices of the object's text.
-pub(super) struct Member<'a> {
+pub(crate) struct Member<'a> {
     /// The name as written, with its quotes.
-    pub(super) quoted_name: &'a str,
-    pub(super) value: &'a str,
+    pub(crate) quoted_name: &'a str,
+    pub(crate) value: &'a str,
 }
 
 impl Member<'_> {
-    pub(super) fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         serde_json::from_str(self.quoted_name).unwrap_or_default()
     }
 }
 
 /// The members of an object in their order, with any repeated names. `None` if the text is not a JSON object.
-pub(super) fn members(json: &str) -> Option<Vec<Member<'_>>> {
+pub(crate) fn members(json: &str) -> Option<Vec<Member<'_>>> {
     let mut deserializer = serde_json::Deserializer::from_str(json);
     let members = deserializer.deserialize_map(MemberCollector).ok()?;
     deserializer.end().ok()?;
@@ -36,12 +36,12 @@ pub(super) fn members(json: &str) -> Option<Vec<Member<'_>>> {
 }
 
 /// The items of an array. `None` if the text is not a JSON array.
-pub(super) fn items(json: &str) -> Option<Vec<&str>> {
+pub(crate) fn items(json: &str) -> Option<Vec<&str>> {
     Some(serde_json::from_str::<Vec<&RawValue>>(json).ok()?.into_iter().map(RawValue::get).collect())
 }
 
 /// Reads any valid JSON. Levels below `depth` become `"..."`, and a number that is out of range becomes a string.
-pub(super) fn read(json: &str, depth: usize) -> Value {
+pub(crate) fn read(json: &str, depth: usize) -> Value {
     let Some(depth) = depth.checked_sub(1) else { return "...".into() };
     if json.starts_with('{') {
         members(json).iter().flatten().map(|member| (member.name(), read(member.value, depth))).collect()
@@ -54,7 +54,7 @@ pub(super) fn read(json: &str, depth: usize) -> Value {
 
 /// Writes a value that was [`read`] from `original`, compactly and with its members sorted. A number that has not been
 /// replaced since keeps its spelling.
-pub(super) fn write_like(value: &Value, original: &str) -> String {
+pub(crate) fn write_like(value: &Value, original: &str) -> String {
     let is_number = original.starts_with(|first: char| first == '-' || first.is_ascii_digit());
     match value {
         Value::Object(fields) => {
@@ -78,14 +78,14 @@ pub(super) fn write_like(value: &Value, original: &str) -> String {
 }
 
 /// The text of the value at a path of member names. As in most parsers, the last of several equal names counts.
-pub(super) fn get<'a>(json: &'a str, path: &[String]) -> Option<&'a str> {
+pub(crate) fn get<'a>(json: &'a str, path: &[String]) -> Option<&'a str> {
     path.iter().try_fold(json, |json, name| Some(members(json)?.iter().rfind(|member| member.name() == *name)?.value))
 }
 
 /// Sets the value at a path to the JSON text `value`, or removes it if that is `None`. Missing objects are added.
 ///
 /// Returns `None` if the text, or a value on the way, is not an object.
-pub(super) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<String> {
+pub(crate) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<String> {
     let (name, rest) = path.split_first()?;
     let members = members(json)?;
     if rest.is_empty() && value.is_none() {

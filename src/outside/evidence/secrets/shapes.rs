@@ -1,0 +1,49 @@
+//! Tells a generated token from a name that a person chose, by its letters alone.
+
+const TOKEN_BYTES_MIN: usize = 12;
+const WORD_LETTERS_MAX: usize = 16;
+/// A piece such as `v2`, `EU` or `ASIA` is too short to be a token.
+const ABBREVIATION_BYTES_MAX: usize = 4;
+const OBJECT_ID_BYTES_MAX: usize = 32;
+const BASE64_BYTES_MIN: usize = 32;
+
+pub(super) fn looks_random(word: &str) -> bool {
+    word.len() >= 8 && word.contains(|letter: char| letter.is_ascii_digit()) && word.contains(char::is_alphabetic)
+}
+
+/// Whether a whole value looks generated, and is no name, path or sentence.
+pub(super) fn is_token(value: &str) -> bool {
+    let has_only = |marks: &str| value.chars().all(|letter| letter.is_ascii_alphanumeric() || marks.contains(letter));
+    let is_base64 = value.len() >= BASE64_BYTES_MIN && has_only("+/=") && value.contains(char::is_uppercase);
+    value.len() >= TOKEN_BYTES_MIN && (has_only("_-.:=+") || is_base64) && !is_made_of_words(value)
+}
+
+/// Whether a name consists of words and numbers, as `payment-processor`, `orderCreated` and `release_2024.v2` do.
+pub(super) fn is_made_of_words(name: &str) -> bool {
+    let is_plain = |piece: &str| {
+        piece.len() <= ABBREVIATION_BYTES_MAX
+            || piece.bytes().all(|byte| byte.is_ascii_digit())
+            || is_camel_case(piece.trim_end_matches(|letter: char| letter.is_ascii_digit()))
+    };
+    name.split(|letter: char| !letter.is_ascii_alphanumeric()).all(is_plain)
+}
+
+fn is_camel_case(piece: &str) -> bool {
+    let is_word = |letters: &str| {
+        (2..=WORD_LETTERS_MAX).contains(&letters.len()) && letters.bytes().all(|byte| byte.is_ascii_lowercase())
+    };
+    let is_capital = |letter: char| letter.is_ascii_uppercase();
+    piece.strip_prefix(is_capital).unwrap_or(piece).split(is_capital).all(is_word)
+}
+
+/// Whether a word is the id of an API's object, such as `we_1Mr5jULkdIwHu7ix`. That grants no access.
+pub(super) fn is_object_id(word: &str) -> bool {
+    let Some((kind, id)) = word.split_once('_') else { return false };
+    let has_kind = (2..=4).contains(&kind.len()) && kind.bytes().all(|byte| byte.is_ascii_lowercase());
+    has_kind && word.len() <= OBJECT_ID_BYTES_MAX && id.bytes().all(|byte| byte.is_ascii_alphanumeric())
+}
+
+/// Whether a word ends like `notes.txt`.
+pub(super) fn is_file_name(word: &str) -> bool {
+    word.rsplit_once('.').is_some_and(|(_, extension)| (1..=5).contains(&extension.len()))
+}

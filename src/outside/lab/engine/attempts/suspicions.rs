@@ -1,0 +1,81 @@
+//! The losses that later events can still explain.
+//!
+//! A request without a body may only fetch an authentication challenge, and a request with fewer fields may be another task.
+//! Neither is known when that request arrives.
+
+use std::collections::HashSet;
+
+use super::Ending;
+use crate::lab::engine::retry::{Loss, LossKind};
+use crate::sim::live::Live;
+use crate::trace::Verdict;
+
+const SUSPICIONS_MAX: usize = 256;
+
+/// In the order of certainty.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Certainty {
+    /// The request may be another task. It counts only if nothing else explains the run's effects.
+    OtherTaskPossible,
+    /// The request was a retry, but the service has not acted on it. A complete retry makes up for it.
+    Repairable,
+    Certain,
+}
+
+pub(super) struct Suspicion {
+    /// The ids of the failed request and of the later one.
+    pub first: u64,
+    pub retry: u64,
+    pub loss: Loss,
+    pub certainty: Certainty,
+    pub has_blank_body: bool,
+    /// Whether the first request had credentials, and the later one has none.
+    pub lacks_credentials: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Suspicions(Vec<Suspicion>);
+
+impl Suspicions {
+    /// If there are too many, the least certain one makes room.
+    pub(super) fn add(&mut self, suspicion: Suspicion) {
+        self.0.push(suspicion);
+        if self.0.len() > SUSPICIONS_MAX {
+            let weakest = (0..self.0.len()).min_by_key(|index| self.0[*index].certainty);
+            self.0.remove(weakest.unwrap_or_default());
+        }
+    }
+
+    /// A client that needs a challenge sends each request once without credentials, and often without its body.
+    pub(super) fn end_retry(&mut self, retry: u64, ending: Ending) {
+        let is_challenge = ending == Ending::Challenged;
+        self.0.retain(|suspicion| !(suspicion.retry == retry && is_challenge && suspicion.has_blank_body));
+        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry == retry) {
+            if is_challenge || (suspicion.lacks_credentials && ending != Ending::Succeeded) {
+                suspicion.certainty = suspicion.certainty.min(Certainty::Repairable);
+            }
+        }
+    }
+
+    /// Records that a failed request has been repeated in full.
+    pub(super) fn repair(&mut self, first: u64) {
+        self.0.retain(|suspicion| suspicion.first != first || suspicion.certainty == Certainty::Certain);
+    }
+
+    /// The earliest loss that stands, given the verdict by the count alone.
+    pub(super) fn loss(&self, verdict: Option<Verdict>, live: &Live) -> Option<&Loss> {
+        let is_explained = |loss: &Loss| match verdict {
+            Some(Verdict::ExactlyOnce) => have_faulted_calls_taken_effect(live),
+            Some(Verdict::Duplicate) => loss.kind() != LossKind::Key,
+            Some(Verdict::Missing) | None => true,
+        };
+        let known = self.0.iter().find(|suspicion| suspicion.certainty > Certainty::OtherTaskPossible);
+        known.or_else(|| self.0.first().filter(|suspicion| !is_explained(&suspicion.loss))).map(|it| &it.loss)
+    }
+}
+
+/// If so, the count is right without any later request standing in for a failed one.
+fn have_faulted_calls_taken_effect(live: &Live) -> bool {
+    let effective: HashSet<u32> = live.charges().iter().map(|entry| entry.call).collect();
+    live.faulted_calls().next().is_some() && live.faulted_calls().all(|call| effective.contains(&call))
+}

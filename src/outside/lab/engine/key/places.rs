@@ -1,0 +1,85 @@
+//! The places in which the keys of a run were found.
+
+use std::collections::BTreeSet;
+
+use super::FoundKey;
+use crate::lab::engine::Engine;
+use crate::model::Text;
+use crate::model::text::shown;
+
+/// How many different places a run lists.
+const PLACES_MAX: usize = 4;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum KeyPlace {
+    Header(String),
+    /// A field of the body, or a tool's argument. The path to a nested one has dots.
+    Field(String),
+    Query(String),
+}
+
+impl KeyPlace {
+    pub(crate) fn name(&self) -> &str {
+        let (Self::Header(name) | Self::Field(name) | Self::Query(name)) = self;
+        name
+    }
+
+    /// As in `the Idempotency-Key header`.
+    pub(crate) fn describe(&self, is_mcp: bool) -> String {
+        let (name, kind) = match self {
+            Self::Header(name) => (name, "header"),
+            Self::Field(name) if is_mcp => (name, "argument"),
+            Self::Field(name) => (name, "field of the body"),
+            Self::Query(name) => (name, "query parameter"),
+        };
+        format!("the {} {kind}", shown(&Text::new(name)))
+    }
+}
+
+/// Where the keys of a run were.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct KeyPlaces {
+    counted: BTreeSet<KeyPlace>,
+    /// The first misplaced key.
+    misplaced: Option<FoundKey>,
+}
+
+impl KeyPlaces {
+    pub(in crate::lab::engine) fn add(&mut self, key: FoundKey) {
+        if key.belongs_in.is_some() {
+            self.misplaced.get_or_insert(key);
+        } else {
+            self.add_place(key.place);
+        }
+    }
+
+    fn add_place(&mut self, place: KeyPlace) {
+        if self.counted.len() < PLACES_MAX {
+            self.counted.insert(place);
+        }
+    }
+
+    /// The places of the keys that counted.
+    pub(crate) fn describe(&self, is_mcp: bool) -> Vec<String> {
+        self.counted.iter().map(|place| place.describe(is_mcp)).collect()
+    }
+
+    /// Two sentences that say where a misplaced key was, and where it belongs.
+    pub(crate) fn misplacement(&self, is_mcp: bool) -> Option<String> {
+        let FoundKey { place, belongs_in, .. } = self.misplaced.as_ref()?;
+        let [found, required] = [place, belongs_in.as_ref()?].map(|place| place.describe(is_mcp));
+        Some(format!("The key in {found} does not count. Send the key in {required}."))
+    }
+}
+
+impl Engine {
+    /// Records where the mock payment API has found a key.
+    pub(crate) fn record_key(&self, key: FoundKey) {
+        self.lock().current.key_places.add(key);
+    }
+
+    /// The same for a format that reads its key from one place only.
+    pub(crate) fn record_key_place(&self, place: KeyPlace) {
+        self.lock().current.key_places.add_place(place);
+    }
+}

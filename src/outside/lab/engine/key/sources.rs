@@ -1,0 +1,105 @@
+//! Reads a value from one place in a request.
+
+use hyper::header::HeaderMap;
+use serde_json::Value;
+
+use super::{KeyPlace, Matching};
+use crate::evidence::{fields, payload};
+use crate::http::client::header_pairs;
+use crate::model::json::plain;
+use crate::model::text::capital;
+
+/// The parts of a request that can hold a key.
+#[derive(Clone, Copy)]
+pub(crate) struct KeySources<'a> {
+    pub headers: &'a HeaderMap,
+    pub payload: &'a Value,
+    pub query: &'a Value,
+}
+
+impl KeySources<'_> {
+    /// The value of the header, field or query parameter that `--key` names.
+    pub(in crate::lab::engine) fn task_name(self, name: &str) -> Option<String> {
+        let in_header = self.header(|other| other.eq_ignore_ascii_case(name)).map(|(_, value)| value.to_owned());
+        in_header.or_else(|| payload::find_field(self.payload, name)).or_else(|| payload::find_field(self.query, name))
+    }
+
+    /// The value in a place, and where exactly it was.
+    pub(super) fn read(self, place: &KeyPlace, matching: Matching) -> Option<(KeyPlace, String)> {
+        match place {
+            KeyPlace::Header(name) => {
+                let (_, value) = self.header(|other| other.eq_ignore_ascii_case(name))?;
+                Some((place.clone(), value.to_owned()))
+            }
+            KeyPlace::Field(name) => read_field(self.payload, name, matching).map(|(at, it)| (KeyPlace::Field(at), it)),
+            KeyPlace::Query(name) => read_field(self.query, name, matching).map(|(at, it)| (KeyPlace::Query(at), it)),
+        }
+    }
+
+    /// The first value under any usual name of a key.
+    pub(super) fn read_usual_places(self) -> Option<(KeyPlace, String)> {
+        if let Some((name, value)) = self.header(fields::is_key) {
+            let words: Vec<String> = name.split('-').map(capital).collect();
+            return Some((KeyPlace::Header(words.join("-")), value.to_owned()));
+        }
+        let find_in = |fields: &Value, place: fn(String) -> KeyPlace| {
+            let key = payload::find_key(fields)?;
+            Some((place(path_to(fields, &fields::is_key, &key)?), key))
+        };
+        find_in(self.payload, KeyPlace::Field).or_else(|| find_in(self.query, KeyPlace::Query))
+    }
+
+    /// The name and value of the first header that matches and is not empty.
+    fn header(&self, matches: impl Fn(&str) -> bool) -> Option<(&str, &str)> {
+        let mut headers = header_pairs(self.headers).map(|(name, value)| (name, unquote(value)));
+        headers.find(|(name, value)| !value.is_empty() && matches(name))
+    }
+}
+
+/// A header's key is quoted in the IETF draft, and bare at Stripe.
+pub(super) fn unquote(text: &str) -> &str {
+    text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).unwrap_or(text)
+}
+
+/// The dotted path to a field, and its value.
+fn read_field(fields: &Value, name: &str, matching: Matching) -> Option<(String, String)> {
+    let steps = || name.split(['[', ']', '.', '/']).filter(|step| !step.is_empty());
+    let with_path = |path: String, value: &Value| (!value.is_null() && value != "").then(|| (path, plain(value)));
+    match matching {
+        Matching::Exact => with_path(name.to_owned(), fields.get(name)?),
+        Matching::Path | Matching::LastResort => {
+            let value = child(fields, name).or_else(|| steps().try_fold(fields, child))?;
+            with_path(steps().collect::<Vec<_>>().join("."), value)
+        }
+        Matching::AnyDepth => {
+            let value = payload::find_field(fields, name)?;
+            let last = steps().next_back()?;
+            let is_named = |field: &str| field.eq_ignore_ascii_case(name) || field.eq_ignore_ascii_case(last);
+            Some((path_to(fields, &is_named, &value).unwrap_or_else(|| name.to_owned()), value))
+        }
+    }
+}
+
+/// One step of a path. A path may leave out the index of a list, as the lab's own output does.
+fn child<'a>(value: &'a Value, step: &str) -> Option<&'a Value> {
+    match (value, step.parse::<usize>()) {
+        (Value::Object(members), _) => {
+            members.iter().find(|(name, _)| name.eq_ignore_ascii_case(step)).map(|(_, member)| member)
+        }
+        (Value::Array(items), Ok(index)) => items.get(index),
+        (Value::Array(items), Err(_)) => items.iter().find_map(|item| child(item, step)),
+        _ => None,
+    }
+}
+
+fn path_to(value: &Value, is_named: &dyn Fn(&str) -> bool, key: &str) -> Option<String> {
+    match value {
+        Value::Object(members) => {
+            let own = members.iter().find(|(name, member)| is_named(name) && plain(member) == key);
+            let nested = |(name, member)| Some(format!("{name}.{}", path_to(member, is_named, key)?));
+            own.map(|(name, _)| name.clone()).or_else(|| members.iter().find_map(nested))
+        }
+        Value::Array(items) => items.iter().find_map(|item| path_to(item, is_named, key)),
+        _ => None,
+    }
+}

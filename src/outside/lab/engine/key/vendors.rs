@@ -1,0 +1,109 @@
+//! Where each vendor reads the key, and which keys it accepts. `docs/reference/contracts.md` has the sources.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::sources::unquote;
+use super::{KeyPlace, KeyRule, KeySources, Matching};
+use crate::http::ApiError;
+use crate::http::key::KEY_BYTES_MAX;
+use crate::model::Contract;
+
+pub(crate) const STANDARD_HEADER: &str = "Idempotency-Key";
+
+#[derive(Deserialize)]
+#[serde(from = "Entry")]
+pub(crate) struct VendorRule {
+    rule: KeyRule,
+    bytes_max: usize,
+}
+
+/// An entry of `vendor-keys.json`.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase", deny_unknown_fields)]
+struct Entry {
+    header: Option<String>,
+    fields: Vec<String>,
+    /// Whether the fields may also be query parameters.
+    query: bool,
+    max_length: Option<usize>,
+}
+
+impl From<Entry> for VendorRule {
+    fn from(entry: Entry) -> Self {
+        let mut places = Vec::from_iter(entry.header.map(KeyPlace::Header));
+        places.extend(entry.fields.iter().cloned().map(KeyPlace::Field));
+        if entry.query {
+            places.extend(entry.fields.into_iter().map(KeyPlace::Query));
+        }
+        Self {
+            rule: KeyRule { places, matching: Matching::Exact },
+            bytes_max: entry.max_length.unwrap_or(KEY_BYTES_MAX),
+        }
+    }
+}
+
+impl VendorRule {
+    /// `None` for a contract that stands for no particular API, such as `keyed`.
+    pub(crate) fn of(contract: &Contract) -> Option<&'static Self> {
+        static VENDORS: LazyLock<BTreeMap<String, VendorRule>> = LazyLock::new(|| {
+            serde_json::from_str(include_str!("../../../assets/lab/vendor-keys.json"))
+                .expect("the embedded file is valid")
+        });
+        VENDORS.get(contract.name.as_str())
+    }
+
+    /// The `Idempotency-Key` header.
+    pub(crate) fn standard() -> &'static Self {
+        static STANDARD: LazyLock<VendorRule> =
+            LazyLock::new(|| Entry { header: Some(STANDARD_HEADER.to_owned()), ..Entry::default() }.into());
+        &STANDARD
+    }
+
+    pub(crate) const fn rule(&self) -> &KeyRule {
+        &self.rule
+    }
+
+    /// The fields of the body that may hold the key.
+    pub(crate) fn fields(&self) -> impl Iterator<Item = &str> {
+        self.rule.places.iter().filter(|place| matches!(place, KeyPlace::Field(_))).map(KeyPlace::name)
+    }
+
+    /// Refuses a request whose key is empty, too long or not ASCII, or that has two keys.
+    pub(crate) fn validate(&'static self, request: KeySources<'_>) -> Result<(), ApiError> {
+        let mut keys = BTreeSet::new();
+        for place in &self.rule.places {
+            let name = place.name();
+            let key = match place {
+                KeyPlace::Header(_) if request.headers.get_all(name).iter().count() > 1 => {
+                    return Err(ApiError::param(name, format!("{name} must be sent only once")));
+                }
+                KeyPlace::Header(_) => request.headers.get(name).map(|value| value.to_str().map_or("", unquote)),
+                KeyPlace::Field(_) => text_of(&request.payload[name]),
+                KeyPlace::Query(_) => text_of(&request.query[name]),
+            };
+            let Some(key) = key else { continue };
+
+            let is_printable = |byte: u8| byte.is_ascii_graphic() || matches!(byte, b' ' | b'\t');
+            if !(1..=self.bytes_max).contains(&key.len()) || !key.bytes().all(is_printable) {
+                let message = format!("{name} must be 1 to {} visible ASCII characters", self.bytes_max);
+                return Err(ApiError::param(name, message));
+            }
+            keys.insert(key);
+        }
+
+        if keys.len() > 1 {
+            let message = "the request has two different idempotency keys; send one";
+            return Err(ApiError::param(self.rule.places[0].name(), message));
+        }
+        Ok(())
+    }
+}
+
+/// `None` if the field is absent. A value that is no text reads as empty, and so as invalid.
+fn text_of(field: &Value) -> Option<&str> {
+    (!field.is_null()).then(|| field.as_str().unwrap_or_default())
+}

@@ -1,0 +1,204 @@
+//! Compares a failed write with a later request, and finds whatever the later one has lost.
+//!
+//! A client that reads its body from a stream has nothing left to send in a retry. Another one builds its retry anew, and
+//! forgets the query. The count of effects is right all the same, but the effect is not the one that the client intended.
+//!
+//! So a retry must have everything that the first attempt had. A value may change, as a timestamp does, and a field may be
+//! added. But if anything is missing, empty or cut short, the retry has *lost* it.
+//!
+//! - `request` decides whether two requests can be attempts at one write.
+//! - `content` reads a body or a query as a tree, and `difference` compares two trees.
+//! - `loss` describes the result.
+
+mod content;
+mod difference;
+mod loss;
+mod request;
+
+use hyper::body::Bytes;
+use hyper::header::{CONTENT_ENCODING, CONTENT_TYPE, HeaderName, IF_MATCH, IF_NONE_MATCH};
+
+use self::content::{Node, is_blank};
+use self::difference::{Damage, Differences, is_piece};
+use self::loss::{Lack, Sizes};
+pub(crate) use self::loss::{Loss, LossKind};
+use self::request::Pairing;
+pub(super) use self::request::{SentRequest, TaskHints};
+use crate::evidence::fields;
+use crate::http::encoding::{self, DecodeError};
+use crate::http::multipart::Multipart;
+
+/// Besides the headers that identify the caller, these change what a write does. Most others come and go between attempts.
+const MEANINGFUL_HEADERS: [HeaderName; 3] = [CONTENT_TYPE, IF_MATCH, IF_NONE_MATCH];
+
+/// How a retry relates to the first attempt. A later variant matters more.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum RetryBody {
+    /// Apart from its multipart boundary, compression, order of fields and idempotency key.
+    Same,
+    /// The names of the first fields that differ. There are none if the body has no fields.
+    Changed(Vec<String>),
+    Lost(Loss),
+}
+
+/// What a later request is to a failed one.
+pub(super) enum Comparison {
+    /// A retry that has lost nothing.
+    Complete(RetryBody),
+    /// A retry that has lost something: it has the same key, or differs in nothing else.
+    Incomplete(Loss),
+    /// It lacks something, but it also has other values and no shared key. It may be another task.
+    MaybeIncomplete(Loss),
+}
+
+impl SentRequest {
+    /// `None` if `later` is not known to be a retry of this request, and lacks nothing either.
+    pub(super) fn compare(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Comparison> {
+        let pairing = self.pair_with(later, hints)?;
+        let query = Differences::between(&Node::of_query(self.query()), &Node::of_query(later.query()));
+        let body = compare_bodies(self, later);
+        // A client may use one key for all steps of a task.
+        if pairing == Pairing::KeyOnAnotherPath && body.differences.has_new_field {
+            return None;
+        }
+
+        let has_other_value = query.has_other_value || body.differences.has_other_value;
+        let lacks = [
+            body.lack,
+            self.dropped_key(later, hints).map(Lack::Key),
+            (!query.missing.is_empty()).then(|| Lack::Query(query.missing.clone())),
+            query.damaged.as_ref().map(|field| Lack::Query(vec![field.name.clone()])),
+            dropped_header(self, later).map(Lack::Header),
+        ];
+        if let Some(lack) = lacks.into_iter().flatten().min() {
+            let is_retry = match pairing {
+                Pairing::Key | Pairing::KeyOnAnotherPath => true,
+                Pairing::Path => !has_other_value,
+                Pairing::PathWithNewKey => !has_other_value && lack.kind() == LossKind::Content,
+            };
+            let loss = Loss::new(&self.route(), lack);
+            return Some(if is_retry { Comparison::Incomplete(loss) } else { Comparison::MaybeIncomplete(loss) });
+        }
+
+        if !query.has_change && !body.differences.has_change {
+            return Some(Comparison::Complete(RetryBody::Same));
+        }
+        let is_retry = matches!(pairing, Pairing::Key | Pairing::KeyOnAnotherPath) || self.resembles(later, hints);
+        is_retry.then(|| Comparison::Complete(RetryBody::Changed(loss::changed_names(&body.differences, &query))))
+    }
+
+    /// The loss if a retry announced a body, and stopped after this many bytes.
+    pub(super) fn stopped_retry(&self, bytes: usize) -> Option<Loss> {
+        let body = Sizes { first: self.body.len(), retry: bytes };
+        (bytes < self.body.len()).then(|| Loss::new(&self.route(), Lack::Content { body, field: None }))
+    }
+
+    pub(super) fn has_blank_body(&self) -> bool {
+        is_blank(&self.body)
+    }
+}
+
+#[derive(Default)]
+struct BodyComparison {
+    lack: Option<Lack>,
+    differences: Differences,
+}
+
+impl From<Lack> for BodyComparison {
+    fn from(lack: Lack) -> Self {
+        Self { lack: Some(lack), differences: Differences::default() }
+    }
+}
+
+fn compare_bodies(first: &SentRequest, retry: &SentRequest) -> BodyComparison {
+    let decode = |request: &SentRequest| encoding::try_decode(request.headers(), &request.body);
+    let first_body = decode(first).unwrap_or_else(|_| first.body.clone());
+    let retry_body = match decode(retry) {
+        Ok(body) => body,
+        Err(DecodeError::Corrupt) if is_piece(&first.body, &retry.body) => {
+            return Lack::Content { body: Sizes::of(&first.body, &retry.body), field: None }.into();
+        }
+        Err(DecodeError::Corrupt) => return Lack::Decoding(CONTENT_ENCODING.to_string()).into(),
+        Err(DecodeError::UnknownCoding | DecodeError::TooLarge) => retry.body.clone(),
+    };
+
+    if let Some(lack) = whole_body_lack(first, &first_body, retry, &retry_body) {
+        return lack.into();
+    }
+    compare_contents(first, &first_body, retry, &retry_body)
+}
+
+/// What is wrong with the retry's body before its fields are looked at. Both bodies are decompressed.
+fn whole_body_lack(first: &SentRequest, first_body: &Bytes, retry: &SentRequest, retry_body: &Bytes) -> Option<Lack> {
+    if is_blank(first_body) {
+        return None;
+    }
+    let spent = Lack::Content { body: Sizes::of(first_body, retry_body), field: None };
+    if is_blank(retry_body) {
+        return Some(spent);
+    }
+    if *retry_body == first.body && retry_body != first_body {
+        let is_labelled = retry.headers().contains_key(CONTENT_ENCODING) && retry.body != first.body;
+        return Some(if is_labelled { Lack::EncodedTwice } else { Lack::Decoding(CONTENT_ENCODING.to_string()) });
+    }
+
+    let is_complete = |request: &SentRequest, body| Some(Multipart::read(request.headers(), body)?.is_complete);
+    let is_unfinished = is_complete(first, first_body) == Some(true) && is_complete(retry, retry_body) == Some(false);
+    let has_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
+    if retry_body == first_body && (is_unfinished || has_other_type) {
+        return Some(Lack::Decoding(CONTENT_TYPE.to_string()));
+    }
+    is_unfinished.then_some(spent)
+}
+
+fn compare_contents(
+    first: &SentRequest,
+    first_body: &Bytes,
+    retry: &SentRequest,
+    retry_body: &Bytes,
+) -> BodyComparison {
+    if first_body == retry_body {
+        return BodyComparison::default();
+    }
+    let body = Sizes::of(first_body, retry_body);
+    if content::unquoted(retry_body).is_some_and(|inner| inner == first_body) {
+        return Lack::EncodedTwice.into();
+    }
+
+    let is_json = |body: &[u8]| Node::of_json(body).is_some();
+    let has_same_type = first.media_type() == retry.media_type();
+    if has_same_type && !is_piece(first_body, retry_body) && !is_json(retry_body) && is_json(first_body) {
+        return Lack::Decoding(CONTENT_TYPE.to_string()).into();
+    }
+
+    let first_tree = Node::of_body(first.headers(), first_body);
+    // A piece of a file may happen to read as a form or as JSON.
+    let retry_tree = match first_tree {
+        Node::File(_) => Node::File(retry_body.clone()),
+        _ => Node::of_body(retry.headers(), retry_body),
+    };
+    let differences = Differences::between(&first_tree, &retry_tree);
+
+    let has_lost_something = differences.has_other_value || !differences.missing.is_empty();
+    let lack = match &differences.damaged {
+        Some(field) if field.damage == Damage::EncodedTwice => Some(Lack::EncodedTwice),
+        _ if is_piece(first_body, retry_body) && (has_lost_something || differences.damaged.is_some()) => {
+            return Lack::Content { body, field: None }.into();
+        }
+        Some(field) => Some(Lack::Content { body, field: Some(field.clone()).filter(|field| !field.name.is_empty()) }),
+        None => (!differences.missing.is_empty()).then(|| Lack::Fields(differences.missing.clone())),
+    };
+    BodyComparison { lack, differences }
+}
+
+fn dropped_header(first: &SentRequest, retry: &SentRequest) -> Option<String> {
+    let matters = |name: &HeaderName| {
+        MEANINGFUL_HEADERS.contains(name) || request::is_resumption(name) || fields::identifies_caller(name.as_str())
+    };
+    let has = |request: &SentRequest, name: &HeaderName| request.headers().get(name).is_some_and(|it| !it.is_empty());
+    first
+        .headers()
+        .keys()
+        .find(|name| has(first, name) && !has(retry, name) && matters(name))
+        .map(HeaderName::to_string)
+}

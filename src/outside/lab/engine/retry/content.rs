@@ -1,0 +1,148 @@
+//! Reads a body or a query as a tree, so that one comparison serves every format.
+
+use std::collections::BTreeMap;
+
+use hyper::body::Bytes;
+use hyper::header::HeaderMap;
+use serde_json::Value;
+
+use crate::evidence::{json_size, payload};
+use crate::http::multipart::Multipart;
+
+/// A longer name shows that a body with `=` in it is no form.
+const NAME_BYTES_MAX: usize = 200;
+/// What is left of a value that a client has lost, in the languages that print such a value.
+const BLANK_TEXTS: [&str; 6] = ["", "{}", "[]", "null", "undefined", "None"];
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Node {
+    Null,
+    /// A number or a boolean.
+    Scalar(String),
+    Text(Bytes),
+    /// A file in a multipart body, or a whole body in no known format.
+    File(Bytes),
+    List(Vec<Self>),
+    Object(BTreeMap<String, Self>),
+}
+
+impl Node {
+    pub(super) fn of_query(query: &str) -> Self {
+        Self::of_pairs(form_urlencoded::parse(query.as_bytes()).map(|(name, value)| (name.into(), Self::text(&value))))
+    }
+
+    /// `body` is decompressed.
+    pub(super) fn of_body(headers: &HeaderMap, body: &Bytes) -> Self {
+        if let Some(multipart) = Multipart::read(headers, body).filter(|multipart| !multipart.parts.is_empty()) {
+            return Self::of_multipart(&multipart, body);
+        }
+        let of_text = || {
+            let text = std::str::from_utf8(body).ok()?;
+            Self::of_xml(text).or_else(|| Self::of_json_lines(text)).or_else(|| Self::of_form(text))
+        };
+        Self::of_json(body).or_else(of_text).unwrap_or_else(|| Self::File(body.clone()))
+    }
+
+    /// `None` unless the text is a JSON object, list or string.
+    pub(super) fn of_json(text: &[u8]) -> Option<Self> {
+        Some(Self::from(payload::parse(text)?)).filter(|node| !matches!(node, Self::Null | Self::Scalar(_)))
+    }
+
+    fn of_json_lines(text: &str) -> Option<Self> {
+        if json_size::is_too_large(text.as_bytes()) {
+            return None;
+        }
+        let lines = text.lines().filter(|line| !line.trim().is_empty());
+        lines.map(|line| Self::of_json(line.as_bytes())).collect::<Option<_>>().map(Self::List)
+    }
+
+    fn of_form(text: &str) -> Option<Self> {
+        let is_name = |name: &str| (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_whitespace);
+        let mut pairs = text.split('&').filter(|pair| !pair.is_empty()).map(|pair| pair.split_once('='));
+        let has_only_pairs = pairs.clone().all(|pair| pair.is_some_and(|(name, _)| is_name(name)));
+        // Base64 may end with `=`.
+        let has_value = pairs.any(|pair| pair.is_some_and(|(_, value)| !value.trim_matches('=').is_empty()));
+        (has_only_pairs && has_value && !text.trim_end().contains('\n')).then(|| Self::of_query(text))
+    }
+
+    /// The text of each element and the value of each attribute, by name and without their nesting.
+    fn of_xml(text: &str) -> Option<Self> {
+        let elements = text.trim_start().strip_prefix('<')?.split('<').filter_map(|element| element.split_once('>'));
+        let mut pairs = Vec::new();
+        for (tag, text) in elements.filter(|(tag, _)| !tag.starts_with(['/', '?'])) {
+            let (name, attributes) = tag.split_once(char::is_whitespace).unwrap_or((tag, ""));
+            if let Some(data) = tag.strip_prefix("![CDATA[") {
+                pairs.push(("CDATA".to_owned(), Self::text(data.trim_end_matches(']'))));
+            } else if !tag.starts_with('!') {
+                pairs.push((name.trim_end_matches('/').to_owned(), Self::text(text.trim())));
+                let mut pieces = attributes.split(['"', '\'']);
+                while let (Some(name), Some(value)) = (pieces.next(), pieces.next()) {
+                    pairs.push((name.trim().trim_end_matches('=').to_owned(), Self::text(value)));
+                }
+            }
+        }
+        (!pairs.is_empty()).then(|| Self::of_pairs(pairs))
+    }
+
+    fn of_multipart(multipart: &Multipart<'_>, body: &Bytes) -> Self {
+        let mut pairs = Vec::new();
+        for part in &multipart.parts {
+            let content = body.slice_ref(part.content);
+            // The parts of `multipart/related` have no names.
+            let node = match part.name() {
+                Some(_) if !part.is_file() => Self::Text(content),
+                Some(_) => Self::File(content),
+                None => Self::of_json(&content).unwrap_or(Self::File(content)),
+            };
+            let name = part.name().unwrap_or("part");
+            pairs.push((name.to_owned(), node));
+            pairs.extend(part.file_name().map(|file_name| (format!("{name}.filename"), Self::text(file_name))));
+        }
+        Self::of_pairs(pairs)
+    }
+
+    /// A name may be repeated, so each has a list of values.
+    fn of_pairs(pairs: impl IntoIterator<Item = (String, Self)>) -> Self {
+        let mut lists: BTreeMap<String, Vec<Self>> = BTreeMap::new();
+        for (name, value) in pairs {
+            lists.entry(name).or_default().push(value);
+        }
+        Self::Object(lists.into_iter().map(|(name, values)| (name, Self::List(values))).collect())
+    }
+
+    fn text(text: &str) -> Self {
+        Self::Text(Bytes::copy_from_slice(text.as_bytes()))
+    }
+
+    pub(super) fn is_blank(&self) -> bool {
+        match self {
+            Self::Null => true,
+            Self::Scalar(_) => false,
+            Self::Text(bytes) | Self::File(bytes) => is_blank(bytes),
+            Self::List(items) => items.is_empty(),
+            Self::Object(members) => members.is_empty(),
+        }
+    }
+}
+
+impl From<Value> for Node {
+    fn from(value: Value) -> Self {
+        match value {
+            Value::Null => Self::Null,
+            Value::Bool(flag) => Self::Scalar(flag.to_string()),
+            Value::Number(number) => Self::Scalar(number.to_string().trim_end_matches(".0").to_owned()),
+            Value::String(text) => Self::Text(text.into()),
+            Value::Array(items) => Self::List(items.into_iter().map(Self::from).collect()),
+            Value::Object(members) => Self::Object(members.into_iter().map(|(name, it)| (name, it.into())).collect()),
+        }
+    }
+}
+
+pub(super) fn is_blank(bytes: &[u8]) -> bool {
+    BLANK_TEXTS.iter().any(|blank| blank.as_bytes() == bytes.trim_ascii())
+}
+
+/// The content of a text that is a JSON string.
+pub(super) fn unquoted(text: &[u8]) -> Option<Bytes> {
+    serde_json::from_slice::<String>(text).ok().map(Bytes::from)
+}

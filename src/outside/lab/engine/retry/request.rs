@@ -1,0 +1,171 @@
+//! A request as the client sent it, and whether a later one can be its retry.
+
+use std::borrow::Cow;
+use std::cell::OnceCell;
+use std::collections::HashMap;
+
+use hyper::Request;
+use hyper::body::Bytes;
+use hyper::header::{CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, HeaderMap, HeaderName};
+use hyper::http::request::Parts;
+
+use crate::evidence::{Fingerprint, Identity};
+use crate::http::client::header_pairs;
+use crate::lab::config::options::Options;
+use crate::lab::engine::call::Call;
+use crate::lab::engine::key::{FoundKey, KeyPlace, KeyRule};
+use crate::model::Contract;
+
+/// A request with another value in one of these resumes an upload, or asks how much of it has arrived.
+const RESUMPTION_HEADERS: [&str; 4] =
+    ["content-range", "upload-offset", "x-goog-upload-offset", "x-goog-upload-command"];
+
+pub(in crate::lab::engine) struct SentRequest {
+    head: Parts,
+    pub body: Bytes,
+    /// Few requests are ever compared, so they are read when it is needed.
+    features: OnceCell<Features>,
+}
+
+struct Features {
+    identity: Identity,
+    key: Option<FoundKey>,
+    action: Option<Fingerprint>,
+}
+
+/// What the user has said about the tasks and their keys.
+pub(in crate::lab::engine) struct TaskHints<'a> {
+    pub options: &'a Options,
+    pub contract: &'a Contract,
+    pub has_one_task: bool,
+}
+
+/// Why a later request may be the retry of an earlier one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Pairing {
+    /// They have the same path, and the same idempotency key or `--key` value.
+    Key,
+    KeyOnAnotherPath,
+    /// They have the same path, and at least one has no key.
+    Path,
+    PathWithNewKey,
+}
+
+impl SentRequest {
+    /// The request before its body has arrived.
+    pub(in crate::lab::engine) fn new(original: &Parts) -> Self {
+        // The original's extensions would keep its connection open.
+        let (mut head, ()) = Request::new(()).into_parts();
+        head.method = original.method.clone();
+        head.uri = original.uri.clone();
+        head.headers = original.headers.clone();
+        Self { head, body: Bytes::new(), features: OnceCell::new() }
+    }
+
+    pub(in crate::lab::engine) const fn headers(&self) -> &HeaderMap {
+        &self.head.headers
+    }
+
+    pub(super) fn query(&self) -> &str {
+        self.head.uri.query().unwrap_or_default()
+    }
+
+    pub(super) fn route(&self) -> String {
+        format!("{} {}", self.head.method, self.head.uri.path())
+    }
+
+    pub(super) fn media_type(&self) -> Option<String> {
+        let content_type = self.headers().get(CONTENT_TYPE)?.to_str().ok()?;
+        Some(content_type.split(';').next()?.trim().to_ascii_lowercase())
+    }
+
+    /// Whether the head of `later` alone makes it a possible retry.
+    pub(in crate::lab::engine) fn has_same_target(&self, later: &Self) -> bool {
+        self.head.method == later.head.method
+            && self.head.uri.path() == later.head.uri.path()
+            && !self.has_other_range(later)
+    }
+
+    /// `None` if `later` is another task, another operation or the rest of this upload.
+    pub(super) fn pair_with(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Pairing> {
+        if self.head.method != later.head.method || self.has_other_range(later) || self.is_resumed_by(later) {
+            return None;
+        }
+        let [first, retry] = [self, later].map(|request| request.features(hints));
+        let has_same_name = first.identity.has_same_name(&retry.identity);
+        let has_other_action = first.action.zip(retry.action).is_some_and(|(first, retry)| first != retry);
+        if has_same_name == Some(false) || has_other_action {
+            return None;
+        }
+
+        let has_same_key = first.identity.has_same_key(&retry.identity);
+        let [path, later_path] = [self, later].map(|request| request.head.uri.path().trim_end_matches('/'));
+        if path != later_path {
+            // `/payments/cancel` may name the key of the payment that it cancels.
+            let is_next_step = later_path.strip_prefix(path).is_some_and(|rest| rest.starts_with('/'));
+            return (has_same_key == Some(true) && !is_next_step).then_some(Pairing::KeyOnAnotherPath);
+        }
+        Some(match has_same_name.or(has_same_key) {
+            Some(true) => Pairing::Key,
+            Some(false) => Pairing::PathWithNewKey,
+            None => Pairing::Path,
+        })
+    }
+
+    pub(in crate::lab::engine) fn shares_key(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
+        self.features(hints).identity.has_same_key(&later.features(hints).identity) == Some(true)
+    }
+
+    /// Whether a request that differs from this one, and shares no key with it, is still its retry.
+    pub(super) fn resembles(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
+        let [first, retry] = [self, later].map(|request| request.features(hints).identity);
+        let is_only_task = hints.has_one_task && first.kind() == retry.kind();
+        is_only_task || (first.has_same_key(&retry).is_none() && first.resembles(&retry))
+    }
+
+    /// The place of this request's key, if `later` has none there.
+    pub(super) fn dropped_key(&self, later: &Self, hints: &TaskHints<'_>) -> Option<KeyPlace> {
+        let [place, later_place] = [self, later].map(|it| it.features(hints).key.as_ref().map(|key| &key.place));
+        place.filter(|place| later_place != Some(place)).cloned()
+    }
+
+    fn has_other_range(&self, later: &Self) -> bool {
+        let differs = |name: &&str| later.headers().get(*name).is_some_and(|it| self.headers().get(*name) != Some(it));
+        // A client that measures a spent stream again announces another total.
+        let total = |it: &Self| it.headers().get(CONTENT_RANGE)?.to_str().ok()?.rsplit('/').next()?.parse::<u64>().ok();
+        let has_other_total = total(self).zip(total(later)).is_some_and(|(first, retry)| first != retry);
+        RESUMPTION_HEADERS.iter().any(differs) && !has_other_total
+    }
+
+    /// Whether `later` has the end of this body, and a header or parameter that has grown by the bytes that it skips.
+    fn is_resumed_by(&self, later: &Self) -> bool {
+        if later.body.len() >= self.body.len() || !self.body.ends_with(&later.body) {
+            return false;
+        }
+        let skipped = self.body.len() - later.body.len();
+        let before = self.numbers();
+        let is_offset = |(name, number): (&Cow<'_, str>, &usize)| {
+            number.checked_sub(before.get(name).copied().unwrap_or(0)) == Some(skipped)
+        };
+        later.numbers().iter().any(is_offset)
+    }
+
+    fn numbers(&self) -> HashMap<Cow<'_, str>, usize> {
+        let headers = header_pairs(self.headers()).filter(|(name, _)| *name != CONTENT_LENGTH);
+        let pairs = headers.map(|(name, value)| (name.into(), value.into()));
+        let pairs = pairs.chain(form_urlencoded::parse(self.query().as_bytes()));
+        pairs.filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect()
+    }
+
+    fn features(&self, hints: &TaskHints<'_>) -> &Features {
+        self.features.get_or_init(|| {
+            let rule = KeyRule::of(hints.options, hints.contract);
+            let call = Call::http(&self.head, &self.body, hints.options.key.as_deref(), &rule);
+            Features { identity: call.identity, key: call.found_key, action: call.action }
+        })
+    }
+}
+
+pub(super) fn is_resumption(name: &HeaderName) -> bool {
+    RESUMPTION_HEADERS.contains(&name.as_str())
+}
