@@ -64,7 +64,7 @@ impl Masker {
     /// Masks an input, whose parts `visit` hands to a pass. Returns false if the input has no secret, and is unchanged.
     pub(crate) fn mask(&mut self, mut visit: impl FnMut(&mut Pass<'_>)) -> bool {
         let echoes = Pass::collect(self, &mut visit);
-        self.replace(echoes, &mut visit)
+        self.replace(&echoes, &mut visit)
     }
 
     /// Like [`Self::mask`], and also masks the echoes of secrets from earlier inputs.
@@ -77,10 +77,10 @@ impl Masker {
         let known = self.remembered.len();
         let count = subject.map_or(known, |subject| *self.remembered_counts.entry(subject).or_insert(known));
         echoes.recall(&self.remembered, count);
-        self.replace(echoes, &mut visit)
+        self.replace(&echoes, &mut visit)
     }
 
-    fn replace(&mut self, echoes: Echoes, visit: &mut dyn FnMut(&mut Pass<'_>)) -> bool {
+    fn replace(&mut self, echoes: &Echoes, visit: &mut dyn FnMut(&mut Pass<'_>)) -> bool {
         let may_have_secret = echoes.len() > 0 || self.declared.is_some();
         if may_have_secret {
             Pass::replace(self, echoes, visit);

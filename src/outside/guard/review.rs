@@ -71,7 +71,9 @@ fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
     let mut arguments = json_text::read(call.arguments.get(), JSON_DEPTH_MAX);
     let mut key: Option<String> = call.key.as_ref().and_then(|key| serde_json::from_str(key.get()).ok());
     let has_secret = Masker::default().mask(|pass| {
-        key.iter_mut().for_each(|key| pass.key(key));
+        if let Some(key) = &mut key {
+            pass.key(key);
+        }
         pass.value(&mut arguments);
         pass.text(&mut call.server);
         call.response.iter_mut().for_each(|response| pass.text(response));

@@ -39,22 +39,28 @@ impl Redactor {
 
     /// A short, printable line without secrets.
     pub(super) fn text(&self, text: &str) -> String {
-        excerpt(&self.mask(text.to_owned(), |pass, text| pass.text(text)))
+        let mut text = text.to_owned();
+        self.mask(|pass| pass.text(&mut text));
+        excerpt(&text)
     }
 
     /// Like [`text`](Self::text), for JSON or a form.
     pub(super) fn body(&self, body: &str) -> String {
-        let Some(json) = read_json(body) else {
-            return excerpt(&self.mask(body.to_owned(), |pass, form| pass.form(form)));
+        let Some(mut json) = read_json(body) else {
+            let mut form = body.to_owned();
+            self.mask(|pass| pass.form(&mut form));
+            return excerpt(&form);
         };
-        let json = self.mask(json, |pass, json| pass.value(json));
+        self.mask(|pass| pass.value(&mut json));
+
         // A declared secret may be echoed as a number.
-        excerpt(&self.mask(json_text::write_like(&json, body.trim()), |pass, text| pass.declared(text)))
+        let mut text = json_text::write_like(&json, body.trim());
+        self.mask(|pass| pass.declared(&mut text));
+        excerpt(&text)
     }
 
-    fn mask<T>(&self, mut input: T, visit: impl Fn(&mut Pass<'_>, &mut T)) -> T {
-        self.masker.clone().mask(|pass| visit(pass, &mut input));
-        input
+    fn mask(&self, visit: impl FnMut(&mut Pass<'_>)) {
+        self.masker.clone().mask(visit);
     }
 }
 

@@ -33,7 +33,7 @@ impl<'a> Pass<'a> {
         }
     }
 
-    pub(super) fn replace(masker: &'a mut Masker, echoes: Echoes, visit: &mut dyn FnMut(&mut Pass<'_>)) {
+    pub(super) fn replace(masker: &'a mut Masker, echoes: &Echoes, visit: &mut dyn FnMut(&mut Pass<'_>)) {
         visit(&mut Self { masker, stage: Stage::Replacing(echoes.in_masking_order()), keys: Vec::new() });
     }
 

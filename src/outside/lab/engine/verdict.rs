@@ -166,7 +166,7 @@ impl State {
         judgement.shortfall.take_if(|shortfall| has_loss && matches!(shortfall, Shortfall::MissedWrite { .. }));
         judgement.has_stopped_at_injected_error = !judgement.is_mcp && self.stopped_at_injected_error();
         if has_loss {
-            let untested = untested_warning(&std::mem::take(&mut judgement.untested), &self.setup, options);
+            let untested = untested_warning(&judgement.untested, &self.setup, options);
             judgement.warnings.retain(|warning| Some(warning) != untested.as_ref());
         }
         let is_untested = judgement.shortfall.is_some_and(Shortfall::is_untested);
