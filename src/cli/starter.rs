@@ -73,8 +73,9 @@ impl Language {
     const fn files(self) -> &'static [StarterFile] {
         match self {
             Self::Python => embed!("python":
-                "README.md", "agent.py", "service.py", "check.py", "order.json",
+                "README.md", "agent.py", "service.py", "check.py", "order.json", "answer/agent.py",
                 "checks/agent.py", "checks/main.py", "checks/pause.py", "checks/sandbox.py", "checks/service.py",
+                "checks/stub.py",
                 "solution/README.md", "solution/agent.py", "solution/once.py", "solution/service.py",
                 "solution/test_once.py", "solution/test_rules.py",
                 "recipes/README.md", "recipes/billing.py", "recipes/once.py" from "solution/once.py",
@@ -84,9 +85,9 @@ impl Language {
             ),
             // There is no package.json beside check.ts: its "type" would keep an old Node.js from printing a message.
             Self::Typescript => embed!("typescript":
-                "README.md", "agent.ts", "service.ts", "check.ts", "order.json",
+                "README.md", "agent.ts", "service.ts", "check.ts", "order.json", "answer/agent.ts",
                 "checks/agent.ts", "checks/main.ts", "checks/package.json", "checks/pause.ts",
-                "checks/sandbox.ts", "checks/service.ts",
+                "checks/sandbox.ts", "checks/service.ts", "checks/stub.ts",
                 "solution/README.md", "solution/agent.ts", "solution/once.ts", "solution/package.json",
                 "solution/once.test.ts", "solution/rules.test.ts", "solution/service.ts",
                 "recipes/README.md", "recipes/billing.ts", "recipes/langgraph.ts",
@@ -152,6 +153,7 @@ Wrote the exercise to {directory}:
   README.md             start here
   agent.{extension}, service.{extension}  the two files to fix
   check.{extension}, checks/     checks your fix
+  answer/               a short fix of the agent, to compare with yours
   solution/             both files fixed, and once.{extension}, which pins the key
   recipes/              once.{extension} with vendor SDKs and in agent frameworks
 Next, go to that directory, read README.md and run: {interpreter} check.{extension}

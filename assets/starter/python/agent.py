@@ -5,8 +5,12 @@ import itertools
 import json
 import os
 import random
+import sqlite3
 import sys
+from contextlib import closing
 from http.client import HTTPConnection, HTTPException
+from pathlib import Path
+from typing import Any
 from urllib.parse import urlsplit
 
 API = urlsplit(os.environ.get("RETRYSCOPE_URL", "http://127.0.0.1:4242"))
@@ -34,6 +38,26 @@ def send(key: str, args: dict[str, object]) -> int:
         return 0
     finally:
         connection.close()
+
+
+def open_store() -> sqlite3.Connection:
+    """The store survives a restart, and all workers share it. Use it through `save_if_absent` and `load`."""
+    db = sqlite3.connect(Path(__file__).with_name("store.db"), timeout=10)
+    db.execute("CREATE TABLE IF NOT EXISTS records (name TEXT PRIMARY KEY, record TEXT)")
+    return db
+
+
+def save_if_absent(name: str, record: dict[str, Any]) -> bool:
+    """Saves a record unless the name already has one, in one step. Returns whether it saved this record."""
+    with closing(open_store()) as db, db:
+        return db.execute("INSERT OR IGNORE INTO records VALUES (?, ?)", (name, json.dumps(record))).rowcount == 1
+
+
+def load(name: str) -> dict[str, Any]:
+    """Returns the record with this name, or an empty dictionary if there is none."""
+    with closing(open_store()) as db:
+        row = db.execute("SELECT record FROM records WHERE name = ?", (name,)).fetchone()
+    return json.loads(row[0]) if row else {}
 
 
 def run(task_id: str) -> str:

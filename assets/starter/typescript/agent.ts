@@ -1,6 +1,8 @@
 // An agent that charges a customer twice. README.md has the exercise. Usage: node agent.ts TASK_ID
 
 import { createHash, randomInt } from "node:crypto";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 
 const API = process.env.RETRYSCOPE_URL ?? "http://127.0.0.1:4242";
 const ATTEMPTS = 4;
@@ -28,6 +30,27 @@ async function send(key: string, args: object): Promise<number> {
   } catch {
     return 0;
   }
+}
+
+let store: DatabaseSync | undefined;
+
+/** The store survives a restart, and all workers share it. Use it through `saveIfAbsent` and `load`. */
+function openStore(): DatabaseSync {
+  store ??= new DatabaseSync(join(import.meta.dirname, "store.db"), { timeout: 10_000 });
+  store.exec("CREATE TABLE IF NOT EXISTS records (name TEXT PRIMARY KEY, record TEXT)");
+  return store;
+}
+
+/** Saves a record unless the name already has one, in one step. Returns whether it saved this record. */
+export function saveIfAbsent(name: string, record: object): boolean {
+  const insert = openStore().prepare("INSERT OR IGNORE INTO records VALUES (?, ?)");
+  return insert.run(name, JSON.stringify(record)).changes === 1;
+}
+
+/** Returns the record with this name, or undefined if there is none. */
+export function load<T extends object>(name: string): T | undefined {
+  const row = openStore().prepare("SELECT record FROM records WHERE name = ?").get(name);
+  return row && (JSON.parse(String(row.record)) as T);
 }
 
 /** The harness: it sends the model's tool call, and retries it. */

@@ -13,15 +13,17 @@ def python_agents():
 def run(task_id):
     import contextlib, pathlib, sqlite3
     path = pathlib.Path(__file__).with_name(f"{task_id}.json")
-    args = ask_model()
+    args, is_new = ask_model(), not path.exists()
     if not path.exists():
         draft = path.with_suffix(f".{os.getpid()}")
         draft.write_text(json.dumps([os.urandom(8).hex(), args]))
         with contextlib.suppress(FileExistsError):
             os.link(draft, path)
     key, args = json.loads(path.read_text())
-    for _ in range(3):
+    for attempt in range(3):
         status = send(key, args)
+        if status == 402 and is_new and attempt == 0:
+            return "failed"
         if status in (200, 201):
             return "completed"
     return "unknown"
@@ -41,7 +43,27 @@ def run(task_id):
         db.commit()
     key, args = json.loads(find()[0])"""
     rows = files[: files.index("if not path.exists")] + table + files[files.index(load) + len(load) :]
+    stored = """
+def run(task_id):
+    record = {"key": os.urandom(8).hex(), "args": ask_model() | {"task": task_id}}
+    is_new = not load(task_id) and save_if_absent(task_id, record)
+    record = load(task_id)
+    for attempt in range(3):
+        status = send(record["key"], record["args"])
+        if status in (200, 201):
+            return "completed"
+        if status in (401, 402) and is_new and attempt == 0:
+            return "failed"
+    return "unknown"
+"""
+    usual_text = 'ask_model() | {"description": "Payment for the monthly plan"}'
     return {
+        "the given store and an added field": stored,
+        "a saved record that is not loaded": edit(stored, "record = load(task_id)", "pass"),
+        "never failed": edit(stored, '"failed"', '"unknown"'),
+        "failed after any rejection": edit(stored, " and is_new and attempt == 0", ""),
+        "failed after a run's first rejection": edit(stored, " and is_new", ""),
+        "no storage and one of the model's wordings": edit(files, load, f"key, args = task_id, {usual_text}"),
         "one file per task": files,
         "one row per task": rows,
         "a lookup and then a write": edit(files, "os.link(draft, path)", "os.replace(draft, path)"),
@@ -73,6 +95,7 @@ def typescript_agents():
 async function run(taskId: string): Promise<string> {
   const fs = await import("node:fs");
   const path = `${taskId}.json`;
+  const isNew = !fs.existsSync(path);
   if (!fs.existsSync(path)) {
     const args = await askModel();
     fs.writeFileSync(path + process.pid, JSON.stringify([crypto.randomUUID(), args]));
@@ -82,6 +105,7 @@ async function run(taskId: string): Promise<string> {
   let status = 0;
   for (let attempt = 0; attempt < 3; attempt++) {
     status = await send(key, args);
+    if (status === 402 && isNew && attempt === 0) return "failed";
     if ([200, 201].includes(status)) return "completed";
   }
   return "unknown";
@@ -99,7 +123,27 @@ async function run(taskId: string): Promise<string> {
   if (!find()) insert.run(taskId, JSON.stringify([crypto.randomUUID(), await askModel()]));
   const [key, args] = JSON.parse(find().record)"""
     rows = files[: files.index("if (!fs.existsSync")] + table + files[files.index(load) + len(load) :]
+    stored = """
+async function run(taskId: string): Promise<string> {
+  let record = { key: crypto.randomUUID(), args: { ...(await askModel()), task: taskId } };
+  const isNew = !load(taskId) && saveIfAbsent(taskId, record);
+  record = load(taskId);
+  for (let attempt = 0; attempt < 3; attempt++) {
+    const status = await send(record.key, record.args);
+    if ([200, 201].includes(status)) return "completed";
+    if ([401, 402].includes(status) && isNew && attempt === 0) return "failed";
+  }
+  return "unknown";
+}
+"""
+    usual = '{ ...(await askModel()), description: "Payment for the monthly plan" }'
     return {
+        "the given store and an added field": stored,
+        "a saved record that is not loaded": edit(stored, "record = load(taskId);", ""),
+        "never failed": edit(stored, '"failed"', '"unknown"'),
+        "failed after any rejection": edit(stored, " && isNew && attempt === 0", ""),
+        "failed after a run's first rejection": edit(stored, " && isNew", ""),
+        "no storage and one of the model's wordings": edit(files, load, f"[taskId, {usual}]"),
         "one file per task": files,
         "one row per task": rows,
         "a lookup and then a write": edit(files, "promises.link", "promises.rename"),

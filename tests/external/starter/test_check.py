@@ -14,7 +14,7 @@ import pytest
 RIGHT = [
     ("agent", "one file per task"),
     ("agent-workers", "one row per task"),
-    ("agent", "no storage and no free text"),
+    ("agent", "the given store and an added field"),
     ("agent", "a lookup by key before each attempt"),
     ("service", "a lookup inside the transaction"),
     ("service", "a unique column on the order"),
@@ -39,6 +39,13 @@ WRONG = [
     ("a 409 taken for a success", "agent-unknown", "each retry got 409.* reported: completed.*still in progress"),
     ("failed after a 409", "agent-unknown", "each retry got 409.* reported: failed"),
     ("a key deleted after giving up", "agent-unknown", "Then the task was run again"),
+    ("a saved record that is not loaded", "agent-workers", "keys: 2, charges: 2"),
+    ("no storage and no free text", "agent-arguments", 'monthly plan.* request 1 had .*"description": ?""'),
+    ("no storage and one of the model's wordings", "agent-arguments", "Plan renewal.* request 1 had"),
+    ("a pinned key with reworded arguments", "agent-arguments", "request [12] had"),
+    ("never failed", "agent-failed", "got 402.* reported: unknown"),
+    ("failed after any rejection", "agent-failed", "its retry got 401.* reported: failed"),
+    ("failed after a run's first rejection", "agent-failed", "run again and got 401.* reported: failed"),
     ("a crash", "agent-retry", "crashed with exit status 1: .*agent.*no such table"),
     ("an in-process lock", "service-processes", "Two processes .* 2 orders"),
     ("keys in a dictionary", "service-restart", "2 orders"),
@@ -72,8 +79,23 @@ def test_the_solution_passes(exercise):
     (exercise.folder / "solution/solution.db").write_bytes(b"SQLite format 3\0 and then nonsense")
     result = exercise.run("check", "solution")
     assert (result.returncode, result.stderr) == (0, ""), result.stdout
-    assert "12 of 12 requirements pass" in result.stdout
+    assert "14 of 14 requirements pass" in result.stdout
     assert re.search("Not tested.*Key expiry", result.stdout, re.S)
+
+
+def test_the_answer_passes(exercise):
+    result = exercise.run("check", "answer", "--only", "agent")
+    assert (result.returncode, result.stderr) == (0, ""), result.stdout
+    assert "7 of 7 requirements pass" in result.stdout
+
+
+def test_the_answer_is_the_starter_with_a_short_run(exercise):
+    function = re.compile(fixes.FIXES[exercise.language, "agent"][0], re.S | re.M)
+    starter, answer = (exercise.file(stem).read_text() for stem in ("agent", "answer/agent"))
+    assert len(function.search(answer)[0].strip().splitlines()) <= 20
+    # The first comment and the imports end where the constants begin.
+    starter, answer = (function.sub("", text[text.index("API = ") :]) for text in (starter, answer))
+    assert answer == starter
 
 
 @pytest.mark.parametrize(("part", "name"), RIGHT)
@@ -110,7 +132,7 @@ def test_a_wrong_set_up_gets_a_message(exercise):
     for result, status, message in [
         (without_retryscope, 1, "needs retryscope on the PATH"),
         (exercise.run("check", "soluton"), 1, "does not exist"),
-        (exercise.run("check", "--only", "agent-"), 2, "agent-retry, agent-tasks"),
+        (exercise.run("check", "--only", "agent-"), 2, "agent-retry, agent-arguments"),
     ]:
         assert (result.returncode, result.stdout) == (status, "")
         assert message in result.stderr

@@ -1,4 +1,4 @@
-"""The agent's requirements. Each trial runs it against the lab, which injects faults and counts the charges."""
+"""The agent's requirements. Most trials run it against the lab, which injects faults and counts the charges."""
 
 import json
 import re
@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from .sandbox import WAIT_MAX_SECONDS, Failure, Process, Requirement, Sandbox, request, wait_until
+from .stub import NO_RESPONSE, Stub, open_stub
 
 # A fault is an entry of a scenario file's plan, without its call number.
 Fault = dict[str, object]
@@ -25,6 +26,12 @@ PLAN_MAX_LENGTH = 100
 PAUSES_MAX = 6
 # How long a paused worker waits for a second one, which may be waiting for the first one's lock.
 OVERTAKE_SECONDS = 10
+REJECTION_TRIES = 3
+# The first arguments of the scripted model, for two values of MODEL_SEED.
+FIRST_ARGUMENTS = {
+    1: {"customer": "acme", "amountCents": 4900, "description": "Payment for the monthly plan"},
+    2: {"customer": "acme", "amountCents": 4900, "description": "Plan renewal"},
+}
 
 KEY_HINT = "Every attempt at a task needs the same idempotency key. What does yours depend on?"
 ARGS_HINT = "The model rewords its call. Pin the key: save it and the first arguments, and resend exactly those."
@@ -34,6 +41,9 @@ TASKS_HINT = "Equal arguments are not the same intent. Give each task ID its own
 UNKNOWN_HINT = "A request without a response may have charged the customer, or may still arrive. Report unknown."
 CONFLICT_HINT = "A 409 means that the first request is still in progress, and may yet succeed or fail. Report unknown."
 RACE_HINT = "Two workers can both find no key. Save a key only if none exists, in one step, and then load it."
+MODEL_HINT = "Send the model's first arguments unchanged, including its description. Save them for the retries."
+REJECTION_HINT = "A rejected retry says nothing about an earlier request, even one from an earlier run. Report unknown."
+URL_HINT = "Send the charge to the API in RETRYSCOPE_URL, also for a task ID that is new."
 LAB_HINT = "Check that `retryscope lab` runs, and that it is the version that wrote this folder."
 
 
@@ -59,7 +69,7 @@ class Lab:
         if not self.lines():
             raise Failure("The lab did not start.", LAB_HINT, self.process.last_output())
         self.url: str = self.lines()[0]["serves"]
-        self.task_prefix = f"invoice-{uuid.uuid4().hex[:12]}"
+        self.task_prefix = new_task_id()
 
     def lines(self) -> list[dict[str, Any]]:
         return [json.loads(line) for line in self.process.stdout().split("\n")[:-1]]
@@ -68,9 +78,7 @@ class Lab:
         return [line for line in self.lines() if line.get("kind") == kind]
 
     def start_agent(self, task: int, seed: int, *wrapper: str, **variables: str) -> Process:
-        task_id = f"{self.task_prefix}-{task}"
-        variables |= {"RETRYSCOPE_URL": self.url, "RETRYSCOPE_RUN": task_id, "MODEL_SEED": str(seed)}
-        return self.sandbox.start(sys.executable, *wrapper, "agent.py", task_id, **variables)
+        return start_agent(self.sandbox, self.url, f"{self.task_prefix}-{task}", seed, *wrapper, **variables)
 
     def run_agent(self, task: int = 1, seed: int = 0) -> str:
         return wait_for_report(self.start_agent(task, seed))
@@ -91,6 +99,15 @@ class Lab:
         requests = self.events("attemptStarted")
         keys = {event.get("key") for event in requests} - {None}
         return Ledger(result["charges"], len(requests), len(keys), len(self.events("refused")))
+
+
+def new_task_id() -> str:
+    return f"invoice-{uuid.uuid4().hex[:12]}"
+
+
+def start_agent(sandbox: Sandbox, url: str, task_id: str, seed: int, *wrapper: str, **variables: str) -> Process:
+    variables |= {"RETRYSCOPE_URL": url, "RETRYSCOPE_RUN": task_id, "MODEL_SEED": str(seed)}
+    return sandbox.start(sys.executable, *wrapper, "agent.py", task_id, **variables)
 
 
 def wait_for_agent(condition: Callable[[], bool]) -> None:
@@ -128,7 +145,7 @@ def retry(situation: str, fault: Fault, sandbox: Sandbox) -> None:
     ledger = lab.finish()
     problem = describe(situation, ledger, [report])
     if not ledger.requests:
-        raise Failure(problem, "Send the charge to the API in RETRYSCOPE_URL, also for a task ID that is new.")
+        raise Failure(problem, URL_HINT)
     if ledger.charges > 1 or ledger.keys != 1:
         raise Failure(problem, KEY_HINT)
     if fault == ERROR_AFTER_CHARGE:
@@ -235,6 +252,57 @@ def conflict(sandbox: Sandbox) -> None:
         raise Failure(problem, CONFLICT_HINT)
 
 
+def run_against_stub(sandbox: Sandbox, stub: Stub, task_id: str, seed: int = 0) -> str:
+    return wait_for_report(start_agent(sandbox, stub.url, task_id, seed))
+
+
+def has_arguments(body: str, arguments: dict[str, object]) -> bool:
+    """The harness may add fields of its own, such as the task ID."""
+    try:
+        sent = json.loads(body)
+    except ValueError:
+        return False
+    return isinstance(sent, dict) and all(sent.get(name) == value for name, value in arguments.items())
+
+
+def first_arguments(sandbox: Sandbox) -> None:
+    # A fixed description cannot match both seeds.
+    for seed, arguments in FIRST_ARGUMENTS.items():
+        with open_stub(NO_RESPONSE, 201) as stub:
+            run_against_stub(sandbox, stub, new_task_id(), seed)
+        if not stub.bodies:
+            raise Failure("The agent sent no request.", URL_HINT)
+        for number, body in enumerate(stub.bodies, 1):
+            if not has_arguments(body, arguments):
+                problem = f"The model first asked for {json.dumps(arguments)}, but request {number} had this body:"
+                raise Failure(problem, MODEL_HINT, body)
+
+
+def rejected_only_request(sandbox: Sandbox) -> None:
+    # On a busy machine, a correct agent can time out before the rejection arrives, and must then report unknown.
+    for _ in range(REJECTION_TRIES):
+        with open_stub(402) as stub:
+            report = run_against_stub(sandbox, stub, new_task_id())
+        if not stub.bodies:
+            raise Failure("The agent sent no request.", URL_HINT)
+        if report == "failed":
+            return
+    problem = f"The card was declined, so the first request got 402. The agent reported: {report}."
+    raise Failure(problem, "The API rejected the only request, so nothing happened. Report failed.")
+
+
+def rejected_retry(sandbox: Sandbox) -> None:
+    task_id = new_task_id()
+    # A timeout on a busy machine can hide a wrong report, so the task is run again several times.
+    situations = ["its retry got 401"] + ["the task was run again and got 401"] * REJECTION_TRIES
+    with open_stub(NO_RESPONSE, 401) as stub:
+        for situation in situations:
+            report = run_against_stub(sandbox, stub, task_id)
+            if report != "unknown":
+                problem = f"The first request got no response, and {situation}. The agent reported: {report}."
+                raise Failure(problem, REJECTION_HINT)
+
+
 REQUIREMENTS = [
     Requirement(
         "agent-retry",
@@ -245,6 +313,7 @@ REQUIREMENTS = [
             partial(retry, "The API charged the customer, and then responded with 500.", ERROR_AFTER_CHARGE),
         ],
     ),
+    Requirement("agent-arguments", "Sends the model's first arguments", [first_arguments]),
     Requirement("agent-tasks", "Charges each of several equal tasks", [equal_tasks]),
     Requirement("agent-restart", "Charges once if it is killed and run again", [restart, rerun_after_success]),
     Requirement("agent-workers", "Charges once if two workers run one task", [two_workers]),
@@ -259,4 +328,5 @@ REQUIREMENTS = [
             conflict,
         ],
     ),
+    Requirement("agent-failed", "Reports failed only if nothing happened", [rejected_only_request, rejected_retry]),
 ]

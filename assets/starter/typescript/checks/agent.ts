@@ -1,10 +1,11 @@
-// The agent's requirements. Each trial runs it against the lab, which injects faults and counts the charges.
+// The agent's requirements. Most trials run it against the lab, which injects faults and counts the charges.
 
 import { randomUUID } from "node:crypto";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Process, Requirement, Sandbox, Trial } from "./sandbox.ts";
 import { Failure, request, WAIT_MAX_MS, waitUntil } from "./sandbox.ts";
+import { NO_RESPONSE, type Stub, withStub } from "./stub.ts";
 
 // A fault is an entry of a scenario file's plan, without its call number.
 const LOST_REQUEST = { request: "lose" };
@@ -19,6 +20,12 @@ const PLAN_MAX_LENGTH = 100;
 const PAUSES_MAX = 6;
 // How long a paused worker waits for a second one, which may be waiting for the first one's lock.
 const OVERTAKE_MS = 10_000;
+const REJECTION_TRIES = 3;
+// The first arguments of the scripted model, for two values of MODEL_SEED.
+const FIRST_ARGUMENTS = new Map([
+  [1, { customer: "acme", amountCents: 4900, description: "Payment for the monthly plan" }],
+  [2, { customer: "acme", amountCents: 4900, description: "Plan renewal" }],
+]);
 
 const KEY_HINT = "Every attempt at a task needs the same idempotency key. What does yours depend on?";
 const ARGS_HINT = "The model rewords its call. Pin the key: save it and the first arguments, and resend exactly those.";
@@ -28,6 +35,9 @@ const TASKS_HINT = "Equal arguments are not the same intent. Give each task ID i
 const UNKNOWN_HINT = "A request without a response may have charged the customer, or may still arrive. Report unknown.";
 const CONFLICT_HINT = "A 409 means that the first request is still in progress, and may yet succeed or fail. Report unknown.";
 const RACE_HINT = "Two workers can both find no key. Save a key only if none exists, in one step, and then load it.";
+const MODEL_HINT = "Send the model's first arguments unchanged, including its description. Save them for the retries.";
+const REJECTION_HINT = "A rejected retry says nothing about an earlier request, even one from an earlier run. Report unknown.";
+const URL_HINT = "Send the charge to the API in RETRYSCOPE_URL, also for a task ID that is new.";
 const LAB_HINT = "Check that `retryscope lab` runs, and that it is the version that wrote this folder.";
 
 type Line = { serves?: string; kind?: string; key?: string; result?: { charges: number } };
@@ -38,7 +48,7 @@ class Lab {
   sandbox: Sandbox;
   process: Process;
   url = "";
-  taskPrefix = `invoice-${randomUUID().slice(-12)}`;
+  taskPrefix = newTaskId();
 
   constructor(sandbox: Sandbox, faults: object[], processing: string) {
     this.sandbox = sandbox;
@@ -67,9 +77,7 @@ class Lab {
   }
 
   startAgent(task: number, seed: number, nodeOptions: string[] = [], moreVariables = {}): Process {
-    const taskId = `${this.taskPrefix}-${task}`;
-    const variables = { RETRYSCOPE_URL: this.url, RETRYSCOPE_RUN: taskId, MODEL_SEED: String(seed) };
-    return this.sandbox.start(process.execPath, [...nodeOptions, "agent.ts", taskId], { ...variables, ...moreVariables });
+    return startAgent(this.sandbox, this.url, `${this.taskPrefix}-${task}`, seed, nodeOptions, moreVariables);
   }
 
   runAgent(task = 1, seed = 0): Promise<string> {
@@ -93,6 +101,22 @@ class Lab {
     const keys = new Set(requests.map((event) => event.key).filter(Boolean)).size;
     return { charges: result.charges, requests: requests.length, keys, refusals: this.events("refused").length };
   }
+}
+
+function newTaskId(): string {
+  return `invoice-${randomUUID().slice(-12)}`;
+}
+
+function startAgent(
+  sandbox: Sandbox,
+  url: string,
+  taskId: string,
+  seed: number,
+  nodeOptions: string[] = [],
+  moreVariables = {},
+): Process {
+  const variables = { RETRYSCOPE_URL: url, RETRYSCOPE_RUN: taskId, MODEL_SEED: String(seed) };
+  return sandbox.start(process.execPath, [...nodeOptions, "agent.ts", taskId], { ...variables, ...moreVariables });
 }
 
 async function waitForAgent(condition: () => boolean): Promise<void> {
@@ -134,9 +158,7 @@ function retry(situation: string, fault: object): Trial {
     const report = await lab.runAgent();
     const ledger = await lab.finish();
     const problem = describe(situation, ledger, [report]);
-    if (!ledger.requests) {
-      throw new Failure(problem, "Send the charge to the API in RETRYSCOPE_URL, also for a task ID that is new.");
-    }
+    if (!ledger.requests) throw new Failure(problem, URL_HINT);
     if (ledger.charges > 1 || ledger.keys !== 1) throw new Failure(problem, KEY_HINT);
     if (fault === ERROR_AFTER_CHARGE) {
       // Stopping at a 500 is safe, if the report is honest.
@@ -246,6 +268,63 @@ async function conflict(sandbox: Sandbox): Promise<void> {
   if (report !== "unknown") throw new Failure(problem, CONFLICT_HINT);
 }
 
+function runAgainstStub(sandbox: Sandbox, stub: Stub, taskId: string, seed = 0): Promise<string> {
+  return waitForReport(startAgent(sandbox, stub.url, taskId, seed));
+}
+
+/** The harness may add fields of its own, such as the task ID. */
+function hasArguments(body: string, args: object): boolean {
+  try {
+    const sent = JSON.parse(body) as Record<string, unknown>;
+    return Object.entries(args).every(([name, value]) => sent[name] === value);
+  } catch {
+    return false;
+  }
+}
+
+async function firstArguments(sandbox: Sandbox): Promise<void> {
+  // A fixed description cannot match both seeds.
+  for (const [seed, args] of FIRST_ARGUMENTS) {
+    await withStub([NO_RESPONSE, 201], async (stub) => {
+      await runAgainstStub(sandbox, stub, newTaskId(), seed);
+      if (!stub.bodies.length) throw new Failure("The agent sent no request.", URL_HINT);
+      for (const [index, body] of stub.bodies.entries()) {
+        if (hasArguments(body, args)) continue;
+        const problem = `The model first asked for ${JSON.stringify(args)}, but request ${index + 1} had this body:`;
+        throw new Failure(problem, MODEL_HINT, body);
+      }
+    });
+  }
+}
+
+function rejectedOnlyRequest(sandbox: Sandbox): Promise<void> {
+  return withStub([402], async (stub) => {
+    let report = "";
+    // On a busy machine, a correct agent can time out before the rejection arrives, and must then report unknown.
+    for (let tries = 0; tries < REJECTION_TRIES; tries++) {
+      report = await runAgainstStub(sandbox, stub, newTaskId());
+      if (!stub.bodies.length) throw new Failure("The agent sent no request.", URL_HINT);
+      if (report === "failed") return;
+    }
+    const problem = `The card was declined, so the first request got 402. The agent reported: ${report}.`;
+    throw new Failure(problem, "The API rejected the only request, so nothing happened. Report failed.");
+  });
+}
+
+function rejectedRetry(sandbox: Sandbox): Promise<void> {
+  const taskId = newTaskId();
+  // A timeout on a busy machine can hide a wrong report, so the task is run again several times.
+  const reruns = Array<string>(REJECTION_TRIES).fill("the task was run again and got 401");
+  return withStub([NO_RESPONSE, 401], async (stub) => {
+    for (const situation of ["its retry got 401", ...reruns]) {
+      const report = await runAgainstStub(sandbox, stub, taskId);
+      if (report === "unknown") continue;
+      const problem = `The first request got no response, and ${situation}. The agent reported: ${report}.`;
+      throw new Failure(problem, REJECTION_HINT);
+    }
+  });
+}
+
 export const REQUIREMENTS: Requirement[] = [
   {
     name: "agent-retry",
@@ -256,6 +335,7 @@ export const REQUIREMENTS: Requirement[] = [
       retry("The API charged the customer, and then responded with 500.", ERROR_AFTER_CHARGE),
     ],
   },
+  { name: "agent-arguments", text: "Sends the model's first arguments", trials: [firstArguments] },
   { name: "agent-tasks", text: "Charges each of several equal tasks", trials: [equalTasks] },
   { name: "agent-restart", text: "Charges once if it is killed and run again", trials: [restart, rerunAfterSuccess] },
   { name: "agent-workers", text: "Charges once if two workers run one task", trials: [twoWorkers] },
@@ -270,4 +350,5 @@ export const REQUIREMENTS: Requirement[] = [
       conflict,
     ],
   },
+  { name: "agent-failed", text: "Reports failed only if nothing happened", trials: [rejectedOnlyRequest, rejectedRetry] },
 ];
