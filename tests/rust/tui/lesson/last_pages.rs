@@ -21,7 +21,9 @@ fn shipment(args: &serde_json::Value, id: &str) -> App {
 
 /// A page of the built-in talk and of a speaker's own, at every size, as words.
 fn assert_shows(keys: &str, parts: &[&str]) {
-    for mut app in [lesson(), shipment(&json!({ "orderId": "order-5521", "carrier": "DHL" }), "order-5521")] {
+    let own_talk = || shipment(&json!({ "orderId": "order-5521", "carrier": "DHL" }), "order-5521");
+    for open in [lesson, own_talk] {
+        let mut app = open();
         press(&mut app, keys);
         for size in SIZES {
             let shown = text(&paint(&app, size));

@@ -83,7 +83,7 @@ impl Builder<'_> {
     /// Adds the model's call, unless it has its rows already, and then the step that keeps it from being sent.
     fn add_unsent_call(&mut self, step: &HarnessStep) {
         let HarnessStep { at, agent, .. } = *step;
-        let cell = |entry| Cell { at, agent, entry };
+        let place = |entry| Cell { at, agent, entry };
         let state = &mut self.callers[agent.index()];
         let call = state.written.take().map(|args| ModelCall { attempt: state.attempt + 1, args });
         let previous = call.and_then(|call| state.last_args.replace(call.args));
@@ -107,7 +107,7 @@ impl Builder<'_> {
             _ => {}
         }
         entries.push(AgentEntry::Step(*step));
-        self.rows.push_actions(entries.into_iter().map(cell));
+        self.rows.push_actions(entries.into_iter().map(place));
         self.rows.set_activity(Activity::Idle);
     }
 
@@ -141,7 +141,7 @@ impl Builder<'_> {
 
     /// Gives the call behind an attempt its rows, if it is part of the story.
     fn add_call(&mut self, Event { at, agent, .. }: Event, attempt: u32, key: Option<Key>, sent: ArgsId) -> Origin {
-        let cell = |entry| Cell { at, agent, entry };
+        let place = |entry| Cell { at, agent, entry };
         let trace = self.trace;
         let pin = trace.spec().key_of(agent).pin();
         let state = &mut self.callers[agent.index()];
@@ -158,11 +158,11 @@ impl Builder<'_> {
             if self.request.script.has_record && (call.is_some() || written.is_none()) {
                 let source = (is_new && self.request.script.names_operation).then_some(RecordRow::OperationId);
                 let rows = source.into_iter().chain(call.map(RecordRow::Call)).chain([RecordRow::Top { key, is_new }]);
-                self.rows.push_actions(rows.map(|row| cell(AgentEntry::Record(row))));
+                self.rows.push_actions(rows.map(|row| place(AgentEntry::Record(row))));
                 return Origin::Record(sent);
             }
             if call.is_none() && is_new && pin.sends_once() && trace.agents().len() == 1 {
-                self.rows.push_action(cell(AgentEntry::Asks { is_repeat: false }));
+                self.rows.push_action(place(AgentEntry::Asks { is_repeat: false }));
             }
         }
         let Some(call) = call else { return without_words };
@@ -174,12 +174,12 @@ impl Builder<'_> {
                 return without_words;
             }
         }
-        self.rows.push_action(cell(AgentEntry::Call { call, previous }));
+        self.rows.push_action(place(AgentEntry::Call { call, previous }));
         if trace.observed().is_none() {
             let args = if is_narrow { sent } else { call.args };
-            self.rows.continue_action(cell(AgentEntry::Wording(ModelCall { args, ..call })));
+            self.rows.continue_action(place(AgentEntry::Wording(ModelCall { args, ..call })));
         } else if trace.args(sent).map().keys().any(|name| name != "tool") {
-            self.rows.continue_action(cell(AgentEntry::Arguments { args: sent, previous }));
+            self.rows.continue_action(place(AgentEntry::Arguments { args: sent, previous }));
         }
         match without_words {
             Origin::Pinned { .. } => without_words,
