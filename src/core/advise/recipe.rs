@@ -6,7 +6,6 @@ use std::sync::atomic::AtomicBool;
 
 use serde_json::json;
 
-use super::questionnaire::name_of;
 use super::{Advice, Answer, Remedy, bounds, for_search};
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::contract::Repeat;
@@ -80,7 +79,8 @@ pub(super) fn as_released(recipe: &RunSpec) -> Scenario {
     for strategy in scenario.strategies_mut() {
         // The record resends the first arguments.
         strategy.drift = None;
-        strategy.name = name_of(strategy, "mended");
+        // The name is a released JSON value. Under a preset's name, the strategy would be written as a string.
+        strategy.name = Text::new("mended");
     }
     scenario
 }
