@@ -64,7 +64,7 @@ async function everyCell(address, size, runs) {
 async function oneRun(address, size) {
   const name = `a run of the summary at ${size.width}x${size.height}`;
   const page = await openSummary(address, size);
-  const broken = await page.$$eval('.shown .outcomes :is(th, span, small)', (labels) => labels.flatMap(({ lastChild: text }) => {
+  const broken = await page.$$eval('.shown .outcomes :is(th, span, small)', (labels) => labels.flatMap((label) => [...label.childNodes]).filter((node) => node instanceof Text).flatMap((text) => {
     const isBroken = ({ 0: word, index }) => {
       const range = document.createRange();
       range.setStart(text, index);

@@ -126,7 +126,7 @@ fn speech(app: &App) -> Option<Element> {
     let is_copy = |message: &Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
     if staging.hide.is_empty() && app.trace().messages().any(|message| is_copy(message) && message.sent_at <= app.at())
     {
-        return Some(element("p").class("model").text("A copy has a c after the number of its request, as in 1c."));
+        return Some(element("p").class("model").text("The letter c marks a copy, as in 1c."));
     }
     let attempts = Snapshot::at(app.trace(), app.at()).attempts().len();
     let scripted = staging.model.iter().take(attempts).map(ToString::to_string);

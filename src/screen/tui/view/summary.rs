@@ -52,9 +52,7 @@ pub(crate) fn states_report(app: &App) -> bool {
 /// The sentences that a lesson page gets from its runs, for an export.
 pub(crate) fn sentences(app: &App) -> Vec<String> {
     let totals = states_report(app).then(|| heading::totals(app, usize::MAX));
-    let rewording =
-        rewording::line(app, usize::MAX).map(|line| line.to_string().split_whitespace().collect::<Vec<_>>().join(" "));
-    totals.into_iter().chain(rewording).collect()
+    totals.into_iter().chain(rewording::sentence(app)).collect()
 }
 
 fn compose(screen: Rect, app: &App) -> Composition {

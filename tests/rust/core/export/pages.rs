@@ -261,7 +261,7 @@ fn the_summary_counts_the_sixteen_runs() {
         charges => format!("bad {charges}"),
     };
     assert_eq!(found, Scenario::presets().map(of_run).collect::<Vec<_>>());
-    assert!(summary.contains("A hashed key: 2 CHARGES") && summary.contains("response is lost"), "{summary}");
+    assert!(summary.contains("hashed key gives 2 charges") && summary.contains("response is lost"), "{summary}");
     assert_eq!(summary.matches("completed").count(), 1, "{summary}");
     assert_eq!(summary.matches("<td class=\"marked\">").count(), page.beat().mark.len());
 }
