@@ -1,6 +1,6 @@
 //! The fix for one run: the settings that have to change, and the run with exactly those changes.
 //!
-//! The client always gets every part of [the recipe](super) that it lacks. A smaller change could be right only by
+//! The client always gets every part of the recipe that it lacks. A smaller change could be right only by
 //! luck: a retry without a key corrects a lost request, but duplicates after a lost response. The service gets only the
 //! changes without which the run stays wrong. The circumstances stay in force, and every claim is simulated.
 //!

@@ -7,7 +7,7 @@ use super::Pin;
 use crate::model::circumstance::WhatIfEntry;
 use crate::model::{Scenario, SimDuration};
 
-/// The schema of a released type, with the fields and values that [`file`](super::file) adds to each scenario in it.
+/// The schema of a released type, in which each scenario also accepts the additional fields and values of a file.
 pub fn schema_of_file<T: JsonSchema>() -> Schema {
     let mut generator = SchemaGenerator::default();
     let entry = generator.subschema_for::<WhatIfEntry>();
