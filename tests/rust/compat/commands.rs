@@ -36,8 +36,9 @@ const CORRECTIONS: [(&str, &str, &[&str]); 9] = [
 ];
 
 fn is_correction(release: &str, command: &str, change: &str) -> bool {
-    // Since 0.1.2, the advice is the recipe, and no longer the smallest of a policy's variations.
-    let is_of_advice = [".checklist", ".scenario.strategy."].iter().any(|field| change.contains(field));
+    // Since 0.1.2, the advice is the recipe, which has other steps and stops at a refusal.
+    let corrections = [".checklist: was [", r#".scenario.strategy.onRefused: was "retry", is "fail""#];
+    let is_of_advice = corrections.iter().any(|correction| change.starts_with(correction));
     (command.starts_with("advise") && is_of_advice)
         || CORRECTIONS.iter().any(|(corrected, part, fields)| {
             *corrected == release && command.contains(part) && fields.iter().any(|field| change.contains(field))
