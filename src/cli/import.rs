@@ -168,7 +168,12 @@ fn nothing_to_judge(args: &ImportArgs, summary: &Summary) -> Option<String> {
     if summary.tasks > 0 || (summary.transcripts > 0 && !is_filtered) {
         None
     } else if is_filtered {
-        Some(format!("{name}found no call that --match and --trace select"))
+        let options = match (args.selection.calls.is_empty(), &args.selection.trace) {
+            (true, _) => "--trace selects",
+            (false, None) => "--match selects",
+            (false, Some(_)) => "--match and --trace select",
+        };
+        Some(format!("{name}found no call that {options}"))
     } else if summary.spans > 0 {
         Some(format!(
             "{name}found no call that may write in {}; --match selects other spans",

@@ -53,7 +53,7 @@ pub fn text(advice: &Advice, file: &str) -> String {
             writeln!(out, "{}", format!("  {line}").trim_end())?;
         }
         writeln!(out, "\n{}", recipe::NEXT_STEP)?;
-        writeln!(out, "\nSave the recommended scenario with --scenario-out, and run this in CI:")?;
+        writeln!(out, "\n--scenario-out saves the recommended scenario. Run this in CI:")?;
         for command in ci_commands(advice, file) {
             writeln!(out, "  {command}")?;
         }
