@@ -134,22 +134,31 @@ fn check(files: &[PathBuf]) -> Result<u8, Failure> {
 fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
     let start = challenge.start();
     match challenge.challenge().kind {
-        Kind::Break => match challenge.par_of_faults() {
+        Kind::Break => match challenge.best_moves().map(|moves| moves.count()) {
             Some(0) => Err("it breaks without any fault, so there is nothing to inject".to_owned()),
-            Some(1) => Ok("1 fault breaks it".to_owned()),
-            Some(n) => Ok(format!("{n} faults break it")),
-            None => Ok(challenge.judge_all(&start).told),
+            Some(1) => Ok(format!("{} breaks it", challenge.counted_moves(1))),
+            Some(n) => Ok(format!("{} break it", challenge.counted_moves(n))),
+            None => {
+                let claim = challenge.judge_all(&start).grade;
+                if claim.score.is_none() {
+                    return Err(claim.told);
+                }
+                Ok(format!("nothing breaks it, so its only solution is to press =. {}", claim.told))
+            }
         },
         Kind::Read => {
             let target = challenge.spec().simulate().map_err(|error| error.to_string())?;
             if start.simulate().is_ok_and(|run| facts(&run) == facts(&target)) {
                 return Err("the fault does not change the outcome, so there is nothing to find".to_owned());
             }
+            if challenge.judge_run(&target).is_none_or(|grade| grade.score.is_none()) {
+                return Err("the rules do not allow the moves of its own scenario".to_owned());
+            }
             Ok("it can be diagnosed".to_owned())
         }
         Kind::Mend => {
             let best = challenge.par().ok_or("no standard policy is correct under every plan")?;
-            if challenge.judge_all(&start).score.is_some_and(|score| score <= best) {
+            if challenge.judge_all(&start).grade.score.is_some_and(|score| score <= best) {
                 return Err("the starting policy is already optimal, so there is nothing to fix".to_owned());
             }
             let escalations = counted(best.escalations, "escalation");

@@ -2,15 +2,19 @@
 //!
 //! | kind | given | goal |
 //! |---|---|---|
-//! | `break` | a strategy and a contract | inject at most `faults` faults to cause a duplicate or a false success, or claim that none can |
-//! | `mend` | a contract | make the strategy correct under every plan, with few escalations and calls |
-//! | `read` | the ledger and the reports of a run | inject the faults that reproduce them |
+//! | `break` | a strategy and a contract | cause a duplicate or a false success in a few moves, or claim that none can |
+//! | `mend` | a contract | make the strategy correct under all moves, with few escalations and calls |
+//! | `read` | the ledger and the reports of a run | find the moves that reproduce them |
 //!
-//! `docs/reference/challenges.md` describes the file format.
+//! A move is a fault or a circumstance. `docs/reference/challenges.md` describes the file format.
 
 pub(crate) mod built_in;
 mod deprecated;
-mod judge;
+mod earlier;
+mod file;
+pub(crate) mod judge;
+pub(crate) mod rules;
+pub(crate) mod search;
 pub(crate) mod spec;
 
 use serde::{Deserialize, Serialize};
@@ -87,16 +91,17 @@ impl Challenge {
     /// The JSON Schema of a challenge file.
     pub const SCHEMA: &str = include_str!("assets/challenge.schema.json");
 
-    /// The challenges that follow the talk, and then the others.
+    /// The 17 challenges that the program listed up to release fcd44bd1. This type cannot hold the rules of today's.
     pub fn built_in() -> Vec<Self> {
-        built_in::ALL.clone()
+        earlier::ALL.clone()
     }
 
-    /// Parses and validates a challenge file. This type cannot hold `whatIf`, or the keys `pinned` and `hashed`, so it
-    /// refuses them.
+    /// Parses and validates a challenge file. This type cannot hold `rules`, `whatIf`, or the keys `pinned` and
+    /// `hashed`, so it refuses them.
     pub fn from_json(text: &str) -> Result<Self, Errors> {
         json::checked(text, |challenge: &Self| {
-            challenge.check()?;
+            challenge.check_texts()?;
+            challenge.check_solution(0)?;
             challenge.scenario.check().map_err(|errors| errors.under("scenario"))
         })
     }
@@ -113,14 +118,22 @@ impl Challenge {
         warnings
     }
 
-    /// Checks everything but the scenario itself.
-    fn check(&self) -> Result<(), Errors> {
+    fn texts_mut(&mut self) -> impl Iterator<Item = &mut Text> {
+        [&mut self.name, &mut self.ask].into_iter().chain(&mut self.hints)
+    }
+
+    fn check_texts(&self) -> Result<(), Errors> {
         for (path, text) in [("name", &self.name), ("ask", &self.ask)] {
             if let Some(message) = text_error(text) {
                 return Err(Error::at_path(path, message).into());
             }
         }
-        if self.kind == Kind::Read && self.scenario.fault.plan.is_empty() {
+        Ok(())
+    }
+
+    /// Checks the solution of a `read` challenge, which has this many circumstances beside its faults.
+    fn check_solution(&self, circumstances: usize) -> Result<(), Errors> {
+        if self.kind == Kind::Read && self.scenario.fault.plan.is_empty() && circumstances == 0 {
             return Err(Error::at_path(
                 "scenario.fault",
                 "found no fault, allowed: the fault that the player has to find",
@@ -158,12 +171,12 @@ impl Challenge {
 
     /// The fewest faults that solve the challenge. `None` if no plan within the bounds does.
     pub fn par_of_faults(&self) -> Option<u32> {
-        self.to_spec().par_of_faults()
+        u32::try_from(self.to_spec().best_moves()?.plan.len()).ok()
     }
 
     /// Searches every plan to grade a fixed policy, or the claim that nothing breaks a strategy.
     pub fn judge_all(&self, scenario: &Scenario) -> Grade {
-        self.to_spec().judge_all(&RunSpec::of(scenario.clone()))
+        self.to_spec().judge_all(&RunSpec::of(scenario.clone())).grade
     }
 
     /// The best score among the standard policy variants. `None` if none of them is correct.

@@ -13,9 +13,10 @@ pub mod advise {
 }
 
 pub mod challenge {
-    pub use crate::challenge::built_in::{
-        HEADINGS, is_fix_without_keys, offers_rewording, reworded, rewording, untested,
-    };
+    pub use crate::challenge::built_in::HEADINGS;
+    pub use crate::challenge::judge::Submission;
+    pub use crate::challenge::rules::{Exclusion, Goal, Rules};
+    pub use crate::challenge::search::Moves;
     pub use crate::challenge::spec::ChallengeSpec;
 }
 
@@ -24,7 +25,6 @@ pub mod circumstance {
 }
 
 pub mod lesson {
-    pub use crate::challenge::built_in::challenge_about;
     pub use crate::lesson::check::idle_marks;
     pub use crate::lesson::presentation::*;
     pub use crate::lesson::retelling::quiz_about;

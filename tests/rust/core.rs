@@ -2,6 +2,7 @@
 
 mod advise;
 mod boundaries;
+mod challenges;
 mod clients;
 mod deprecated;
 mod effects;

@@ -1,19 +1,18 @@
 //! Grades a solution: a run by its outcome, and a policy or a claim by a bounded exhaustive search.
 
+use super::Kind;
+use super::rules::Exclusion;
+use super::search::{Moves, Search};
 use super::spec::ChallengeSpec;
-use super::{Kind, built_in};
 use crate::model::kind::words::words;
 use crate::model::number::{counted, thousands};
-use crate::model::spec::RunSpec;
+use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::strategy::{KeyPolicy, OnExhausted};
 use crate::model::{FaultPlan, Scenario, Strategy, Text};
-use crate::search::bounds::{Bounds, FaultKind, Forbid};
-use crate::search::fix::{NEVER, SweepResult, all_right_for, is_unsafe, is_wrong, run_plans, with_candidate};
+use crate::search::bounds::Forbid;
+use crate::search::fix::{SweepResult, is_unsafe};
 use crate::search::safety::{ExtraRuns, Failure, Trigger};
 use crate::trace::{OutcomeKind, Snapshot, Trace};
-
-/// Faults are injected into this many calls, plus one for each additional agent.
-const CALLS: u32 = 2;
 
 /// The quality of a solution. Lower is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,51 +42,75 @@ impl Grade {
     }
 }
 
+/// The result of a search over all moves.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Submission {
+    pub grade: Grade,
+    /// The moves under which a fix fails. The released [`Grade`] can only hold their faults.
+    pub counterexample: Option<Moves>,
+}
+
+impl From<Grade> for Submission {
+    fn from(grade: Grade) -> Self {
+        Self { grade, counterexample: None }
+    }
+}
+
 impl ChallengeSpec {
-    /// The bounds of the search that grades a policy or a claim.
-    pub fn search_bounds(&self) -> Bounds {
-        let others = u32::try_from(self.spec.nearest().others.len()).unwrap_or(0);
-        let mut bounds = Bounds { calls: CALLS + others, faults: self.challenge.faults.get(), ..Bounds::default() };
-        if built_in::is_fix_without_keys(&self.challenge) {
-            bounds.kinds.retain(|kind| *kind != FaultKind::Copied);
-        }
-        bounds
-    }
-
-    /// The outcomes that count as broken. A fixed policy must also avoid false failures. Escalating is always
-    /// allowed.
-    fn forbidden(&self) -> fn(OutcomeKind) -> bool {
-        if self.challenge.kind == Kind::Mend { is_wrong } else { is_unsafe }
-    }
-
-    /// Grades the current run of a `break` or `read` challenge. `None` if it does not meet the goal.
+    /// Grades the current run of a `break` or `read` challenge. `None` if it does no harm, or differs from the target.
     pub fn judge_run(&self, trace: &Trace) -> Option<Grade> {
-        let faults = u32::try_from(trace.scenario().fault.plan.len()).unwrap_or(u32::MAX);
+        let moves = self.rules.moves_in(trace.spec());
         let feedback = match self.challenge.kind {
-            Kind::Break if trace.kinds().into_iter().any(self.forbidden()) => {
-                format!("You caused {}.", harm(trace.worst()))
+            Kind::Break => {
+                let kinds = trace.kinds();
+                let Some(caused) = kinds.iter().copied().filter(|kind| self.forbidden()(*kind)).max() else {
+                    return self.missed_goal(&kinds);
+                };
+                format!("You caused {}.", harm(caused))
             }
-            Kind::Read if faults > 0 && facts(trace) == facts(&self.truth()?) => {
+            Kind::Read if moves > 0 && facts(trace) == facts(&self.truth()?) => {
                 "You reproduced the incident.".to_owned()
             }
-            _ => return None,
+            Kind::Read | Kind::Mend => return None,
         };
-        let most = self.challenge.faults.get();
-        if faults > most {
-            return Some(Grade::unsolved(format!("{feedback} But you used {faults} faults, and the limit is {most}.")));
+
+        let plan = &trace.scenario().fault.plan;
+        let has_any = |exclusions: &[Exclusion]| exclusions.iter().any(|exclusion| exclusion.occurs_in(plan));
+        if let Some(excess) = self.excess(plan.len(), moves) {
+            return Some(Grade::unsolved(format!("{feedback} {excess}")));
         }
-        let par = self.par_of_faults().unwrap_or(faults);
-        let feedback = if faults > par { format!("{feedback} It can be done with {par}.") } else { feedback };
-        let score = Some(Score { escalations: 0, cost: faults });
-        if let Some(restriction) = built_in::ignored_restriction(&self.challenge, &trace.scenario().fault.plan) {
-            let excluded = restriction.excluded();
-            if restriction.is_binding {
-                return Some(Grade::unsolved(format!("That breaks it too. Now do it without {excluded}.")));
-            }
-            let told = format!("For the best mark, do it without {excluded}.");
+        if has_any(&self.rules.without) {
+            let excluded = Exclusion::describe(&self.rules.without);
+            return Some(Grade::unsolved(format!("That works too. Now do it without {excluded}.")));
+        }
+
+        let score = Some(Score { escalations: 0, cost: u32::try_from(plan.len()).unwrap_or(u32::MAX) });
+        if has_any(&self.rules.best_without) {
+            let told = format!("For the best mark, do it without {}.", Exclusion::describe(&self.rules.best_without));
             return Some(Grade { score, at_par: false, told, counterexample: None });
         }
-        Some(Grade { score, at_par: faults <= par, told: feedback, counterexample: None })
+        let par = self.best_moves().map_or(moves, |best| best.count());
+        let told = if moves > par { format!("{feedback} It can be done with {par}.") } else { feedback };
+        Some(Grade { score, at_par: moves <= par, told, counterexample: None })
+    }
+
+    /// The grade of a run that does harm, but not the one that the rules ask for.
+    fn missed_goal(&self, kinds: &[OutcomeKind]) -> Option<Grade> {
+        let caused = kinds.iter().copied().filter(|kind| is_unsafe(*kind)).max()?;
+        let goal = self.rules.goal?.describe();
+        Some(Grade::unsolved(format!("You caused {}. But the goal is {goal}.", harm(caused))))
+    }
+
+    /// Says that a run has more faults or more moves than the challenge allows, if it does.
+    fn excess(&self, faults: usize, moves: usize) -> Option<String> {
+        let limits = [(faults, self.challenge.faults.get(), "fault"), (moves, self.rules.moves, "move")];
+        let (used, limit, noun) = limits.into_iter().find(|(used, limit, _)| *used > *limit as usize)?;
+        Some(format!("But you used {}, and the limit is {limit}.", counted(used, noun)))
+    }
+
+    /// A number of moves in words. If the rules offer no circumstance, every move is a fault.
+    pub fn counted_moves(&self, moves: usize) -> String {
+        counted(moves, if self.rules.circumstances.is_empty() { "fault" } else { "move" })
     }
 
     /// The run that a `read` challenge asks for. `None` if it has too many events.
@@ -95,61 +118,76 @@ impl ChallengeSpec {
         self.spec.simulate().ok()
     }
 
-    /// The fewest faults that solve the challenge. `None` if no plan within the bounds does.
-    pub fn par_of_faults(&self) -> Option<u32> {
+    /// The solution that earns the best mark. `None` for a fix, and if nothing breaks the strategy.
+    pub fn best_moves(&self) -> Option<Moves> {
         match self.challenge.kind {
-            Kind::Break => {
-                let (plan, _) = self.swept(&built_in::reworded(&self.challenge, &self.start())).wrong?;
-                u32::try_from(plan.len()).ok()
-            }
-            Kind::Read => u32::try_from(self.spec.nearest().fault.plan.len()).ok(),
+            Kind::Break => self.shortest_solution(),
+            Kind::Read => Some(Moves {
+                plan: self.spec.plain().fault.plan.clone(),
+                circumstances: self.rules.chosen_in(&self.spec).cloned().collect(),
+            }),
             Kind::Mend => None,
         }
     }
 
-    /// Searches every plan to grade a fixed policy, or the claim that nothing breaks a strategy.
-    pub fn judge_all(&self, spec: &RunSpec) -> Grade {
+    /// Searches all moves to grade a fixed policy, or the claim that nothing breaks a strategy.
+    pub fn judge_all(&self, spec: &RunSpec) -> Submission {
         // A run that already meets the goal needs no search.
-        if let Some(grade) = spec.simulate().ok().and_then(|trace| self.judge_run(&trace)) {
-            return grade;
+        let of_run = spec.simulate().ok().and_then(|trace| self.judge_run(&trace));
+        if let Some(grade) = of_run.filter(|grade| grade.score.is_some()) {
+            return grade.into();
         }
-        let spec = &built_in::reworded(&self.challenge, spec);
+        match self.challenge.kind {
+            Kind::Break => self.judge_claim(spec).into(),
+            Kind::Mend => self.judge_fix(&self.in_circumstances(spec, &[])),
+            Kind::Read => {
+                Grade::unsolved("Keep trying until your ledger and reports match the target.".to_owned()).into()
+            }
+        }
+    }
+
+    fn judge_claim(&self, spec: &RunSpec) -> Grade {
+        let Search { totals, shortest } = self.search(spec);
+        if let Some((moves, _)) = shortest {
+            return Grade::unsolved(format!("Keep trying: {} can break it.", self.counted_moves(moves.count())));
+        }
+        if totals.too_long > 0 {
+            return incomplete(&totals);
+        }
+
         let scenario = spec.nearest();
+        let bounds = if self.rules.circumstances.is_empty() {
+            self.search_bounds().brief(scenario)
+        } else {
+            format!("at most {}", counted(self.rules.moves, "move"))
+        };
+        let mut feedback = format!("None of {} simulated runs breaks it ({bounds}).", thousands(totals.plans));
+        let is_steady = scenario.strategy.key == KeyPolicy::PerIntent && scenario.strategy.drift.is_none();
+        if spec.key().pin().is_some() || is_steady {
+            feedback.push_str(" The key is pinned: every attempt resends it with the first arguments.");
+        }
+        Grade { score: Some(Score { escalations: 0, cost: 0 }), at_par: true, told: feedback, counterexample: None }
+    }
+
+    fn judge_fix(&self, spec: &RunSpec) -> Submission {
         let crash = |of: &Scenario| of.strategy.crash.as_ref().map(|crash| (crash.at, crash.resume_after));
         let given = crash(self.spec.nearest());
-        if self.challenge.kind == Kind::Mend && given.is_some() && crash(scenario) != given {
-            return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned());
+        if given.is_some() && crash(spec.nearest()) != given {
+            return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
         }
-        if self.challenge.kind == Kind::Read {
-            return Grade::unsolved("Inject faults until your ledger and reports match the target.".to_owned());
+
+        let Search { totals, shortest } = self.search(spec);
+        if let Some((moves, outcome)) = shortest {
+            let feedback = format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.plain().task));
+            let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
+            return Submission { grade, counterexample: Some(moves) };
         }
-        let swept = self.swept(spec);
-        match (self.challenge.kind, swept.wrong.clone()) {
-            (Kind::Mend, Some((plan, outcome))) => {
-                let feedback = format!("This run ends in {} ({}).", harm(outcome), plan.describe());
-                Grade { counterexample: Some(plan), ..Grade::unsolved(feedback) }
-            }
-            (_, Some((plan, _))) => {
-                let rewording = if built_in::offers_rewording(&self.challenge) { " and a reworded retry" } else { "" };
-                Grade::unsolved(format!("Keep trying: {}{rewording} can break it.", counted(plan.len(), "fault")))
-            }
-            (_, None) if swept.too_long > 0 => {
-                Grade::unsolved(format!("Unknown: {} had too many events to simulate.", counted(swept.too_long, "run")))
-            }
-            (Kind::Mend, None) if swept.never_works.is_some() => {
-                Grade::unsolved(swept.baseline_problem().unwrap_or_default().to_owned())
-            }
-            (Kind::Mend, None) => self.grade_fix(spec, &swept),
-            (_, None) => {
-                let plans = thousands(swept.plans);
-                let bounds = self.search_bounds().brief(scenario);
-                let mut feedback = format!("None of {plans} simulated runs breaks it ({bounds}).");
-                if scenario.strategy.key == KeyPolicy::PerIntent && scenario.strategy.drift.is_none() {
-                    feedback.push_str(" The key is pinned: every attempt resends it with the first arguments.");
-                }
-                let score = Some(Score { escalations: 0, cost: 0 });
-                Grade { score, at_par: true, told: feedback, counterexample: None }
-            }
+        if totals.too_long > 0 {
+            return incomplete(&totals).into();
+        }
+        match totals.baseline_problem() {
+            Some(problem) => Grade::unsolved(problem.to_owned()).into(),
+            None => self.grade_fix(spec, &totals).into(),
         }
     }
 
@@ -167,11 +205,12 @@ impl ChallengeSpec {
             let feedback = "If every attempt times out, the outcome is unknown. Report that, and let a person decide.";
             return Grade::unsolved(feedback.to_owned());
         }
-        let score = Score::of(swept);
+        let score = self.score(spec, swept);
         let par = self.par().unwrap_or(score).min(score);
-        let mut feedback = vec![format!("Correct in all {} runs. It {}.", thousands(swept.plans), score.describe())];
+        let mut feedback =
+            vec![format!("Correct in all {} runs. It {}.", thousands(swept.plans), self.describe(score))];
         if par < score {
-            feedback.push(format!("The best solution {}.", par.describe()));
+            feedback.push(format!("The best solution {}.", self.describe(par)));
         }
         if let Some(failure) = failure {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
@@ -186,22 +225,43 @@ impl ChallengeSpec {
 
     /// The best score among the standard policy variants. `None` if none of them is correct.
     pub fn par(&self) -> Option<Score> {
-        let mut right = all_right_for(&self.spec, &self.search_bounds(), self.forbidden(), &NEVER);
-        right.retain(|policy| ends_honestly(&policy.strategy));
-        // A lookup would ask a person less often, but it can find another operation's effect.
-        if built_in::is_fix_without_keys(&self.challenge) {
-            right.retain(|policy| !policy.strategy.verify.looks_alike());
-        }
-        right.sort_by_key(|policy| Score::of(&policy.swept));
-        let best = right.into_iter().find(|policy| {
-            !self.extra_failure(&with_candidate(&self.spec, &policy.strategy)).as_ref().is_some_and(is_crash)
+        let mut correct = self.correct_policies();
+        correct.retain(|(policy, _)| {
+            let strategy = &policy.plain().strategy;
+            ends_honestly(strategy) && !(self.rules.best_has_no_lookup && strategy.verify.looks_alike())
         });
-        best.map(|policy| Score::of(&policy.swept))
+        let mut scored: Vec<_> = correct.iter().map(|(policy, swept)| (self.score(policy, swept), policy)).collect();
+        scored.sort_by_key(|(score, _)| *score);
+        let best = scored.into_iter().find(|(_, policy)| !self.extra_failure(policy).as_ref().is_some_and(is_crash));
+        best.map(|(score, _)| score)
     }
 
-    fn swept(&self, spec: &RunSpec) -> SweepResult {
-        run_plans(spec, &self.search_bounds(), self.forbidden(), false, &NEVER)
+    /// Released challenges count runs, and their grades must not change.
+    fn score(&self, policy: &RunSpec, swept: &SweepResult) -> Score {
+        let escalations = if self.rules.has_choices() { self.escalating_cases(policy) } else { swept.escalations };
+        Score { escalations, cost: swept.calls }
     }
+
+    /// The score of a policy, as the predicate of a sentence.
+    fn describe(&self, score: Score) -> String {
+        let unit = if self.rules.has_choices() { "case" } else { "run" };
+        let asks = match score.escalations {
+            0 => "never asks a person".to_owned(),
+            count => format!("asks a person in {}", counted(count, unit)),
+        };
+        format!("{asks}, and makes at most {}", counted(score.cost, "call"))
+    }
+
+    /// The hazards that the grading of a fix leaves out, as a list in a sentence.
+    pub fn untested(&self, fix: &RunSpec) -> String {
+        let mut hazards: Vec<String> = self.rules.without.iter().map(|one| one.hazard().to_owned()).collect();
+        hazards.push(self.in_circumstances(fix, &self.rules.circumstances).untested(&self.search_bounds()));
+        hazards.join(", ")
+    }
+}
+
+fn incomplete(totals: &SweepResult) -> Grade {
+    Grade::unsolved(format!("Unknown: {} had too many events to simulate.", counted(totals.too_long, "run")))
 }
 
 /// A wrong outcome in the lesson's words.
@@ -216,21 +276,6 @@ fn ends_honestly(strategy: &Strategy) -> bool {
 
 const fn is_crash(failure: &Failure) -> bool {
     matches!(failure.trigger, Trigger::Crash(_))
-}
-
-impl Score {
-    const fn of(swept: &SweepResult) -> Self {
-        Self { escalations: swept.escalations, cost: swept.calls }
-    }
-
-    /// The score of a policy, as the predicate of a sentence.
-    fn describe(self) -> String {
-        let asks = match self.escalations {
-            0 => "never asks a person".to_owned(),
-            runs => format!("asks a person in {}", counted(runs, "run")),
-        };
-        format!("{asks}, and makes at most {}", counted(self.cost, "call"))
-    }
 }
 
 /// The ledger entries and reports of a run.

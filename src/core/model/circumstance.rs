@@ -9,7 +9,7 @@ mod kind;
 mod rewording;
 mod settings;
 
-pub(super) use file::WhatIfEntry;
+pub(crate) use file::WhatIfEntry;
 pub use kind::CircumstanceKind;
 pub use rewording::Rewording;
 

@@ -11,7 +11,7 @@ use super::Bounds;
 use super::explore::every_plan_while;
 use super::walk::Target;
 use crate::model::number::thousands;
-use crate::model::spec::{Policy, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Transport, Verify};
 use crate::model::{FaultPlan, Scenario, Strategy};
 use crate::trace::{OutcomeKind, Verdict};
@@ -169,19 +169,9 @@ pub fn all_right(
     is_wrong: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Vec<Fix> {
-    all_right_for(&RunSpec::of(scenario.clone()), bounds, is_wrong, stop)
-}
-
-/// Like [`all_right`]. [`with_candidate`] gives the run of each result.
-pub(crate) fn all_right_for(
-    spec: &RunSpec,
-    bounds: &Bounds,
-    is_wrong: fn(OutcomeKind) -> bool,
-    stop: &AtomicBool,
-) -> Vec<Fix> {
     let few = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
     let tried = |strategy: Strategy| {
-        let candidate = with_candidate(spec, &strategy);
+        let candidate = RunSpec::of(Scenario { strategy: strategy.clone(), ..scenario.clone() });
         // One fault breaks most policies, so try that before the full search.
         let swept = [&few, bounds].into_iter().try_fold(SweepResult::default(), |_, bounds| {
             let swept = run_plans(&candidate, bounds, is_wrong, true, stop);
@@ -189,13 +179,7 @@ pub(crate) fn all_right_for(
         });
         swept.map(|swept| Fix { strategy, swept })
     };
-    candidates(spec.plain()).into_par_iter().filter_map(tried).collect()
-}
-
-/// The run with another strategy. Beyond a released scenario, the key `per-intent` stands for the pinned key.
-pub(crate) fn with_candidate(spec: &RunSpec, strategy: &Strategy) -> RunSpec {
-    let candidate = spec.with(|parts| parts.set_policy(Policy::of(strategy.clone())));
-    if spec.as_scenario().is_some() { candidate } else { candidate.with_record() }
+    candidates(scenario).into_par_iter().filter_map(tried).collect()
 }
 
 /// The candidate that fails the fewest single-fault plans, which are the likeliest. Ties go to the fewest failures
@@ -281,7 +265,7 @@ fn honest(own: &Strategy) -> Strategy {
 
 /// The candidates: the scenario's policy combined with each key, lookup, attempt limit from 1 to 3 and honest final
 /// report. Transport retries are also tried with a repeated key and turned off.
-fn candidates(scenario: &Scenario) -> Vec<Strategy> {
+pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
     let own = &scenario.strategy;
     let mut all = vec![own.clone()];
     if let Some(transport) = &own.transport {

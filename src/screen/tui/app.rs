@@ -334,7 +334,7 @@ impl App {
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
             Context::Cases => Some(self.analysis.cases.listed().count()),
             Context::Challenges => Some(self.challenges().each().len()),
-            Context::FaultPicker => self.challenges().fault_picker().map(WhatIf::listed),
+            Context::FaultPicker => Some(self.challenges().option_count()),
             Context::Advice => self.advising().map(|advising| advising.questions.len()),
             _ => None,
         };

@@ -1,17 +1,17 @@
 //! The list of challenges, the player's progress, and the open challenge.
 
-mod rewording;
+pub(super) mod circumstances;
 
 use std::collections::BTreeMap;
 
 use retryscope_core::internal::challenge::{ChallengeSpec, HEADINGS};
-use retryscope_core::internal::lesson::challenge_about;
 
 use crate::challenge::{Challenge, Grade, Kind};
 use crate::model::Task;
 use crate::trace::{MessageId, Trace};
 #[expect(deprecated, reason = "released paths")]
 pub use crate::tui::deprecated::challenges::Open;
+use crate::tui::edit::Edit;
 use crate::tui::fix_it::Setting;
 use crate::tui::what_if::WhatIf;
 
@@ -22,16 +22,8 @@ pub type Progress = BTreeMap<String, bool>;
 const PROGRESS_KEYS: &[(&str, &str)] = &[
     ("Break naive retry", "One answer too few"),
     ("Break the lookup", "It looks first"),
-    ("Break the new key", "A new key each time"),
     ("Test the pinned key", "One key for one order"),
-    ("Fix naive retry", "Mend the naive retry"),
-    ("One try, two charges", "Two charges, one success"),
-    ("A crash loses the key", "A crash in between"),
-    ("Stale reads", "Reads that lag"),
-    ("Key expiry", "A short memory"),
     ("Hidden retries", "Beneath the agent"),
-    ("No retries at all", "It asks only once"),
-    ("Survive two faults", "Mend it for two faults"),
 ];
 
 #[derive(Debug)]
@@ -45,10 +37,14 @@ pub struct Challenges {
     /// Whether progress is saved to disk.
     pub is_kept: bool,
     pub open: Option<OpenChallenge>,
-    /// The selected row of a fix-it challenge, as an index into [`Setting::ALL`].
+    /// The selected row of a fix-it challenge, as an index into its settings.
     pub(super) fix_it_row: usize,
     /// Whether the field editor replaces the settings of a fix-it challenge.
     shows_all_fields: bool,
+    /// The selected circumstance, while their tab is open.
+    pub(super) circumstance_row: Option<usize>,
+    /// The work on each challenge that was left unsolved, by its index.
+    drafts: BTreeMap<usize, Edit>,
 }
 
 impl Default for Challenges {
@@ -66,6 +62,12 @@ pub struct OpenChallenge {
     pub placing: Option<WhatIf>,
 }
 
+impl OpenChallenge {
+    pub(super) fn is_solved(&self) -> bool {
+        self.judged.as_ref().is_some_and(|grade| grade.score.is_some())
+    }
+}
+
 impl Challenges {
     /// Lists `own`, or the built-in challenges if that is empty, and selects the first unsolved one.
     pub fn new(own: Vec<Challenge>, progress: Progress) -> Self {
@@ -74,7 +76,7 @@ impl Challenges {
 
     pub(crate) fn of_specs(own: Vec<ChallengeSpec>, progress: Progress) -> Self {
         let is_own = !own.is_empty();
-        let all = if is_own { own } else { Challenge::built_in().into_iter().map(ChallengeSpec::of).collect() };
+        let all = if is_own { own } else { ChallengeSpec::built_in(&Task::default()) };
         let mut challenges = Self {
             progress_keys: all.iter().map(|spec| progress_key(spec.challenge(), is_own)).collect(),
             all,
@@ -85,6 +87,8 @@ impl Challenges {
             open: None,
             fix_it_row: 0,
             shows_all_fields: false,
+            circumstance_row: None,
+            drafts: BTreeMap::new(),
         };
         challenges.choice = challenges.next_unsolved(0).unwrap_or(0);
         challenges
@@ -92,11 +96,13 @@ impl Challenges {
 
     /// Retells the built-in challenges about `task`. A user's own keep their tasks.
     pub(super) fn adopt_task(&mut self, task: &Task) {
-        if !self.is_own {
-            self.all = Challenge::built_in()
-                .into_iter()
-                .map(|challenge| ChallengeSpec::of(challenge_about(challenge, task)))
-                .collect();
+        if self.is_own {
+            return;
+        }
+        let retold = ChallengeSpec::built_in(task);
+        if retold != self.all {
+            self.all = retold;
+            self.drafts.clear();
         }
     }
 
@@ -131,10 +137,22 @@ impl Challenges {
     /// Closes the open challenge and, if it was solved, selects the next unsolved one. Returns whether one was open.
     pub fn close(&mut self) -> bool {
         let Some(open) = self.open.take() else { return false };
-        if open.judged.is_some_and(|judged| judged.score.is_some()) {
+        if open.is_solved() {
             self.choice = self.next_unsolved(self.choice).unwrap_or(self.choice);
         }
         true
+    }
+
+    /// Keeps the work on the open challenge until it is opened again, unless it is solved.
+    pub(super) fn keep_draft(&mut self, edit: Edit) {
+        if self.open.as_ref().is_some_and(|open| !open.is_solved()) {
+            self.drafts.insert(self.choice, edit);
+        }
+    }
+
+    /// The unfinished work on the selected challenge.
+    pub(super) fn take_draft(&mut self) -> Option<Edit> {
+        self.drafts.remove(&self.choice)
     }
 
     /// The fault picker, if the open challenge is being played on the timeline.
@@ -148,6 +166,7 @@ impl Challenges {
         self.fix_it_row = 0;
         self.shows_all_fields = false;
         self.toggle_fault_picker(trace);
+        self.circumstance_row = (!self.offered_circumstances().is_empty()).then_some(0);
     }
 
     /// Whether a fix-it challenge is open and shows its short list of settings.
@@ -155,8 +174,8 @@ impl Challenges {
         self.open.is_some() && self.chosen().kind == Kind::Mend && !self.shows_all_fields
     }
 
-    pub(super) const fn fix_it_setting(&self) -> Setting {
-        Setting::ALL[self.fix_it_row]
+    pub(super) fn fix_it_setting(&self) -> Setting {
+        Setting::offered_by(self.chosen_spec())[self.fix_it_row]
     }
 
     /// Switches between the challenge's own view and the field editor.
@@ -172,7 +191,6 @@ impl Challenges {
             let on_timeline = open.placing.is_none() && injects_faults;
             open.placing = on_timeline.then(|| WhatIf::of_all(trace, MessageId::from_index(0)));
         }
-        self.offer_rewording(trace);
     }
 
     /// Shows the next hint, or the instructions after the last one.
@@ -191,7 +209,6 @@ impl Challenges {
             let chosen = placing.in_flight().map_or(MessageId::from_index(0), |message| message.id);
             *placing = WhatIf::of_all(trace, chosen);
         }
-        self.offer_rewording(trace);
         self.record_grade(self.chosen_spec().judge_run(trace))
     }
 

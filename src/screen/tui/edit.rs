@@ -272,7 +272,12 @@ impl Edit {
 
     /// Replaces the fault plan without adding an undo step.
     pub fn show_under(&mut self, plan: FaultPlan) {
-        self.history[self.now] = self.spec().with(|parts| parts.plain.fault.plan = plan);
+        self.show_as(self.spec().with(|parts| parts.plain.fault.plan = plan));
+    }
+
+    /// Replaces the run without adding an undo step.
+    pub(super) fn show_as(&mut self, spec: RunSpec) {
+        self.history[self.now] = spec;
         self.refresh_rows();
     }
 

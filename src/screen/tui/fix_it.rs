@@ -6,11 +6,13 @@ use retryscope_core::internal::spec::{HasSpec as _, KeySource, Parts, Pin, RunSp
 
 use super::choice::StepDirection;
 use super::wording;
+use crate::model::SimDuration;
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Setting {
     Key,
+    KeyLifetime,
     Lookup,
     Attempts,
     Exhausted,
@@ -21,17 +23,24 @@ pub(super) enum Value {
     Key(KeyPolicy),
     HashedKey,
     PinnedKey,
+    /// `None` if the key is not pinned, so the harness has no record that could tell its age.
+    KeyLifetime(Option<SimDuration>),
     Lookup(Verify),
     Attempts(Attempts),
     Exhausted(OnExhausted),
 }
 
 impl Setting {
-    pub(super) const ALL: [Self; 4] = [Self::Key, Self::Lookup, Self::Attempts, Self::Exhausted];
+    pub(super) fn offered_by(challenge: &ChallengeSpec) -> Vec<Self> {
+        let has_lifetimes = !challenge.rules().key_lifetimes.is_empty();
+        let all = [Self::Key, Self::KeyLifetime, Self::Lookup, Self::Attempts, Self::Exhausted];
+        all.into_iter().filter(|setting| *setting != Self::KeyLifetime || has_lifetimes).collect()
+    }
 
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Key => "Idempotency key",
+            Self::KeyLifetime => "Key lifetime",
             Self::Lookup => "Lookup",
             Self::Attempts => "Attempts",
             Self::Exhausted => "If all fail",
@@ -47,6 +56,7 @@ impl Setting {
                 KeySource::Strategy if is_hashed(strategy) => Value::HashedKey,
                 KeySource::Strategy => Value::Key(strategy.key),
             },
+            Self::KeyLifetime => Value::KeyLifetime(run.key().pin().map(|pin| pin.key_lifetime)),
             Self::Lookup => Value::Lookup(strategy.verify),
             Self::Attempts => Value::Attempts(strategy.max_attempts),
             Self::Exhausted => Value::Exhausted(strategy.on_exhausted),
@@ -62,6 +72,7 @@ impl Setting {
                 let others = [KeyPolicy::None, KeyPolicy::PerAttempt].map(Value::Key);
                 others.into_iter().chain(hashed).chain([Value::PinnedKey]).collect()
             }
+            Self::KeyLifetime => return lifetimes(challenge, current).into_iter().map(Value::KeyLifetime).collect(),
             Self::Lookup => [Verify::None, Verify::LookAlike, Verify::ByKey].map(Value::Lookup).to_vec(),
             Self::Attempts => [1, 2, 3].map(Attempts::new).map(Value::Attempts).to_vec(),
             Self::Exhausted => [OnExhausted::Failed, OnExhausted::Escalate].map(Value::Exhausted).to_vec(),
@@ -91,6 +102,17 @@ impl Setting {
     }
 }
 
+/// The lifetimes of the rules, the default and the current one, from the shortest.
+fn lifetimes(challenge: &ChallengeSpec, current: &RunSpec) -> Vec<Option<SimDuration>> {
+    let Some(pin) = current.key().pin() else { return vec![None] };
+    let mut all = challenge.rules().key_lifetimes.clone();
+    all.extend([Pin::KEY_LIFETIME, pin.key_lifetime]);
+    all.extend(challenge.spec().key().pin().map(|first| first.key_lifetime));
+    all.sort_unstable();
+    all.dedup();
+    all.into_iter().map(Some).collect()
+}
+
 impl Value {
     fn set(self, parts: &mut Parts) {
         let strategy = &mut parts.plain.strategy;
@@ -107,6 +129,11 @@ impl Value {
                 strategy.key = KeyPolicy::PerIntent;
                 parts.key = KeySource::Pinned(Pin::for_run(parts));
             }
+            Self::KeyLifetime(lifetime) => {
+                if let (KeySource::Pinned(pin), Some(lifetime)) = (&mut parts.key, lifetime) {
+                    pin.key_lifetime = lifetime;
+                }
+            }
             Self::Lookup(verify) => strategy.verify = verify,
             Self::Attempts(attempts) => strategy.max_attempts = attempts,
             Self::Exhausted(report) => strategy.on_exhausted = report,
@@ -118,6 +145,9 @@ impl Value {
             Self::Key(key) => wording::key(key).to_owned(),
             Self::HashedKey => "hashed key".to_owned(),
             Self::PinnedKey => "pinned key".to_owned(),
+            Self::KeyLifetime(None) => "only for a pinned key".to_owned(),
+            Self::KeyLifetime(Some(SimDuration::ZERO)) => "no keys".to_owned(),
+            Self::KeyLifetime(Some(lifetime)) => lifetime.human(),
             Self::Lookup(verify) => wording::lookup(verify).to_owned(),
             Self::Attempts(attempts) => attempts.to_string(),
             Self::Exhausted(OnExhausted::Failed) => "report failed".to_owned(),
@@ -137,6 +167,13 @@ impl Value {
             Self::PinnedKey => recipe::SUMMARY,
             Self::Key(key) => key.describe(),
             Self::HashedKey => "The harness computes the key from the arguments of each call.",
+            Self::KeyLifetime(None) => "Only a pinned key has a record, which tells the harness how old the key is.",
+            Self::KeyLifetime(Some(SimDuration::ZERO)) => {
+                "The harness knows that the service takes no keys. It saves the call, and sends it only once."
+            }
+            Self::KeyLifetime(Some(_)) => {
+                "The harness assumes that the service keeps keys this long. After that, it asks a person."
+            }
             Self::Lookup(Verify::None) => "The agent retries without checking the ledger.",
             Self::Lookup(Verify::ByKey) => "Before a retry, the agent looks up the charge by its key.",
             Self::Lookup(_) => "Before a retry, the agent looks for a charge with the same arguments.",

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::strategy::Strategy as _;
-use retryscope::challenge::Challenge;
+
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{Contract, InProgress, KeyRecording, Keys, Retention};
 use retryscope::model::fault::{Call, CallFault, Copies, FaultPlan, MessageDelivery, RequestDelivery};
@@ -22,6 +22,7 @@ use retryscope::trace::{
     Divergence, Event, EventKind, Message, OutcomeKind, Payload, Recorder, Report, Snapshot, Tally, Trace, Verdict,
     cause, divergence,
 };
+use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::schema_of_file;
 use serde_json::Value;
 
@@ -395,7 +396,7 @@ fn all_presets_run_together() {
 /// The published and the embedded schemas match the types.
 #[test]
 fn the_shipped_schemas_are_current() {
-    for (name, schema) in [("scenario", schema_of_file::<Scenario>()), ("challenge", schema_of_file::<Challenge>())] {
+    for (name, schema) in [("scenario", schema_of_file::<Scenario>()), ("challenge", ChallengeSpec::schema())] {
         let now = serde_json::to_string_pretty(&schema).unwrap() + "\n";
         for folder in ["assets", "src/core/assets"] {
             let path = format!("{}/{folder}/{name}.schema.json", env!("CARGO_MANIFEST_DIR"));

@@ -12,7 +12,7 @@ use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::theme::Appearance;
-use retryscope_core::internal::challenge::{ChallengeSpec, reworded};
+use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 
 use crate::support;
@@ -27,8 +27,13 @@ fn with_plan(challenge: &Challenge, plan: &str) -> Scenario {
     Scenario { fault: Fault { plan: read.fault.plan, ..challenge.start().fault }, ..challenge.start() }
 }
 
+fn with_every_circumstance(challenge: &Challenge) -> RunSpec {
+    let challenge = ChallengeSpec::of(challenge.clone());
+    challenge.start().with(|parts| parts.circumstances = challenge.circumstances())
+}
+
 #[test]
-fn every_built_in_challenge_is_solvable() {
+fn every_earlier_challenge_is_solvable() {
     let all = Challenge::built_in();
     assert!(all.len() >= 12);
     for challenge in &all {
@@ -42,7 +47,7 @@ fn every_built_in_challenge_is_solvable() {
                 let calls = if challenge.scenario.others.is_empty() { 2 } else { 3 };
                 let bounds = Bounds { calls, faults: challenge.faults.get(), ..Bounds::default() };
                 let mut fewest: Option<u32> = None;
-                let start = reworded(challenge, &ChallengeSpec::of(challenge.clone()).start());
+                let start = with_every_circumstance(challenge);
                 every_plan(start.nearest(), &bounds, |plan, _, _| {
                     let fault = Fault { plan: plan.clone(), ..start.plain().fault.clone() };
                     if challenge
@@ -193,7 +198,7 @@ fn an_invalid_file_is_rejected_with_its_position() {
 fn fault_challenges_can_be_solved_on_the_timeline() {
     for one in Challenge::built_in().iter().filter(|one| one.kind != Kind::Mend) {
         let breaks = |spec: &RunSpec| one.judge_run(&spec.simulate().expect("a run")).is_some_and(|j| j.at_par);
-        let mut runs = vec![reworded(one, &ChallengeSpec::of(one.clone()).start())];
+        let mut runs = vec![with_every_circumstance(one)];
         for _ in 0..one.faults.get() {
             let changed = |run: &RunSpec| -> Vec<RunSpec> {
                 let trace = run.simulate().expect("a run");
@@ -334,7 +339,8 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
 #[test]
 fn a_fix_it_challenge_shows_code_values_and_how_to_submit() {
     let mut app = app("naive-retry", "none", Appearance::default());
-    press(&mut app, "j 9 Enter → → →");
+    app.show_challenges(Challenges::new(vec![challenge("Fix naive retry")], Progress::default()));
+    press(&mut app, "Enter → → →");
     assert_snapshot!("fix-it-80x24", screen(&app));
     for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
         let shown = text(&paint(&app, size));
@@ -451,7 +457,7 @@ fn other_screens_return_to_the_open_challenge() {
 #[test]
 fn an_abandoned_challenge_does_not_grade_other_runs() {
     let mut app = app("naive-retry", "lost-ack", Appearance::default());
-    press(&mut app, "j 6 Enter s 4 Enter i");
+    press(&mut app, "j 5 Enter s 4 Enter i");
     assert_eq!(app.screen, Screen::Edit);
     press_in_vain(&mut app, "=");
     press(&mut app, "Esc");
@@ -464,27 +470,28 @@ fn an_abandoned_challenge_does_not_grade_other_runs() {
 
 #[test]
 fn progress_saved_under_the_former_titles_still_counts() {
-    let titles = [
-        "One answer too few",
-        "It looks first",
-        "A new key each time",
-        "After the report",
-        "One key for one order",
-        "Mend the naive retry",
-        "Two charges, one success",
-        "A crash in between",
-        "Reads that lag",
-        "A short memory",
-        "Beneath the agent",
-        "It asks only once",
-        "Two agents, one key",
-        "Mend it for two faults",
-    ];
-    // The three challenges after the first three are newer than these titles.
-    for (n, title) in (0..3).chain(6..).zip(titles) {
-        let challenges = Challenges::new(Vec::new(), Progress::from([(title.to_owned(), true)]));
-        assert_eq!(challenges.each().position(|(_, solved)| solved.is_some()), Some(n), "{title}");
+    for (saved, number) in [
+        ("One answer too few", 1),
+        ("It looks first", 2),
+        ("Break the hashed key", 3),
+        ("Fix a reworded retry", 4),
+        ("Fix it without keys", 5),
+        ("Beneath the agent", 9),
+        ("One key for one order", 10),
+        ("Two agents, one key", 12),
+    ] {
+        let challenges = Challenges::new(Vec::new(), Progress::from([(saved.to_owned(), true)]));
+        assert_eq!(challenges.each().position(|(_, solved)| solved.is_some()), Some(number - 1), "{saved}");
     }
+}
+
+#[test]
+fn the_mark_of_a_removed_challenge_stays_in_the_progress() {
+    let mut app = app("naive-retry", "none", Appearance::default());
+    app.show_challenges(Challenges::new(Vec::new(), Progress::from([("A short memory".to_owned(), true)])));
+    assert!(screen(&app).contains("0 of 13 solved"));
+    press(&mut app, "Enter → ↓ Enter");
+    assert_eq!(app.challenges().progress.keys().collect::<Vec<_>>(), ["A short memory", "One answer too few"]);
 }
 
 #[test]
@@ -518,8 +525,10 @@ fn a_solved_challenge_shows_its_duplicate_and_its_own_cause() {
         (1, lost, "Response 1 was lost", true),
         (1, copied, "delivered request 1 twice", false),
         (2, late, "The lookup ran before request 1 arrived", true),
-        (3, lost, "The retry had a new key", true),
-        (4, &format!("{lost} → ↓ ↓ ↓ ↓ ↓ ↓ Enter"), "their hash gave the retry a new key", true),
+        (3, &format!("↓ Enter → {lost}"), "their hash gave the retry a new key", true),
+        (6, "↓ ↓ ↓ Enter ↓ Enter", "restart", true),
+        (8, "↓ ↓ ↓ Enter", "The agent crashed and forgot request 1", true),
+        (13, &format!("↓ Enter → {late}"), "had expired after 20 s", true),
     ] {
         let app = with_list(&format!("{} Enter {fault}", "↓ ".repeat(number - 1)));
         for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
@@ -549,11 +558,11 @@ fn a_late_request_solves_only_the_first_challenge_and_those_about_it() {
 
 #[test]
 fn a_fault_that_bypasses_the_cause_is_acknowledged_but_solves_nothing() {
-    for (keys, excluded) in [("2 Enter ↓ ↓ ↓ ↓ ↓ Enter", "a copy"), ("3 Enter ↓ ↓ ↓ ↓ Enter", "a late request")]
+    for (keys, excluded) in [("2 Enter ↓ ↓ ↓ ↓ ↓ Enter", "a copy"), ("End ↑ Enter ↓ ↓ ↓ ↓ Enter", "a late request")]
     {
         let mut app = with_list(keys);
         let shown = words(&screen(&app));
-        assert!(shown.contains(&format!("That breaks it too. Now do it without {excluded}")), "{shown}");
+        assert!(shown.contains(&format!("That works too. Now do it without {excluded}")), "{shown}");
         assert_eq!((app.trace().tally().charges, app.take_save()), (2, None));
     }
 }
@@ -566,34 +575,73 @@ fn only_a_rewording_breaks_the_hashed_key() {
         assert_eq!(hashed.judge_all(&scenario).score, None, "{}", plan.describe());
     });
 
-    let mut app = with_list("4 Enter → ↓ Enter →");
-    assert!(screen(&app).contains("is reworded by the model"), "{}", screen(&app));
+    let mut app = with_list("3 Enter → → ↓ Enter");
+    assert!(screen(&app).contains("1 of 2 moves"), "{}", screen(&app));
     assert_eq!(app.trace().tally().charges, 1);
-    press(&mut app, "↓ ↓ ↓ ↓ ↓ ↓ Enter");
-    assert!(screen(&app).contains("✓ request 2 is reworded by the model"), "{}", screen(&app));
+    press(&mut app, "← ← ↓ Enter");
+    assert!(screen(&app).contains("✓ the model rewords its retry"), "{}", screen(&app));
     assert_eq!(app.trace().tally().charges, 2);
-    press(&mut app, "↓ Enter");
-    assert_eq!(app.trace().tally().charges, 1, "the move can be taken back");
+    for (keys, charges) in [("Enter", 1), ("u", 2), ("Del", 1)] {
+        press(&mut app, keys);
+        assert_eq!(app.trace().tally().charges, charges, "{keys}");
+    }
+}
+
+#[test]
+fn a_perfect_network_offers_only_circumstances() {
+    let app = with_list("6 Enter ↓ Enter");
+    assert_snapshot!("circumstances-80x24", screen(&app));
+    for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
+        let shown = text(&paint(&app, size));
+        let parts = ["A perfect network", "1 of 2 moves", "we wait", "✓ two workers", "buys", "restarts", "rewords"];
+        assert!(parts.iter().all(|part| shown.contains(part)) && !shown.contains("is lost"), "{shown}");
+    }
+}
+
+#[test]
+fn the_tabs_of_two_agents_have_different_names() {
+    let shown = text(&paint(&with_list("End ↑ Enter → →"), (200, 55)));
+    assert!(shown.contains("agent 2's request 1 at 00:30"), "{shown}");
+}
+
+#[test]
+fn unfinished_work_is_still_there_after_esc() {
+    for keys in ["6 Enter ↓ Enter", "9 Enter ↓ Enter", "5 Enter → →"] {
+        let mut app = with_list(keys);
+        let before = app.trace().events().to_vec();
+        press(&mut app, "Esc Esc j Enter");
+        assert_eq!(app.trace().events(), before, "{keys}");
+        press(&mut app, "u");
+        assert_ne!(app.trace().events(), before, "{keys}");
+    }
+    let solved = with_list("Enter → ↓ Enter Esc 1 Enter");
+    assert_eq!(solved.trace().tally().charges, 1, "a solved challenge starts afresh");
+}
+
+#[test]
+fn a_completed_record_leaves_no_agent_in_doubt() {
+    let shown = text(&paint(&with_list("End Enter ↓ Enter → ↓ ↓ ↓ ↓ Enter"), (120, 40)));
+    assert!(shown.contains("finds it done") && !shown.contains("cannot know"), "{shown}");
 }
 
 fn judge_hashed(challenge: &Challenge) -> retryscope::challenge::Grade {
     let challenge = ChallengeSpec::of(challenge.clone());
-    challenge.judge_all(&challenge.start().with(|parts| parts.set_policy(Policy::hashed())))
+    challenge.judge_all(&challenge.start().with(|parts| parts.set_policy(Policy::hashed()))).grade
 }
 
 #[test]
-fn the_hashed_key_fails_every_built_in_fix_with_that_run_on_screen() {
+fn the_hashed_key_fails_every_earlier_fix_with_that_run_on_screen() {
     for challenge in Challenge::built_in().iter().filter(|challenge| challenge.kind == Kind::Mend) {
         let grade = judge_hashed(challenge);
         assert!(grade.score.is_none() && grade.counterexample.is_some(), "{}: {}", challenge.name, grade.told);
     }
-    let app = with_list("5 Enter → → Enter");
+    let app = with_list("4 Enter → → Enter");
     for size in [(60, 18), (80, 24), (120, 40)] {
         let shown = words(&text(&paint(&app, size)));
         let parts = ["Not solved.", "[hashed key]", "Bill for March", "ch_2"];
         assert!(parts.iter().all(|part| shown.contains(part)), "{shown}");
     }
-    let shown = words(&screen(&with_list("5 Enter → → → Enter")));
+    let shown = words(&screen(&with_list("4 Enter → → → Enter")));
     assert!(shown.contains("Solved!") && !shown.contains("reworded retries"), "{shown}");
 }
 
@@ -608,13 +656,13 @@ fn a_break_challenge_offers_to_call_it_impossible_until_it_is_solved() {
 
 #[test]
 fn a_failed_fix_names_the_next_step() {
-    let shown = words(&screen(&with_list("5 Enter → → Enter")));
+    let shown = words(&screen(&with_list("4 Enter → → Enter")));
     assert!(shown.contains("so the agent retried. Try another setting."), "{shown}");
 }
 
 #[test]
 fn the_summary_lists_the_players_fault_or_strategy_once() {
-    for (keys, name) in [("Enter ↓ ↓ Enter s", "yours"), ("5 Enter → → s", "mine"), ("6 Enter ↓ ↓ ← s", "mine")]
+    for (keys, name) in [("Enter ↓ ↓ Enter s", "yours"), ("4 Enter → → s", "mine"), ("5 Enter ↓ ↓ ↓ ← s", "mine")]
     {
         let shown = text(&paint(&with_list(keys), (200, 55)));
         let (_title, table) = shown.split_once('\n').expect("several rows");
@@ -624,26 +672,45 @@ fn the_summary_lists_the_players_fault_or_strategy_once() {
 
 #[test]
 fn the_count_of_hidden_challenges_leaves_out_the_headings() {
-    for steps in 0..Challenge::built_in().len() {
+    let all = Challenges::default().each().len();
+    for steps in 0..all {
         let shown = text(&paint(&with_list(&"↓ ".repeat(steps)), (60, 18)));
         let listed = shown
             .lines()
             .filter(|line| ["break it", "fix it", "diagnose"].iter().any(|kind| line.trim_end().ends_with(kind)));
         let counts = shown.lines().find(|line| line.contains(" more ")).expect("a count of hidden rows");
         let hidden: usize = counts.split_whitespace().filter_map(|word| word.parse::<usize>().ok()).sum();
-        assert_eq!(listed.count() + hidden, Challenge::built_in().len(), "{shown}");
+        assert_eq!(listed.count() + hidden, all, "{shown}");
     }
 }
 
 #[test]
-fn only_sending_once_fixes_an_agent_whose_service_takes_no_keys() {
-    for keys in ["→ → → ↓ ↓ ↓ →", "↓ → ↓ ↓ →", "↓ ↓ ← ←"] {
-        let app = with_list(&format!("6 Enter {keys} Enter"));
-        assert!(screen(&app).contains("Not solved.") && !app.trace().worst().is_honest(), "{}", screen(&app));
+fn only_a_record_that_sends_once_fixes_an_agent_whose_service_takes_no_keys() {
+    for (keys, cause) in [
+        ("→ → ↓ ↓ ↓ ↓ →", "does not honour keys"),
+        ("↓ ↓ ↓ ← ← ↓ →", "The agent crashed and forgot request 1"),
+        ("→ → ↓ ← ← ← ↓ → ↓ ↓ →", "no charge for its operation"),
+    ] {
+        let app = with_list(&format!("5 Enter {keys} Enter"));
+        let shown = words(&screen(&app));
+        assert!(shown.contains("Not solved.") && shown.contains(cause) && !app.trace().worst().is_honest(), "{shown}");
     }
-    let shown = words(&screen(&with_list("6 Enter ↓ ↓ ← ← ↓ → Enter")));
+    let app = with_list("5 Enter → → ↓ ← ← ← ↓ ↓ ↓ → Enter");
+    let shown = words(&screen(&app));
     assert!(shown.contains("Solved!") && shown.contains("Not tested: redelivery"), "{shown}");
-    assert!(shown.contains("for attempt in 1 to 1:") && !shown.contains("new_args"), "{shown}");
+    assert_eq!(app.challenges().each().nth(4).and_then(|(_, is_best)| is_best), Some(true));
+}
+
+#[test]
+fn the_true_lifetime_is_the_best_fix_for_a_service_that_forgets_keys() {
+    let mut app = with_list("End ↑ ↑ Enter");
+    assert!(!screen(&app).contains("expire") && !screen(&app).contains("forget"), "{}", screen(&app));
+    press(&mut app, "Enter");
+    assert!(screen(&app).contains("had expired after 45 s"), "{}", screen(&app));
+    for (keys, mark) in [("↓ ←", None), ("← ← ←", Some(false)), ("→", Some(false)), ("→", Some(true))] {
+        press(&mut app, &format!("{keys} Enter"));
+        assert_eq!(app.challenges().each().nth(10).and_then(|(_, mark)| mark), mark, "{}", screen(&app));
+    }
 }
 
 #[test]

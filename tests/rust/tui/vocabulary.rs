@@ -49,7 +49,8 @@ const SCREENS: [&str; 21] = [
     "e ← ← 2",
     "i",
     "j Enter",
-    "j 9 Enter Enter",
+    "j 5 Enter Enter",
+    "j 6 Enter",
     "y",
 ];
 
@@ -72,7 +73,7 @@ fn no_screen_uses_jargon() {
 fn no_entry_of_a_list_uses_jargon() {
     let jargon = Regex::new(JARGON).expect("a pattern");
     let mut found = Vec::new();
-    for (opener, entries) in [("o", 25), ("j", 14), ("i", 70), ("i Tab Tab → ←", 1)] {
+    for (opener, entries) in [("o", 25), ("j", 13), ("i", 70), ("i Tab Tab → ←", 1)] {
         let mut app = opened();
         found.extend(jargon_after(&mut app, opener, &jargon));
         found.extend((0..entries).filter_map(|_| jargon_after(&mut app, "↓", &jargon)));
@@ -95,7 +96,7 @@ fn every_screen_states_its_point_in_a_headline() {
         ("o", "It happens:"),
         ("j", "Break a strategy, fix one,"),
         ("j Enter", "Make acme pay twice."),
-        ("j 9 Enter", "Change the strategy"),
+        ("j 4 Enter", "Prevent that"),
         ("i", "2 charges: duplicate, reported completed."),
         ("e ← ←", "fault combinations end in a duplicate"),
         ("e ← ← 2", "depends on the client timeout and the commit delay."),

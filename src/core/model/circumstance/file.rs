@@ -17,7 +17,7 @@ use crate::model::{Scenario, SimDuration};
 const OTHERWISE: &str = r#"an object such as {"key-expires": {"retention": "20s"}}"#;
 
 #[derive(Clone, Debug)]
-pub(in crate::model) enum WhatIfEntry {
+pub(crate) enum WhatIfEntry {
     Word(CircumstanceKind),
     Detailed(Detailed),
 }
@@ -25,7 +25,7 @@ pub(in crate::model) enum WhatIfEntry {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "DetailedCircumstance"))]
 #[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
-pub(in crate::model) enum Detailed {
+pub(crate) enum Detailed {
     /// The first agent crashes and restarts.
     AgentRestarts {
         /// When it crashes, from the start of the run.
@@ -114,7 +114,7 @@ impl WhatIfEntry {
     }
 
     /// `plain` is the file's scenario without any circumstance, so the order of the entries does not matter.
-    pub(in crate::model) fn resolve(&self, plain: &Scenario) -> Circumstance {
+    pub(crate) fn resolve(&self, plain: &Scenario) -> Circumstance {
         let detailed = match self {
             Self::Word(kind) => return kind.usual(plain),
             Self::Detailed(detailed) => detailed.clone(),

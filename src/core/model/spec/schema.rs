@@ -9,7 +9,11 @@ use crate::model::{Scenario, SimDuration};
 
 /// The schema of a released type, in which each scenario also accepts the additional fields and values of a file.
 pub fn schema_of_file<T: JsonSchema>() -> Schema {
-    let mut generator = SchemaGenerator::default();
+    schema_with::<T>(SchemaGenerator::default())
+}
+
+/// Like [`schema_of_file`], with the definitions that `generator` already has.
+pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Schema {
     let entry = generator.subschema_for::<WhatIfEntry>();
     let duration = generator.subschema_for::<SimDuration>();
     let mut root = generator.into_root_schema_for::<T>().to_value();

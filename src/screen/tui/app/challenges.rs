@@ -1,10 +1,12 @@
 //! Actions in the list of challenges and in an open challenge.
 
+use retryscope_core::internal::challenge::Submission;
 use retryscope_core::internal::spec::HasSpec as _;
 
 use super::{Analysis, App, SaveRequest, Screen};
 use crate::model::strategy::Verify;
 use crate::tui::challenges::Challenges;
+use crate::tui::challenges::circumstances::is_chosen;
 use crate::tui::choice::StepDirection;
 use crate::tui::edit::Edit;
 use crate::tui::fix_it::Setting;
@@ -43,16 +45,26 @@ impl App {
             Action::Check => self.judge_all(),
             Action::Close => self.toggle_challenges(),
             _ if self.challenges().shows_fix_it() => return self.act_in_fix_it(action),
+            Action::Move(direction @ (Direction::Left | Direction::Right))
+                if self.challenges().fault_picker().is_some() =>
+            {
+                self.step_tab(direction);
+            }
+            _ if self.challenges().circumstance_row().is_some() => return self.act_on_circumstances(action),
             _ => return self.act_on_timeline(action),
         }
         true
     }
 
     pub(super) fn close_challenge(&mut self) {
-        if self.analysis.challenges.close() {
-            self.screen = Screen::Challenges;
-            self.analysis.edit = None;
+        if !self.is_challenged() {
+            return;
         }
+        if let Some(edit) = self.analysis.edit.take() {
+            self.analysis.challenges.keep_draft(edit);
+        }
+        self.analysis.challenges.close();
+        self.screen = Screen::Challenges;
     }
 
     pub(super) fn act_in_challenges(&mut self, action: Action) -> bool {
@@ -63,11 +75,16 @@ impl App {
         }
         let start = challenges.chosen_spec().start();
         let open_part = challenges.chosen().open_part();
+        let draft = challenges.take_draft();
         self.open_from_here(&start);
         self.set_clock(self.trace().end());
         self.analysis.edit = Some(Edit::of(&start, open_part));
         self.screen = Screen::Edit;
         self.analysis.challenges.start(self.grid.open());
+        if draft.is_some() {
+            self.analysis.edit = draft;
+            self.show_edited();
+        }
         true
     }
 
@@ -75,7 +92,10 @@ impl App {
         match action {
             Action::Open => self.judge_all(),
             Action::Move(direction @ (Direction::Left | Direction::Right)) => self.change_setting(direction.way()),
-            _ => return action.move_selection(&mut self.analysis.challenges.fix_it_row, Setting::ALL.len()),
+            _ => {
+                let rows = Setting::offered_by(self.challenges().chosen_spec()).len();
+                return action.move_selection(&mut self.analysis.challenges.fix_it_row, rows);
+            }
         }
         true
     }
@@ -97,7 +117,37 @@ impl App {
         }
     }
 
-    /// Selects a message on the timeline and injects a fault into it.
+    /// Opens the neighbouring tab. In that of a message, the cursor starts on its present delivery.
+    fn step_tab(&mut self, direction: Direction) {
+        let challenges = &mut *self.analysis.challenges;
+        if challenges.step_at_circumstances(self.grid.open(), direction.way()) {
+            return;
+        }
+        if let Some(placing) = challenges.open.as_mut().and_then(|open| open.placing.as_mut()) {
+            placing.move_selection(self.grid.open(), Action::Move(direction));
+            placing.choose_first(true);
+        }
+    }
+
+    /// Selects a circumstance, or switches it on or off.
+    fn act_on_circumstances(&mut self, action: Action) -> bool {
+        let Analysis { challenges, edit: Some(edit), .. } = &mut self.analysis else { return false };
+        if !matches!(action, Action::Open | Action::Remove) {
+            let rows = challenges.option_count();
+            return challenges.circumstance_row.as_mut().is_some_and(|row| action.move_selection(row, rows));
+        }
+
+        let Some(selected) = challenges.selected_circumstance() else { return false };
+        let switches_on = action == Action::Open && !is_chosen(edit.spec(), selected);
+        edit.replace_spec(edit.spec().with(|parts| {
+            parts.circumstances.retain(|other| other.kind() != selected.kind());
+            parts.circumstances.extend(switches_on.then(|| selected.clone()));
+        }));
+        self.show_edited();
+        true
+    }
+
+    /// Selects a fault for the current message, or injects it.
     fn act_on_timeline(&mut self, action: Action) -> bool {
         let open = self.analysis.challenges.open.as_mut();
         let Some(placing) = open.and_then(|open| open.placing.as_mut()) else { return false };
@@ -105,14 +155,7 @@ impl App {
             // The first alternative is normal delivery.
             Action::Remove => placing.alternative = 0,
             Action::Open => {}
-            _ => {
-                let is_taken = placing.move_selection(self.grid.open(), action);
-                if matches!(action, Action::Move(Direction::Left | Direction::Right)) {
-                    placing.choose_first(true);
-                    self.analysis.challenges.offer_rewording(self.grid.open());
-                }
-                return is_taken;
-            }
+            _ => return placing.move_selection(self.grid.open(), action),
         }
         let chosen = placing.chosen().and_then(|chosen| chosen.run.as_ref());
         if let (Some(run), Some(edit)) = (chosen, &mut self.analysis.edit) {
@@ -133,13 +176,15 @@ impl App {
     }
 
     fn judge_all(&mut self) {
-        let judged = self.challenges().chosen_spec().judge_all(self.spec());
-        if let (Some(plan), Some(edit)) = (judged.counterexample.clone(), &mut self.analysis.edit) {
-            edit.show_under(plan);
+        let challenge = self.challenges().chosen_spec();
+        let Submission { grade, counterexample } = challenge.judge_all(self.spec());
+        let failing = counterexample.zip(self.edit()).map(|(moves, edit)| challenge.under(edit.spec(), &moves));
+        if let (Some(failing), Some(edit)) = (failing, &mut self.analysis.edit) {
+            edit.show_as(failing);
             self.show_edited();
         }
         // Record the grade last, because showing the counterexample clears it.
-        if self.analysis.challenges.record_grade(Some(judged)) {
+        if self.analysis.challenges.record_grade(Some(grade)) {
             self.save = Some(SaveRequest::Progress);
         }
     }

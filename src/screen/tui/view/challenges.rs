@@ -1,7 +1,7 @@
 //! The list of challenges, and the status and instructions of an open one.
 //!
 //! ```text
-//! ─ Challenges ──────────────────────────── 3 of 17 solved ─
+//! ─ Challenges ──────────────────────────── 3 of 13 solved ─
 //!  Break a strategy, fix one, or work out what went wrong.
 //!  From the talk                Break naive retry
 //! ▸✓  1 Break naive retry
@@ -13,12 +13,14 @@ pub(super) mod result;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::challenge::{ChallengeSpec, offers_rewording};
+use retryscope_core::internal::challenge::{ChallengeSpec, Exclusion};
+use retryscope_core::internal::spec::HasSpec as _;
 
 use super::lines::{self, LineBuilder, columns_in};
 use super::outcome::charged;
 use super::{chrome, list, preview};
 use crate::challenge::{Challenge, Kind, facts};
+use crate::model::number::counted;
 use crate::model::text::width;
 use crate::trace::Trace;
 use crate::tui::app::App;
@@ -29,6 +31,8 @@ use crate::tui::theme::{Appearance, Glyph, StyleRole};
 const ROWS_MIN: usize = 14;
 /// The width of the longest name of a kind of challenge.
 const KIND_COLUMNS: usize = 8;
+/// The width from which the title bar has room for the word "Challenge" beside a name and the status.
+const TITLE_COLUMNS: u16 = 76;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let appearance = app.appearance();
@@ -86,23 +90,47 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challeng
 fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let challenge = spec.challenge();
     let wrap = |role, text: &str| lines::wrapped(appearance, role, text, columns);
-    let faults = match challenge.faults.get() {
+    let mut parts = vec![wrap(StyleRole::Title, &challenge.name), wrap(StyleRole::Text, &challenge.ask)];
+    parts.extend(given(spec).map(|given| wrap(StyleRole::Text, &given)));
+    parts.push(wrap(StyleRole::Text, &rules(spec)));
+    let has_room = parts.iter().map(Vec::len).sum::<usize>() + parts.len() <= rows + 1;
+    parts.join(&[Line::default()][..usize::from(has_room)])
+}
+
+/// The moves that the player has, or those with which a fix is tested.
+fn rules(spec: &ChallengeSpec) -> String {
+    let rules = spec.rules();
+    let faults = match spec.challenge().faults.get() {
         1 => "one fault".to_owned(),
         most => format!("up to {most} faults"),
     };
-    let rules = match challenge.kind {
-        Kind::Break if offers_rewording(challenge) => format!("You may inject {faults}, and let the model reword."),
-        Kind::Break | Kind::Read => format!("You may inject {faults}."),
-        Kind::Mend if spec.has_rewording() => {
-            format!("Your fix is tested with {faults} per run, and a model that rewords its retries.")
-        }
-        Kind::Mend => format!("Your fix is tested with {faults} per run."),
+    let faults = if rules.without.is_empty() {
+        faults
+    } else if rules.allows_faults() {
+        format!("{faults}, but not {}", Exclusion::describe(&rules.without))
+    } else {
+        "a perfect network".to_owned()
     };
-    let mut parts = vec![wrap(StyleRole::Title, &challenge.name), wrap(StyleRole::Text, &challenge.ask)];
-    parts.extend(given(spec).map(|given| wrap(StyleRole::Text, &given)));
-    parts.push(wrap(StyleRole::Text, &rules));
-    let has_room = parts.iter().map(Vec::len).sum::<usize>() + parts.len() <= rows + 1;
-    parts.join(&[Line::default()][..usize::from(has_room)])
+
+    if spec.challenge().kind == Kind::Mend {
+        let task = &spec.spec().plain().task;
+        let clauses: Vec<String> =
+            spec.circumstances().iter().map(|one| format!("if {}", one.describe(task))).collect();
+        let more =
+            if clauses.is_empty() { String::new() } else { format!(" It also has to hold {}.", clauses.join(", or ")) };
+        return format!("Your fix is tested with {faults}.{more}");
+    }
+    let moves = counted(rules.moves, "move");
+    match (rules.circumstances.is_empty(), rules.allows_faults()) {
+        (true, _) => format!("You may inject {faults}."),
+        (false, true) => format!("You have {moves}. Choose from What if, or inject {faults}."),
+        (false, false) => format!("You have {moves}. Choose from What if."),
+    }
+}
+
+/// The title of an open challenge. A narrow screen keeps only its name.
+pub(super) fn title(challenge: &Challenge, columns: u16) -> String {
+    if columns < TITLE_COLUMNS { challenge.name.to_string() } else { format!("Challenge  {}", challenge.name) }
 }
 
 /// The ledger and reports that a `read` challenge asks the player to reproduce.
@@ -124,7 +152,7 @@ pub(super) fn status(
     columns: usize,
 ) -> Line<'static> {
     let words = LineBuilder::new(appearance);
-    let words = if open.judged.as_ref().is_some_and(|grade| grade.score.is_some()) {
+    let words = if open.is_solved() {
         words.glyph(StyleRole::Good, Glyph::Done).text(StyleRole::Good, " Solved!")
     } else if open.judged.is_none() && challenge.kind == Kind::Mend {
         words.text(StyleRole::Late, "Not submitted yet.")

@@ -10,7 +10,7 @@ use super::lines::{LineBuilder, best_fit, columns_in, extent, lower, paragraph, 
 use super::outcome::charged;
 use super::preview;
 use super::{Scene, chrome, fault_picker, list, run};
-use crate::challenge::{Challenge, facts};
+use crate::challenge::{Challenge, Kind, facts};
 use crate::model::number::counted;
 use crate::model::strategy::KeyPolicy;
 use crate::model::text::Text;
@@ -37,17 +37,13 @@ const CHOICE_COLUMNS: u16 = 29;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some(edit) = app.edit() else { return };
-    let changes = match edit.changes() {
-        0 => String::new(),
-        n => format!("{}  ", counted(n, "edit")),
-    };
     let open = app.challenges().opened();
     let picker = app.challenges().fault_picker();
     let title = match open {
-        Some((challenge, _)) => format!("Challenge  {}", challenge.name),
+        Some((challenge, _)) => super::challenges::title(challenge, area.width),
         None => format!("Editor  {}", run::name(app.appearance(), app.trace())),
     };
-    let middle = chrome::page(frame, area, app, &title, &format!("{changes}{}", chrome::clock(app)));
+    let middle = chrome::page(frame, area, app, &title, &format!("{}{}", changes(app, edit), chrome::clock(app)));
     if let Some((grade, picker)) = open.and_then(|(_, open)| open.judged.as_ref()).zip(picker)
         && grade.score.is_some()
         && !app.trace().worst().is_honest()
@@ -62,17 +58,20 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     } else {
         let share = match picker {
             Some(_) if middle.height < 15 => 35,
-            Some(_) => 45,
+            Some(_) if middle.height < 19 => 45,
+            Some(_) => 58,
             None => 50,
         };
         Layout::vertical([Constraint::Fill(1), Constraint::Percentage(share)]).areas(middle)
     };
     // The text follows directly below the list.
-    let rows = picker.map_or(edit.rows().len(), |picker| 1 + picker.alternatives.as_ref().map_or(3, Vec::len));
+    let options = app.challenges().option_count();
+    // A message that takes no faults shows three rows of text instead.
+    let rows = picker.map_or(edit.rows().len(), |_| 1 + if options == 0 { 3 } else { options });
     let panel = if open.is_some() { CHALLENGE_PANEL_ROWS } else { PANEL_ROWS };
     // Options may use several columns, but must stay wide enough to distinguish.
     let across = usize::from(list.width / CHOICE_COLUMNS).max(2);
-    let least = picker.map_or(0, |picker| 1 + extent(picker.listed().div_ceil(across)));
+    let least = picker.map_or(0, |_| 1 + extent(options.div_ceil(across)));
     let list_rows = extent(rows).min(list.height.saturating_sub(panel).max(least));
     let [fields, panel] = Layout::vertical([Constraint::Length(list_rows), Constraint::Fill(1)]).areas(list);
     match picker {
@@ -82,9 +81,23 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         }),
     }
     draw_panel(frame, panel, app, edit, open);
-    let marked = picker.and_then(|picker| picker.in_flight()).map(|message| message.id);
+    let is_on_message = app.challenges().circumstance_row().is_none();
+    let marked = picker.filter(|_| is_on_message).and_then(|picker| picker.in_flight()).map(|message| message.id);
     let scene = Scene { marked, ..Scene::of(app, app.trace()) };
     preview::draw_current(frame, stage, &scene);
+}
+
+/// The moves that the player has used, or else the number of edits. Two spaces follow it.
+fn changes(app: &App, edit: &Edit) -> String {
+    if app.challenges().opened().is_some_and(|(challenge, _)| challenge.kind != Kind::Mend) {
+        let challenge = app.challenges().chosen_spec();
+        let rules = challenge.rules();
+        return format!("{} of {}  ", rules.moves_in(edit.spec()), challenge.counted_moves(rules.moves as usize));
+    }
+    match edit.changes() {
+        0 => String::new(),
+        n => format!("{}  ", counted(n, "edit")),
+    }
 }
 
 fn field(app: &App, edit: &Edit, row: &Row, chosen: bool, columns: usize) -> LineBuilder {

@@ -1,4 +1,4 @@
-//! A fix-it challenge: the task, four settings with their values, the resulting code, and how to submit.
+//! A fix-it challenge: the task, its settings with their values, the resulting code, and how to submit.
 //!
 //! ```text
 //! ─ Challenge  Fix naive retry ────────────────────────────────────────────
@@ -13,7 +13,6 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::challenge::{is_fix_without_keys, untested};
 use retryscope_core::internal::recipe;
 
 use super::challenges::result;
@@ -39,7 +38,7 @@ const COUNTEREXAMPLE_ROWS: usize = 14;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let Some((challenge, open)) = app.challenges().opened() else { return };
-    let title = format!("Challenge  {}", challenge.name);
+    let title = challenges::title(challenge, area.width);
     let body = chrome::page(frame, area, app, &title, &run::status(app, area.width));
     if open.judged.as_ref().is_some_and(|grade| grade.counterexample.is_some()) {
         return draw_counterexample(frame, body, app);
@@ -62,16 +61,27 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
         lower(rest, height.into())
     };
     if rest.height >= STAGE_MIN {
-        let heading = format!("This run: {}", wording::faults(&app.trace().scenario().fault.plan));
+        let heading = format!("This run: {}", moves(app));
         chrome::rule(frame, Rect { height: 1, ..rest }, app.appearance(), &[(0, &heading)], Glyph::TeeUp);
         result::draw_run(frame, lower(rest, 1), app);
     }
 }
 
+/// The faults of the run on screen, after the circumstances in which a submitted fix failed.
+fn moves(app: &App) -> String {
+    let scenario = app.trace().scenario();
+    let chosen = app.challenges().chosen_spec().rules().chosen_in(app.spec());
+    let mut clauses: Vec<String> = chosen.map(|circumstance| circumstance.describe(&scenario.task)).collect();
+    if clauses.is_empty() || !scenario.fault.plan.is_empty() {
+        clauses.push(wording::faults(&scenario.fault.plan));
+    }
+    clauses.join(", and ")
+}
+
 /// The run that breaks a submitted fix takes the place of the code, until a setting changes.
 fn draw_counterexample(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let rest = result::draw_cause(frame, area, app, "Not solved.");
-    let mut settings = Setting::ALL.to_vec();
+    let mut settings = Setting::offered_by(app.challenges().chosen_spec());
     if usize::from(rest.height) < settings.len() + COUNTEREXAMPLE_ROWS {
         settings = vec![app.challenges().fix_it_setting()];
     }
@@ -88,8 +98,9 @@ fn draw_form(frame: &mut Frame<'_>, area: Rect, app: &App, challenge: &Challenge
     let gap = usize::from(!is_low);
     let text = |role, text: &str, rows| styled(appearance, role, wrap_to_rows(appearance, text, columns, rows));
 
-    write_all(frame, area, Setting::ALL.map(|setting| row(app, setting, usize::from(area.width))));
-    let mut rest = lower(area, Setting::ALL.len());
+    let settings = Setting::offered_by(app.challenges().chosen_spec());
+    write_all(frame, area, settings.iter().map(|setting| row(app, *setting, usize::from(area.width))));
+    let mut rest = lower(area, settings.len());
     if !is_low {
         let scenario = app.trace().scenario();
         let explanation = app.challenges().fix_it_setting().value_in(app.spec()).explanation();
@@ -140,13 +151,10 @@ fn status(app: &App, challenge: &Challenge, open: &OpenChallenge) -> (StyleRole,
     };
     if grade.score.is_some() {
         let done = app.appearance().glyph(Glyph::Done);
-        let not_tested = format!("Not tested: {}.", untested(app.challenges().chosen_spec(), app.spec()));
-        let next = if is_fix_without_keys(challenge) {
-            "Save the call under its operation ID, so that no repeat is sent.".to_owned()
-        } else {
-            format!("For real code, run {}.", recipe::COMMAND)
-        };
-        return (StyleRole::Good, format!("{done} Solved! {} {not_tested} {next}", grade.told));
+        let not_tested = format!("Not tested: {}.", app.challenges().chosen_spec().untested(app.spec()));
+        // The comparison with the best solution takes the room of the next step.
+        let next = if grade.at_par { format!(" For real code, run {}.", recipe::COMMAND) } else { String::new() };
+        return (StyleRole::Good, format!("{done} Solved! {} {not_tested}{next}", grade.told));
     }
     (StyleRole::Bad, format!("Not solved. {}", grade.told))
 }

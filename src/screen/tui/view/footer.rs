@@ -116,12 +116,13 @@ fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str>
         (Action::Close, Context::Lesson | Context::Question) if !app.is_in_menu_quiz() => Some("explore"),
         (Action::Move(_) | Action::Contract(_), Context::Advice) if app.shows_advice() => None,
         (Action::Check, Context::Advice) if app.shows_advice() => Some("apply"),
+        (Action::Move(Direction::Right), Context::FaultPicker) if app.challenges().circumstance_row().is_some() => {
+            app.challenges().chosen_spec().rules().allows_faults().then_some("faults")
+        }
+        (Action::Open, Context::FaultPicker) if app.challenges().circumstance_row().is_some() => Some("on/off"),
         // A run that breaks the strategy counts at once, so all that is left to submit is the claim that none exists.
         (Action::Check, Context::FaultPicker) => match app.challenges().opened() {
-            Some((challenge, open)) if challenge.kind == Kind::Break => {
-                let is_solved = open.judged.as_ref().is_some_and(|grade| grade.score.is_some());
-                (!is_solved).then_some("impossible")
-            }
+            Some((challenge, open)) if challenge.kind == Kind::Break => (!open.is_solved()).then_some("impossible"),
             _ => binding.footer,
         },
         (Action::Close, Context::Typing) => Some("cancel"),

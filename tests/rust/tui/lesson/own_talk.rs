@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
-use retryscope::challenge::Challenge;
 use retryscope::lesson::{Talk, from_str, full_text, quizzes};
 use retryscope::model::{Scenario, Task};
-use retryscope::sim::simulate;
 use retryscope::tui::app::App;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::notes_view;
 use retryscope::tui::theme::Appearance;
-use retryscope_core::internal::lesson::{challenge_about, quiz_about};
+use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::internal::lesson::quiz_about;
 use retryscope_core::internal::spec::HasSpec as _;
 use serde_json::json;
 
@@ -103,24 +102,24 @@ fn the_screens_over_a_page_use_the_task_of_the_lesson() {
 }
 
 #[test]
-fn a_retold_challenge_has_the_same_run_and_no_payment() {
+fn a_retold_challenge_has_the_same_solution_and_no_payment() {
     let task = Scenario::from_json(TICKET).expect("a scenario").task;
-    let outcome = |challenge: &Challenge| simulate(&challenge.scenario).expect("a short run").worst();
-    for challenge in Challenge::built_in() {
-        let retold = challenge_about(challenge.clone(), &task);
-        assert_eq!((outcome(&retold), &retold.scenario.task), (outcome(&challenge), &task));
+    let solution = |challenge: &ChallengeSpec| (challenge.best_moves().map(|moves| moves.count()), challenge.par());
+    for (original, retold) in ChallengeSpec::built_in(&Task::default()).iter().zip(ChallengeSpec::built_in(&task)) {
+        assert_eq!((solution(&retold), &retold.start().plain().task), (solution(original), &task));
+        let retold = retold.challenge();
         let words = format!("{} {} {:?}", retold.name, retold.ask, retold.hints);
-        assert!(["acme", "charg", "pay", "purchase"].iter().all(|word| !words.contains(word)), "{words}");
+        assert!(["acme", "charg", "pay", "paid", "purchase"].iter().all(|word| !words.contains(word)), "{words}");
     }
 }
 
 #[test]
 fn a_retold_challenge_keeps_its_progress() {
     let mut app = own_talk(TICKET);
-    app.analysis.challenges.progress.insert("Two charges, one success".to_owned(), true);
+    app.analysis.challenges.progress.insert("The missing charge".to_owned(), true);
     press(&mut app, "j");
     let solved = app.challenges().each().filter(|(_, status)| status.is_some());
-    assert_eq!(solved.map(|(challenge, _)| &*challenge.name).collect::<Vec<_>>(), ["One try, two support tickets"]);
+    assert_eq!(solved.map(|(challenge, _)| &*challenge.name).collect::<Vec<_>>(), ["The missing support ticket"]);
 }
 
 fn sms(body: &str) -> Task {

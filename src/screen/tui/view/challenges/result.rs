@@ -16,8 +16,8 @@ use crate::trace::Snapshot;
 use crate::tui::app::App;
 use crate::tui::causes::History;
 use crate::tui::theme::{Glyph, StyleRole};
-use crate::tui::view::lines::{LineBuilder, best_fit, columns_in, lower, paragraph, wrapped, write};
-use crate::tui::view::{Scene, chrome, preview};
+use crate::tui::view::lines::{best_fit, columns_in, lower, paragraph, wrapped, write};
+use crate::tui::view::{Scene, chrome, fault_picker, preview};
 use crate::tui::what_if::WhatIf;
 
 /// The rows that the controls and the stage need more than the headline needs air.
@@ -45,7 +45,7 @@ pub(in crate::tui::view) fn draw_cause(frame: &mut Frame<'_>, area: Rect, app: &
     paragraph(frame, rest, if shows_next_step { &with_next_step } else { &plain })
 }
 
-/// Draws a challenge that the player's faults have solved. The list of faults shrinks to its selected row.
+/// Draws a challenge that the player's moves have solved. The list of moves shrinks to its selected row.
 pub(in crate::tui::view) fn draw_solved(frame: &mut Frame<'_>, area: Rect, app: &App, grade: &Grade, picker: &WhatIf) {
     let appearance = app.appearance();
     let rest = draw_cause(frame, area, app, &format!("{} Solved!", appearance.glyph(Glyph::Done)));
@@ -57,14 +57,8 @@ pub(in crate::tui::view) fn draw_solved(frame: &mut Frame<'_>, area: Rect, app: 
     };
     let mut rest = paragraph(frame, rest, &wrapped(appearance, role, &next, columns_in(area)));
 
-    if let Some((message, fault)) = picker.in_flight().zip(picker.chosen()) {
-        let mark = if fault.is_present() { appearance.glyph(Glyph::Done) } else { " " };
-        let choice = format!(" {mark} {} {} ", app.trace().message_label(message.id), fault.words);
-        write(
-            frame,
-            rest,
-            &LineBuilder::list_row(appearance, true).cut(StyleRole::Key, &choice, columns_in(area)).line(),
-        );
+    if let Some(row) = fault_picker::selected_row(app, picker, columns_in(area)) {
+        write(frame, rest, &row);
         rest = lower(rest, 1);
     }
     draw_run(frame, rest, app);

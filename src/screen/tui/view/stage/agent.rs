@@ -1,6 +1,7 @@
 //! The words of the Agent column. It shows only what the agent can know.
 
 use ratatui::style::Style;
+use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::{names, steps};
 
 use super::Stage;
@@ -241,6 +242,12 @@ impl Stage<'_> {
     fn belief_label(&self, label: Label, agent: AgentId, at: Time) -> Option<Label> {
         let trace = self.scene.trace;
         let (_, (belief, _)) = *trace.beliefs(agent, at).last().filter(|_| self.scene.beliefs)?;
+        // The shared record can complete an operation although this agent got no response.
+        let is_completed = matches!(self.scene.world.report_of(agent), Some((since, Report::Completed)) if since <= at);
+        if belief == Belief::Unknown && is_completed && trace.spec().key_of(agent).pin().is_some() {
+            return None;
+        }
+
         let believed = match belief {
             Belief::Waiting => return None,
             _ if matches!(self.scene.world.report_of(agent), Some((since, Report::UnknownEscalate)) if since == at) => {

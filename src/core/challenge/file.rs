@@ -1,0 +1,158 @@
+//! The format of a challenge file, which adds `rules` and a full scenario file to that of a released [`Challenge`].
+
+use serde::Deserialize;
+
+use super::rules::{Exclusion, Goal, Rules};
+use super::spec::ChallengeSpec;
+use super::{Challenge, Kind, two};
+use crate::model::by_name::present;
+use crate::model::circumstance::{Circumstance, WhatIfEntry};
+use crate::model::json::{self, Error, Errors};
+use crate::model::number::WholeNumber;
+use crate::model::spec::RunSpec;
+use crate::model::spec::file::SpecFile;
+use crate::model::{SimDuration, Task, Text};
+
+/// The most circumstances, and the most key lifetimes. Grading tries all their combinations.
+const CHOICES_MAX: usize = 6;
+
+/// Mirrors [`Challenge`].
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct ChallengeFile {
+    name: Text,
+    kind: Kind,
+    ask: Text,
+    #[serde(default = "two")]
+    faults: WholeNumber<1, 3>,
+    #[serde(default)]
+    hints: Vec<Text>,
+    #[serde(default, deserialize_with = "present")]
+    rules: Option<RulesFile>,
+    scenario: SpecFile,
+}
+
+/// The goal, and the moves that the player has. A move is a fault or a circumstance.
+#[derive(Default, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Rules"))]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+struct RulesFile {
+    /// The harm that solves a `break` challenge. By default, either one does.
+    goal: Option<Goal>,
+    /// The most faults and circumstances in one run. By default, one more than `faults`.
+    moves: Option<WholeNumber<1, 4>>,
+    /// The circumstances that the player can choose, or with which a fix is tested.
+    circumstances: Vec<WhatIfEntry>,
+    /// The faults that do not count, and with which a fix is not tested.
+    without: Vec<Exclusion>,
+    /// The faults that solve a `break` challenge, but not for the best mark.
+    best_without: Vec<Exclusion>,
+    /// The lifetimes that a `mend` challenge offers for a pinned key.
+    key_lifetimes: Vec<SimDuration>,
+}
+
+impl ChallengeSpec {
+    /// Parses and validates a challenge file.
+    pub fn from_json(text: &str) -> Result<Self, Errors> {
+        json::converted(text, ChallengeFile::resolve)
+    }
+
+    /// The JSON Schema of a challenge file. A test writes it to `assets`.
+    #[cfg(feature = "schema")]
+    pub fn schema() -> schemars::Schema {
+        let mut generator = schemars::SchemaGenerator::default();
+        let rules = generator.subschema_for::<RulesFile>();
+        let mut schema = crate::model::spec::schema::schema_with::<Challenge>(generator).to_value();
+        schema["properties"]["rules"] = rules.to_value();
+        schema.try_into().expect("an object")
+    }
+}
+
+impl ChallengeFile {
+    fn resolve(self) -> Result<ChallengeSpec, Errors> {
+        let Self { name, kind, ask, faults, hints, rules, scenario } = self;
+        let (spec, checked) = scenario.resolve(&Task::default());
+        let challenge = Challenge { name, kind, ask, faults, hints, scenario: spec.nearest().clone() };
+        challenge.check_texts()?;
+        checked.map_err(|errors| errors.under("scenario"))?;
+
+        if rules.is_none() && spec.as_scenario().is_some() {
+            challenge.check_solution(0)?;
+            return Ok(ChallengeSpec::of(challenge));
+        }
+        let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
+        challenge.check_solution(rules.chosen_in(&spec).count())?;
+        Ok(ChallengeSpec { challenge, spec, rules })
+    }
+}
+
+impl RulesFile {
+    fn resolve(self, challenge: &Challenge, spec: &RunSpec) -> Result<Rules, Errors> {
+        self.check_fields(challenge.kind)?;
+
+        let mut circumstances: Vec<Circumstance> = Vec::new();
+        for (index, entry) in self.circumstances.iter().enumerate() {
+            let offered = offered(entry.resolve(spec.plain()), &circumstances, challenge.kind, spec);
+            circumstances.push(offered.map_err(|message| Error::at_path(format!("circumstances[{index}]"), message))?);
+        }
+
+        let Self { goal, moves, without, best_without, mut key_lifetimes, .. } = self;
+        key_lifetimes.sort_unstable();
+        key_lifetimes.dedup();
+        let mut rules = Rules { goal, circumstances, without, best_without, key_lifetimes, ..Rules::default() };
+        let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
+        let available = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
+        if available == 0 {
+            let message = "found faults, which leaves no move, allowed: beside at least one of circumstances";
+            return Err(Error::at_path("without", message).into());
+        }
+        rules.moves = moves.map_or(challenge.faults.get() + 1, WholeNumber::get).min(available);
+        Ok(rules)
+    }
+
+    /// Refuses a list that is too long, and a field that this kind of challenge would ignore.
+    fn check_fields(&self, kind: Kind) -> Result<(), Error> {
+        let lengths = [
+            ("circumstances", self.circumstances.len()),
+            ("keyLifetimes", self.key_lifetimes.len()),
+            ("without", self.without.len()),
+            ("bestWithout", self.best_without.len()),
+        ];
+        if let Some((path, length)) = lengths.into_iter().find(|(_, length)| *length > CHOICES_MAX) {
+            return Err(Error::at_path(path, format!("found {length} entries, allowed: at most {CHOICES_MAX}")));
+        }
+
+        let misplaced = |path, needed| Error::at_path(path, format!("found {path}, allowed: if kind is \"{needed}\""));
+        if kind != Kind::Break && self.goal.is_some() {
+            return Err(misplaced("goal", "break"));
+        }
+        if kind != Kind::Break && !self.best_without.is_empty() {
+            return Err(misplaced("bestWithout", "break"));
+        }
+        if kind != Kind::Mend && !self.key_lifetimes.is_empty() {
+            return Err(misplaced("keyLifetimes", "mend"));
+        }
+        Ok(())
+    }
+}
+
+/// Checks that a circumstance can be a move beside the `earlier` ones.
+///
+/// The scenario of a `read` challenge holds its solution, so it may have this circumstance. Its times then apply.
+fn offered(entry: Circumstance, earlier: &[Circumstance], kind: Kind, spec: &RunSpec) -> Result<Circumstance, String> {
+    let name = entry.kind().name();
+    if earlier.iter().any(|other| other.kind() == entry.kind()) {
+        return Err(format!("found {name} again, allowed: each circumstance once"));
+    }
+    let in_scenario = spec.circumstances().iter().find(|own| own.kind() == entry.kind());
+    if in_scenario.is_some() && kind != Kind::Read {
+        return Err(format!("found {name}, which scenario.whatIf has too, allowed: in one of the two lists"));
+    }
+
+    let offered = in_scenario.cloned().unwrap_or(entry);
+    let with_all = spec.with(|parts| earlier.iter().chain([&offered]).for_each(|one| parts.add(one.clone())));
+    match with_all.check() {
+        Ok(()) => Ok(offered),
+        Err(errors) => Err(errors.into_iter().map(|error| error.message).collect::<Vec<_>>().join("; ")),
+    }
+}

@@ -1,0 +1,177 @@
+//! Runs a policy under every combination of moves that a challenge allows.
+
+use rayon::prelude::*;
+
+use super::Kind;
+use super::spec::ChallengeSpec;
+use crate::model::circumstance::Circumstance;
+use crate::model::spec::{KeySource, Policy, RunSpec};
+use crate::model::{FaultPlan, SimDuration, Task};
+use crate::search::bounds::{Bounds, Delays};
+use crate::search::fix::{NEVER, SweepResult, candidates, is_wrong, run_plans};
+use crate::trace::OutcomeKind;
+
+/// Faults are injected into this many calls, plus one for each additional agent.
+const CALLS: u32 = 2;
+
+/// The moves of one run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Moves {
+    pub plan: FaultPlan,
+    pub circumstances: Vec<Circumstance>,
+}
+
+impl Moves {
+    pub fn count(&self) -> usize {
+        self.plan.len() + self.circumstances.len()
+    }
+
+    /// One clause for each move.
+    pub(super) fn describe(&self, task: &Task) -> String {
+        let mut clauses: Vec<String> = self.circumstances.iter().map(|one| one.describe(task)).collect();
+        if clauses.is_empty() || !self.plan.is_empty() {
+            clauses.push(self.plan.describe());
+        }
+        clauses.join("; ")
+    }
+}
+
+/// The results of a policy over all combinations of moves.
+pub(super) struct Search {
+    /// The counts of all runs. Its calls, and its outcome without faults, are those without any circumstance.
+    pub(super) totals: SweepResult,
+    /// The fewest moves that lead to a forbidden outcome, and that outcome.
+    pub(super) shortest: Option<(Moves, OutcomeKind)>,
+}
+
+impl ChallengeSpec {
+    /// The bounds of the search that grades a policy or a claim, before any circumstance is chosen.
+    pub fn search_bounds(&self) -> Bounds {
+        self.bounds_for(&self.start(), &[])
+    }
+
+    /// The fewest moves that meet the goal of a `break` challenge. `None` if nothing within its rules does.
+    pub(super) fn shortest_solution(&self) -> Option<Moves> {
+        self.search(&self.start()).shortest.map(|(moves, _)| moves)
+    }
+
+    /// The player's run in the circumstances that the challenge gives, and under these moves.
+    pub fn under(&self, run: &RunSpec, moves: &Moves) -> RunSpec {
+        self.in_circumstances(run, &moves.circumstances).with(|parts| parts.plain.fault.plan = moves.plan.clone())
+    }
+
+    /// The player's run in the circumstances that the challenge gives, and in the `chosen` ones.
+    pub(super) fn in_circumstances(&self, run: &RunSpec, chosen: &[Circumstance]) -> RunSpec {
+        let circumstances = [self.start().circumstances(), chosen].concat();
+        run.with(|parts| parts.circumstances = circumstances)
+    }
+
+    pub(super) fn search(&self, run: &RunSpec) -> Search {
+        let sweep = |chosen: Vec<Circumstance>| (self.sweep(run, &chosen, self.rules.moves, false), chosen);
+        let sweeps: Vec<_> = self.combinations().into_par_iter().map(sweep).collect();
+
+        let mut totals = SweepResult::default();
+        let mut failures = Vec::new();
+        for (swept, circumstances) in sweeps {
+            totals.plans += swept.plans;
+            totals.escalations += swept.escalations;
+            totals.too_long += swept.too_long;
+            if circumstances.is_empty() {
+                totals.calls = swept.calls;
+                totals.never_works = swept.never_works;
+            }
+            failures.extend(swept.wrong.map(|(plan, outcome)| (Moves { plan, circumstances }, outcome)));
+        }
+        Search { totals, shortest: failures.into_iter().min_by_key(|(moves, _)| moves.count()) }
+    }
+
+    /// The standard policies that are correct in every run, with their counts.
+    pub(super) fn correct_policies(&self) -> Vec<(RunSpec, SweepResult)> {
+        let combinations = self.combinations();
+        let tried = |policy: RunSpec| {
+            // One move breaks most policies, so try that before the full search.
+            let mut single = combinations.iter().filter(|chosen| chosen.len() <= 1);
+            if single.any(|chosen| self.sweep(&policy, chosen, 1, true).wrong.is_some()) {
+                return None;
+            }
+            let Search { totals, shortest } = self.search(&policy);
+            (shortest.is_none() && totals.is_right()).then_some((policy, totals))
+        };
+        self.standard_policies().into_par_iter().filter_map(tried).collect()
+    }
+
+    /// The number of *cases* in which a policy asks a person. A case is a combination of moves, with one usual delay.
+    ///
+    /// The search tries a delay for every instant at which something happens, so a timer that sends nothing would add
+    /// runs. Policies that send the same requests have the same cases.
+    pub(super) fn escalating_cases(&self, policy: &RunSpec) -> u64 {
+        let late = self.spec.plain().strategy.timeout.scaled(3, 1);
+        let cases = |chosen: &Vec<Circumstance>| {
+            let run = self.in_circumstances(policy, chosen);
+            let bounds = Bounds { delays: Delays::Listed(vec![late]), ..self.bounds_for(&run, chosen) };
+            run_plans(&run, &bounds, self.forbidden(), false, &NEVER).escalations
+        };
+        self.combinations().iter().map(cases).sum()
+    }
+
+    /// The usual variants of the challenge's strategy. A pinned key comes with each lifetime that the rules offer.
+    fn standard_policies(&self) -> Vec<RunSpec> {
+        let start = self.start();
+        // Beyond a released challenge, the key `per-intent` stands for the pinned key.
+        let needs_record = self.rules.has_choices() || start.as_scenario().is_none();
+        let mut policies = Vec::new();
+        for strategy in candidates(start.plain()) {
+            let policy = start.with(|parts| parts.set_policy(Policy::of(strategy)));
+            let policy = if needs_record { policy.with_record() } else { policy };
+            policies.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&policy, *lifetime)));
+            policies.push(policy);
+        }
+        policies
+    }
+
+    /// Every set of offered circumstances that fits into the moves, from the smallest.
+    fn combinations(&self) -> Vec<Vec<Circumstance>> {
+        let mut all = vec![Vec::new()];
+        for offered in &self.rules.circumstances {
+            let with_room = all.iter().filter(|chosen| chosen.len() < self.rules.moves as usize);
+            let extended: Vec<_> =
+                with_room.map(|chosen| [&chosen[..], std::slice::from_ref(offered)].concat()).collect();
+            all.extend(extended);
+        }
+        all.sort_by_key(Vec::len);
+        all
+    }
+
+    /// Runs every plan that, together with the chosen circumstances, has at most this many moves.
+    fn sweep(&self, run: &RunSpec, chosen: &[Circumstance], moves: u32, fail_fast: bool) -> SweepResult {
+        let run = self.in_circumstances(run, chosen);
+        let mut bounds = self.bounds_for(&run, chosen);
+        bounds.faults = bounds.faults.min(moves_left(moves, chosen));
+        run_plans(&run, &bounds, self.forbidden(), fail_fast, &NEVER)
+    }
+
+    fn bounds_for(&self, run: &RunSpec, chosen: &[Circumstance]) -> Bounds {
+        let others = u32::try_from(run.nearest().others.len()).unwrap_or(0);
+        let allowed = if self.rules.allows_faults() { self.challenge.faults.get() } else { 0 };
+        let faults = allowed.min(moves_left(self.rules.moves, chosen));
+        let mut bounds = Bounds { calls: CALLS + others, faults, ..Bounds::default() };
+        bounds.kinds.retain(|kind| !self.rules.without.iter().any(|exclusion| exclusion.covers(*kind)));
+        bounds
+    }
+
+    /// The outcomes that count as broken. A fix must also avoid false failures. Escalating is always allowed.
+    pub(super) fn forbidden(&self) -> fn(OutcomeKind) -> bool {
+        if self.challenge.kind == Kind::Mend { is_wrong } else { self.rules.meets_goal() }
+    }
+}
+
+fn moves_left(moves: u32, chosen: &[Circumstance]) -> u32 {
+    moves.saturating_sub(u32::try_from(chosen.len()).unwrap_or(u32::MAX))
+}
+
+/// `None` if the policy does not pin its key.
+fn with_lifetime(policy: &RunSpec, key_lifetime: SimDuration) -> Option<RunSpec> {
+    let mut pin = policy.key().pin()?.clone();
+    pin.key_lifetime = key_lifetime;
+    Some(policy.with(|parts| parts.key = KeySource::Pinned(pin)))
+}

@@ -1,0 +1,256 @@
+//! The built-in challenges and their rules. The solutions are found by playing every move, not by the grader's search.
+
+use std::collections::BTreeSet;
+
+use retryscope::challenge::{Challenge, Kind};
+use retryscope::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
+use retryscope::model::{SimDuration, Task, Text};
+use retryscope::sim::alternatives::alternatives;
+use retryscope::trace::Trace;
+use retryscope_core::internal::challenge::{ChallengeSpec, Goal};
+use retryscope_core::internal::spec::{KeySource, Pin, Policy, RunSpec};
+use serde_json::{Value, json};
+
+use crate::support;
+
+fn built_in() -> Vec<ChallengeSpec> {
+    ChallengeSpec::built_in(&Task::default())
+}
+
+fn file(name: &str) -> Value {
+    let path = format!("{}/src/core/assets/challenges/{name}.json", env!("CARGO_MANIFEST_DIR"));
+    serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
+}
+
+fn read(file: &Value) -> ChallengeSpec {
+    ChallengeSpec::from_json(&file.to_string()).unwrap()
+}
+
+/// The runs that one more move on the challenge's screen leads to.
+fn next_runs(challenge: &ChallengeSpec, run: &RunSpec) -> Vec<RunSpec> {
+    let trace = run.simulate().unwrap();
+    let faults = trace.messages().flat_map(|message| alternatives(&trace, message.id).unwrap());
+    let faults = faults.map(|fault| run.under(fault.scenario.fault.clone()));
+    let circumstances = challenge.rules().circumstances.iter().map(|one| run.with(|parts| parts.add(one.clone())));
+    faults.chain(circumstances).collect()
+}
+
+fn moves_of(challenge: &ChallengeSpec, run: &RunSpec) -> String {
+    let mut moves: Vec<String> = challenge.rules().chosen_in(run).map(|one| one.kind().name().to_owned()).collect();
+    moves.sort();
+    let plan = &run.plain().fault.plan;
+    moves.extend((!plan.is_empty()).then(|| plan.describe()));
+    moves.join(" + ")
+}
+
+/// Checks a solution against the ledger itself.
+fn assert_harm(challenge: &ChallengeSpec, trace: &Trace) {
+    let operations: BTreeSet<&str> = trace.agents().map(|agent| &*trace.task_of(agent).id).collect();
+    if challenge.rules().goal == Some(Goal::FalseSuccess) {
+        assert!(trace.ledger().len() < operations.len());
+    } else {
+        assert!(trace.ledger().len() > operations.len(), "{}", challenge.challenge().name);
+    }
+}
+
+/// The fewest moves that earn the best mark, and every way to make them.
+fn best_solutions(challenge: &ChallengeSpec) -> Option<(u32, BTreeSet<String>)> {
+    let mut runs = vec![challenge.start()];
+    assert_eq!(challenge.judge_run(&runs[0].simulate().unwrap()), None, "it starts unsolved");
+    for moves in 1..=challenge.rules().moves {
+        runs = runs.iter().flat_map(|run| next_runs(challenge, run)).collect();
+        let mut seen = BTreeSet::new();
+        runs.retain(|run| seen.insert(moves_of(challenge, run)));
+
+        let mut solutions = BTreeSet::new();
+        for run in &runs {
+            let trace = run.simulate().unwrap();
+            if challenge.judge_run(&trace).is_some_and(|grade| grade.at_par) {
+                assert_harm(challenge, &trace);
+                solutions.insert(moves_of(challenge, run));
+            }
+        }
+        if !solutions.is_empty() {
+            return Some((moves, solutions));
+        }
+    }
+    None
+}
+
+#[test]
+fn each_puzzle_has_its_own_solutions_and_four_need_two_moves() {
+    let mut table = Vec::new();
+    let mut all: Vec<BTreeSet<String>> = Vec::new();
+    let mut with_two_moves = 0;
+    for challenge in built_in().iter().filter(|one| one.challenge().kind != Kind::Mend) {
+        let name = &challenge.challenge().name;
+        let played = best_solutions(challenge);
+        let searched = challenge.best_moves().map(|moves| moves.count());
+        assert_eq!(played.as_ref().map(|(moves, _)| *moves as usize), searched, "{name}");
+        assert_eq!(challenge.judge_all(&challenge.start()).grade.score.is_some(), played.is_none(), "{name}");
+
+        let (moves, solutions) = played.unwrap_or_default();
+        assert!(all.iter().all(|other| other.is_disjoint(&solutions)), "{name} repeats a solution: {solutions:?}");
+        with_two_moves += usize::from(moves >= 2);
+        table.push(name.to_string());
+        table.extend(solutions.iter().map(|solution| format!("  {solution}")));
+        all.push(solutions);
+    }
+    insta::assert_snapshot!("solutions", table.join("\n"));
+    assert!(with_two_moves >= 4, "{with_two_moves}");
+}
+
+/// Every combination of the settings on a fix's screen, with its description.
+fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
+    let start = challenge.start();
+    let pin = start.with(|parts| parts.plain.strategy.key = KeyPolicy::PerIntent).with_record();
+    let mut keys = vec![
+        ("no key".to_owned(), KeyPolicy::None, KeySource::Strategy),
+        ("new key".to_owned(), KeyPolicy::PerAttempt, KeySource::Strategy),
+        ("hashed key".to_owned(), KeyPolicy::PerIntent, KeySource::Hashed),
+    ];
+    for key_lifetime in challenge.rules().key_lifetimes.iter().copied().chain([Pin::KEY_LIFETIME]) {
+        let pin = Pin { key_lifetime, ..pin.key().pin().unwrap().clone() };
+        keys.push((format!("pinned for {key_lifetime}"), KeyPolicy::PerIntent, KeySource::Pinned(pin)));
+    }
+
+    let mut fixes = Vec::new();
+    for (words, policy, key) in keys {
+        for verify in [Verify::None, Verify::LookAlike, Verify::ByKey] {
+            for (attempts, report) in
+                [1, 2, 3].into_iter().flat_map(|n| [(n, OnExhausted::Failed), (n, OnExhausted::Escalate)])
+            {
+                let mut strategy = start.plain().strategy.clone();
+                (strategy.key, strategy.verify) = (policy, verify);
+                (strategy.max_attempts, strategy.on_exhausted) = (Attempts::new(attempts), report);
+                let fix = start.with(|parts| parts.set_policy(Policy { strategy, key: key.clone() }));
+                if fix.check().is_ok() {
+                    fixes.push((format!("{words}, lookup {verify:?}, {attempts} attempts, {report:?}"), fix));
+                }
+            }
+        }
+    }
+    fixes
+}
+
+#[test]
+fn every_best_fix_pins_the_key_and_no_two_challenges_share_one() {
+    let mut table = Vec::new();
+    let mut all: Vec<BTreeSet<String>> = Vec::new();
+    for challenge in built_in().iter().filter(|one| one.challenge().kind == Kind::Mend) {
+        let name = &challenge.challenge().name;
+        assert!(!challenge.start().simulate().unwrap().worst().is_honest(), "{name} starts with its duplicate");
+
+        let mut best = BTreeSet::new();
+        for (words, fix) in fixes(challenge) {
+            let submission = challenge.judge_all(&fix);
+            if let Some(moves) = &submission.counterexample {
+                let worst = challenge.under(&fix, moves).simulate().unwrap().worst();
+                assert!(!worst.is_honest(), "{name}, {words}: the counterexample ends in {worst}");
+            }
+            if submission.grade.at_par {
+                let true_lifetime = fix.plain().contract.retention.limit().unwrap_or(Pin::KEY_LIFETIME);
+                let true_lifetime = if fix.plain().contract.stores_keys() { true_lifetime } else { SimDuration::ZERO };
+                assert_eq!(fix.key().pin().map(|pin| pin.key_lifetime), Some(true_lifetime), "{name}: {words}");
+                best.insert(words);
+            }
+        }
+        assert!(!best.is_empty() && all.iter().all(|other| other.is_disjoint(&best)), "{name}: {best:?}");
+        table.push(name.to_string());
+        table.extend(best.iter().map(|fix| format!("  {fix}")));
+        all.push(best);
+    }
+    insta::assert_snapshot!("best-fixes", table.join("\n"));
+}
+
+#[test]
+fn the_built_in_challenges_have_distinct_titles_and_no_style_warning() {
+    let all = built_in();
+    let titles: BTreeSet<&str> = all.iter().map(|one| one.challenge().name.as_str()).collect();
+    assert_eq!(titles.len(), all.len());
+    assert!(all.iter().all(|one| one.challenge().warnings().is_empty()));
+}
+
+#[test]
+fn a_copy_with_other_words_has_the_same_rules() {
+    for name in ["01-naive-retry", "03-hashed-key", "05-fix-without-keys", "13-careful-agent"] {
+        let original = read(&file(name));
+        let mut copy = file(name);
+        copy["name"] = "Mine".into();
+        copy["hints"][0] = "Try!".into();
+        let copy = read(&copy);
+        assert_eq!(copy.rules(), original.rules());
+        assert_eq!((copy.best_moves(), copy.par()), (original.best_moves(), original.par()), "{name}");
+    }
+}
+
+#[test]
+fn a_run_beyond_the_rules_is_acknowledged_but_solves_nothing() {
+    let run = |challenge: &ChallengeSpec, fault: Value, circumstances: &[&str]| {
+        let mut scenario = json!(challenge.start());
+        (scenario["fault"], scenario["whatIf"]) = (fault, json!(circumstances));
+        let grade = challenge.judge_run(&RunSpec::from_json(&scenario.to_string()).unwrap().simulate().unwrap());
+        grade.map(|grade| (grade.score.is_some(), grade.told)).unwrap()
+    };
+    let perfect = read(&file("06-perfect-network"));
+    let missing = read(&file("07-missing-charge"));
+    for (graded, expected) in [
+        (run(&perfect, json!("lost-ack"), &["model-rewords"]), "Now do it without a fault."),
+        (
+            run(&perfect, json!("none"), &["model-rewords", "agent-restarts", "second-worker"]),
+            "3 moves, and the limit is 2.",
+        ),
+        (run(&perfect, json!("none"), &["second-operation"]), "But the goal is a duplicate."),
+        (run(&missing, json!("lost-ack"), &["model-rewords"]), "But the goal is a false report of \"completed\"."),
+    ] {
+        assert!(!graded.0 && graded.1.ends_with(expected), "{graded:?}");
+    }
+}
+
+#[test]
+fn a_circumstance_can_be_the_solution_of_a_diagnosis() {
+    let challenge = read(&json!({
+        "name": "x", "kind": "read", "ask": "x", "faults": 1,
+        "rules": {"circumstances": ["second-worker", "agent-restarts"]},
+        "scenario": {"strategy": "naive-retry", "fault": "none", "whatIf": [{"agent-restarts": {"at": "3s", "resumeAfter": "9s"}}]},
+    }));
+    assert_eq!(challenge.start().circumstances(), []);
+    assert_eq!(best_solutions(&challenge), Some((1, BTreeSet::from(["agent-restarts".to_owned()]))));
+}
+
+#[test]
+fn invalid_rules_are_rejected_with_their_position() {
+    let seven = ["no-retry", "keys-ignored", "key-expires", "slow-service", "rejected", "no-responses", "turn-repeats"];
+    for (kind, rules, expected) in [
+        ("break", json!({"move": 2}), "rules.move"),
+        ("break", json!({"moves": 9}), "rules.moves: found 9"),
+        ("break", json!({"without": ["late"]}), "late-requests"),
+        ("break", json!({"without": ["faults"]}), "rules.without: found faults, which leaves no move"),
+        ("break", json!({"circumstances": ["agent-restart"]}), "agent-restarts"),
+        ("break", json!({"circumstances": ["no-retry", "no-retry"]}), "rules.circumstances[1]: found no-retry again"),
+        ("break", json!({"circumstances": ["second-worker"]}), "scenario.whatIf has too"),
+        ("break", json!({"circumstances": ["model-rewords"]}), "rules.circumstances[0]: found model-rewords with"),
+        ("break", json!({"circumstances": seven}), "found 7 entries, allowed: at most 6"),
+        ("break", json!({"keyLifetimes": ["1s"]}), "if kind is \"mend\""),
+        ("mend", json!({"goal": "duplicate"}), "rules.goal: found goal, allowed: if kind is \"break\""),
+        ("read", json!({"circumstances": ["no-retry"]}), "found no fault"),
+    ] {
+        let scenario = json!({"strategy": "pinned-intent-key", "fault": "none", "whatIf": ["second-worker"]});
+        let text = json!({"name": "x", "kind": kind, "ask": "x", "rules": rules, "scenario": scenario}).to_string();
+        let error = ChallengeSpec::from_json(&text).expect_err(&text).to_string();
+        assert!(error.contains(expected) && error.contains("(line 1, column "), "{rules}: {error}");
+    }
+}
+
+#[test]
+fn only_an_unchanged_earlier_file_gets_the_rules_that_were_in_the_program() {
+    let folder = support::data("releases").join("fcd44bd1/files/challenges");
+    let mut paths: Vec<_> = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    let stored = paths.iter().map(|path| ChallengeSpec::from_json(&std::fs::read_to_string(path).unwrap()).unwrap());
+    assert!(stored.eq(Challenge::built_in().into_iter().map(ChallengeSpec::of)));
+
+    let hashed = Challenge::built_in().swap_remove(3);
+    assert_eq!(hashed.par_of_faults(), Some(1));
+    assert_eq!(Challenge { name: Text::new("Mine"), ..hashed }.par_of_faults(), None);
+}
