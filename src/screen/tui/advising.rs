@@ -198,14 +198,12 @@ impl AdviceState {
         self.refused = None;
     }
 
-    /// Returns to the previous page. Returns whether there is one.
-    pub(super) const fn go_back(&mut self) -> bool {
+    /// Returns to the previous page, if there is one.
+    pub(super) const fn go_back(&mut self) {
         self.page = match self.page {
-            Page::Questions => return false,
-            Page::Advice => Page::Questions,
+            Page::Questions | Page::Advice => Page::Questions,
             Page::Recipe => Page::Advice,
         };
-        true
     }
 
     /// Shows the advice, or first the question on key retention if the advice would rely on an assumed answer.

@@ -45,6 +45,7 @@ use crate::trace::Trace;
 pub use crate::tui::deprecated::app::{Save, Told};
 pub use analysis::Analysis;
 pub(super) use banner::Banner;
+pub(super) use escape::Destination;
 pub(super) use layer::Layer;
 pub(super) use run::Click;
 use run::RunState;

@@ -143,6 +143,8 @@ fn the_help_says_where_esc_leads() {
         ("End w", "go back to the run", KeyContext::Run),
         ("s Enter", "go back to the summary", KeyContext::Summary),
         ("o Enter", "go back to the incidents", KeyContext::Cases),
+        ("y", "go back to the run", KeyContext::Run),
+        ("y = =", "go back one page", KeyContext::Advice),
         ("j Enter", "go back to the challenges", KeyContext::Challenges),
         ("j Enter s", "go back to the challenge", KeyContext::Ladder),
     ] {

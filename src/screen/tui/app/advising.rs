@@ -21,8 +21,7 @@ impl App {
         let is_asking = advising.page() == Page::Questions;
         match action {
             Action::Open => advising.advance(),
-            Action::Close => return advising.go_back(),
-            Action::Move(Direction::Left | Direction::Up) if !is_asking => _ = advising.go_back(),
+            Action::Move(Direction::Left | Direction::Up) if !is_asking => advising.go_back(),
             Action::Move(_) if !is_asking => advising.advance(),
             Action::Move(direction @ (Direction::Left | Direction::Right)) => advising.cycle_answer(direction.way()),
             Action::Contract(way) => advising.cycle_contract(way),

@@ -130,7 +130,7 @@ impl App {
                     self.play();
                 }
             }
-            Action::Why | Action::Close => self.return_from_analysis(),
+            Action::Why => self.close_screen(),
             _ => return false,
         }
         true
@@ -167,7 +167,6 @@ impl App {
                     None => self.back_to_observed(),
                 }
             }
-            Action::Close => self.return_from_analysis(),
             _ => return false,
         }
         true

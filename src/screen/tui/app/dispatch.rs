@@ -23,7 +23,7 @@ impl App {
         let action = keymap::action(context, &key);
         let action = match self.way_back(key.code, action) {
             Some(WayBack::UndoJump) => {
-                self.undo_jump();
+                self.escape();
                 return ControlFlow::Continue;
             }
             Some(WayBack::Resume) => Some(Action::Lesson),
@@ -87,13 +87,16 @@ impl App {
         if self.page_keys_resume() && !is_stray && !matches!(action, Action::Blank | Action::Close | Action::Code) {
             self.mode = Mode::Free;
         }
-        if self.act_on_observed(action)
-            || self.reject_if_unavailable(action)
-            || self.reject_if_unlisted(action)
-            || self.act_on_screen(action)
-        {
+        if self.act_on_observed(action) || self.reject_if_unavailable(action) || self.reject_if_unlisted(action) {
             return;
         }
+        if action == Action::Close {
+            return self.escape();
+        }
+        if self.act_on_screen(action) {
+            return;
+        }
+
         let at = self.at;
         match action {
             Action::Tick(StepDirection::Forward) => self.step(clock::next_stop(&self.visible_runs(), at)),
@@ -131,7 +134,6 @@ impl App {
             Action::Lesson => self.return_to_lesson(),
             Action::PickRun => self.open_exploration(),
             Action::Quiz => self.open_quiz(),
-            Action::Close => self.close(),
             Action::Details => self.open_overlay(Overlay::Details(0)),
             Action::Blank => self.open_overlay(Overlay::Blank),
             Action::Join if self.analysis.phones.is_some() => self.open_overlay(Overlay::Join),

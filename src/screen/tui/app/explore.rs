@@ -34,8 +34,6 @@ impl App {
                     self.open_from_here(&run);
                 }
             }
-            // The first Esc only cancels a running computation.
-            (Action::Close, _) => return tabs.stop(),
             (Action::Play, Tab::Search) => tabs.search.restart_or_stop(),
             (Action::Move(direction), Tab::Search) => tabs.search.step(direction),
             _ => return false,

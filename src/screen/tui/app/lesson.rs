@@ -211,7 +211,7 @@ impl App {
     }
 
     /// Returns to the page or the run from which the quiz was opened.
-    fn close_quiz(&mut self) {
+    pub(super) fn close_quiz(&mut self) {
         match self.suspended_lesson.take_if(|suspended| !suspended.was_open) {
             Some(suspended) => {
                 self.leave();
@@ -220,6 +220,7 @@ impl App {
             }
             None => self.return_to_lesson(),
         }
+        self.keep_place_after_answer();
     }
 
     pub(super) fn act_in_lesson(&mut self, action: Action) -> bool {
@@ -249,7 +250,6 @@ impl App {
             Action::Chapter(StepDirection::Back) => lesson.chapter_back(),
             Action::FirstPage => self.go_to_first_page(),
             Action::End => lesson.summary_page(),
-            Action::Close if self.suspended_lesson.is_some() => self.close_quiz(),
             Action::Kiosk => self.kiosk = Some(Duration::ZERO),
             _ => return false,
         }

@@ -19,7 +19,7 @@ impl App {
             Action::Move(Direction::Right) => self.modal = select(screens + self.main_lesson().beat().chapter),
             _ if action.move_selection(&mut selected, len) => self.modal = select(selected),
             Action::Open if selected >= screens => self.open_chapter_from_menu(selected - screens),
-            Action::Close | Action::Menu => self.modal = None,
+            Action::Close | Action::Menu => self.escape(),
             Action::Open => self.open_from_menu(ENTRIES[selected].action),
             Action::Help | Action::Theme | Action::Blank => self.act(action),
             _ => self.open_from_menu(action),
@@ -37,7 +37,7 @@ impl App {
             self.return_to_lesson();
         }
         if self.lesson().is_some() {
-            self.close();
+            self.explore_page();
         }
         self.close_challenge();
         self.close_analysis();

@@ -30,30 +30,13 @@ impl App {
         open(self);
     }
 
-    /// Closes Why, What if or Compare, and returns to the lesson page, challenge or run from which it was opened.
-    pub(super) fn return_from_analysis(&mut self) {
-        let is_over_page = self.history.last().is_some_and(|entry| entry.over_page && entry.screen == self.screen);
-        self.close_analysis();
-        if is_over_page {
-            self.resume();
-        } else {
-            self.screen = self.home();
-        }
-    }
-
-    /// Leaves the lesson or closes the current screen.
-    pub(super) fn close(&mut self) {
-        if self.mode == Mode::Lesson {
-            self.leave();
-            self.mode = Mode::Left;
-            // The title page shows the end of a run, where there is nothing left to step through.
-            if self.lesson.is_title_page() {
-                self.step(Time::ZERO);
-            }
-        } else if self.screen != Screen::Edit && self.history.last().is_some_and(|before| before.over_page) {
-            self.resume();
-        } else {
-            self.screen = self.home();
+    /// Leaves the lesson, and keeps the run or the summary of its page on screen.
+    pub(super) fn explore_page(&mut self) {
+        self.leave();
+        self.mode = Mode::Left;
+        // The title page shows the end of a run, where there is nothing left to step through.
+        if self.lesson.is_title_page() {
+            self.step(Time::ZERO);
         }
     }
 
@@ -74,7 +57,7 @@ impl App {
             self.history.truncate(index + 1);
             self.go_back();
         } else if self.screen == screen {
-            self.close();
+            self.close_screen();
         } else {
             self.screen = screen;
         }
@@ -128,13 +111,12 @@ impl App {
         }
     }
 
-    /// Restores the last history entry. Returns whether there was one.
-    pub(super) fn go_back(&mut self) -> bool {
+    /// Restores the last history entry, if there is one.
+    pub(super) fn go_back(&mut self) {
         if self.history.last().is_some_and(|before| before.over_page) {
-            self.resume();
-            return true;
+            return self.resume();
         }
-        let Some(entry) = self.history.pop() else { return false };
+        let Some(entry) = self.history.pop() else { return };
 
         let screen = entry.screen;
         self.grid = entry.grid;
@@ -148,7 +130,6 @@ impl App {
         if screen == Screen::Why {
             self.open_why();
         }
-        true
     }
 
     pub(super) fn open_grid(&mut self, grid: Grid) {

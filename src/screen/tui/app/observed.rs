@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{App, Opener, Screen, StatusMessage};
+use super::{App, Destination, Screen, StatusMessage};
 use crate::model::by_name::Preset;
 use crate::model::{Fault, FaultPlan, SimDuration, Time};
 use crate::tui::choice::{StepDirection, wrapping_step};
@@ -25,8 +25,7 @@ impl App {
 
     /// Whether Esc leaves the run for the findings of an import.
     pub(in crate::tui) fn returns_to_findings(&self) -> bool {
-        let is_at_top = self.screen == Screen::Run && !self.is_covered() && self.history.is_empty();
-        self.opener == Opener::Findings && is_at_top && self.lesson().is_none() && !self.returns_to_summary()
+        self.overlay.is_none() && self.destination() == Some(Destination::Findings)
     }
 
     /// Whether the open run was observed rather than simulated.

@@ -56,8 +56,6 @@ impl App {
                 self.show_summary();
             }
             Action::Summary => self.show_summary(),
-            Action::Close if self.returns_to_summary() => self.return_to_summary(),
-            Action::Close => return self.go_back(),
             _ => return false,
         }
         true

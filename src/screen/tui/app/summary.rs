@@ -22,7 +22,6 @@ impl App {
             Action::EveryStrategy => self.show_sets(Sets { every_strategy: !sets.every_strategy, ..sets }),
             Action::EveryFault => self.show_sets(Sets { every_fault: !sets.every_fault, ..sets }),
             Action::Open => self.open_selected_run(),
-            Action::Close if self.lesson().is_none() => self.close_summary(),
             Action::Chapter(StepDirection::Forward) => self.open_questions(),
             // A clicker finds its way back to the talk.
             Action::PageBack | Action::PageForward => self.return_to_lesson(),

@@ -32,7 +32,7 @@ impl App {
     /// Opens or closes the summary, from any screen.
     pub(super) fn toggle_summary(&mut self) {
         if self.screen == Screen::Summary && self.lesson().is_none() {
-            return self.close_summary();
+            return self.close_screen();
         }
         if self.is_talk && self.lesson().is_none() {
             return self.show_summary();
@@ -87,15 +87,6 @@ impl App {
         self.grid.choice = selected;
     }
 
-    /// Returns to the page or the run from which the summary was opened.
-    pub(super) fn close_summary(&mut self) {
-        if self.history.last().is_some_and(|entry| entry.undoes == Undo::Summary) {
-            self.go_back();
-        } else {
-            self.close();
-        }
-    }
-
     /// The cell of `other` with the current strategy and fault, as far as it has them.
     fn cell_in(&self, other: &Grid) -> Cell {
         let Grid { strategies, faults, chosen, .. } = &self.grid;
@@ -125,10 +116,5 @@ impl App {
         let talk = self.main_lesson().summary_run();
         let is_talk_table = talk.is_some_and(|run| self.grid.has_runs_around(&run));
         self.run.opened_from = Some(if is_talk_table { Table::Talk } else { Table::Other });
-    }
-
-    /// Whether Esc leads back to the summary.
-    pub(in crate::tui) const fn returns_to_summary(&self) -> bool {
-        self.run.opened_from.is_some()
     }
 }

@@ -2,7 +2,7 @@
 
 use crossterm::event::KeyCode;
 
-use super::{App, Mode, Screen};
+use super::{App, Destination, Mode, Screen};
 use crate::tui::choice::StepDirection;
 use crate::tui::keymap::Action;
 use crate::tui::lesson::LessonState;
@@ -27,7 +27,7 @@ impl App {
         let steps_past_end =
             matches!(action, Some(Action::Tick(StepDirection::Forward))) && self.at >= self.end_of_run();
 
-        if action == Some(Action::Close) && self.undoes_jump() {
+        if action == Some(Action::Close) && self.destination() == Some(Destination::PageBeforeJump) {
             Some(WayBack::UndoJump)
         } else if is_page_key && (was_left || self.covers_page()) {
             Some(WayBack::Resume)
@@ -45,11 +45,6 @@ impl App {
         let is_from_final_pane = self.question_list().is_some_and(|list| list.is_from_summary) && self.is_talk;
         let has_no_pages = matches!(self.screen, Screen::WhatIf | Screen::Evidence | Screen::Advice);
         self.modal.is_none() && has_no_pages && (is_over_page || is_from_final_pane)
-    }
-
-    /// Whether Esc returns to the page from which the last key has jumped.
-    pub(in crate::tui) const fn undoes_jump(&self) -> bool {
-        self.before_jump.is_some()
     }
 
     /// The lesson as it is, if this action may jump to a distant page.

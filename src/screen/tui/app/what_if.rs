@@ -53,8 +53,8 @@ impl App {
     pub(super) fn act_in_what_if(&mut self, action: Action) -> bool {
         let was_at_end = self.at >= self.end_on_screen();
         let is_handled = match action {
-            Action::Close | Action::WhatIf => {
-                self.close_what_if();
+            Action::WhatIf => {
+                self.close_screen();
                 return true;
             }
             Action::Open => {
@@ -73,15 +73,6 @@ impl App {
         is_handled
     }
 
-    fn close_what_if(&mut self) {
-        if self.question_list.as_ref().is_some_and(|list| list.is_from_summary) {
-            self.close_analysis();
-            self.return_to_summary();
-        } else {
-            self.return_from_analysis();
-        }
-    }
-
     /// Moves the selection among the questions, or among the changes to a message.
     fn select_answer(&mut self, action: Action) -> bool {
         if let Some(what_if) = &mut self.analysis.what_if {
@@ -94,7 +85,7 @@ impl App {
 
         let Some(list) = &mut self.question_list else { return false };
         let index = match action {
-            // The last three questions have no digit, and are nearest from the top.
+            // The questions after the ninth have no digit, and are nearest from the top.
             Action::Move(direction) => wrapping_step(list.selected, Question::ALL.len(), direction.way()),
             Action::Nth(index) => index,
             _ => return false,
@@ -164,10 +155,5 @@ impl App {
         } else {
             self.history.push(super::HistoryEntry { undoes: Undo::Question, ..self.before(self.home()) });
         }
-    }
-
-    /// Whether Esc takes back a question of What if.
-    pub(in crate::tui) fn takes_question_back(&self) -> bool {
-        !self.returns_to_summary() && self.history.last().is_some_and(|entry| entry.undoes == Undo::Question)
     }
 }

@@ -7,7 +7,7 @@ use super::layout;
 use super::lines::{LineBuilder, write};
 use crate::challenge::Kind;
 use crate::model::text::width;
-use crate::tui::app::App;
+use crate::tui::app::{App, Destination};
 use crate::tui::choice::StepDirection::Forward;
 use crate::tui::keymap::{self, Action, Binding, Context, DIGITS, Direction};
 use crate::tui::lesson::LessonState;
@@ -109,11 +109,19 @@ fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str>
         },
         // Outside the lesson, Esc is the way back.
         (Action::PageBack, Context::Summary) if app.lesson().is_none() => None,
-        (Action::Close, _) if app.undoes_jump() => binding.footer,
-        (Action::Close, Context::Summary) if app.is_on_final_pane() => None,
+        (Action::Close, Context::Typing) => Some("cancel"),
+        (Action::Close, Context::Details) => binding.footer,
+        (Action::Close, _) => match app.destination() {
+            Some(Destination::RunOfPage | Destination::SummaryOfPage) => Some("explore"),
+            Some(Destination::BeforeQuestion) => Some("undo"),
+            Some(Destination::Findings) => Some("findings"),
+            Some(Destination::SelectedRun) => None,
+            // A run needs the room for its own keys.
+            _ if matches!(context, Context::Run | Context::Recorded | Context::Live) => None,
+            _ => binding.footer,
+        },
         (Action::Move(_), Context::Summary) => binding.footer.and(Some("select")),
         (Action::Code, _) if app.shows_code() => Some("hide"),
-        (Action::Close, Context::Lesson | Context::Question) if !app.is_in_menu_quiz() => Some("explore"),
         (Action::Move(_) | Action::Contract(_), Context::Advice) if app.shows_advice() => None,
         (Action::Check, Context::Advice) if app.shows_advice() => Some("apply"),
         // A run that breaks the strategy counts at once, so all that is left to submit is the claim that none exists.
@@ -124,11 +132,6 @@ fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str>
             }
             _ => binding.footer,
         },
-        (Action::Close, Context::Typing) => Some("cancel"),
-        (Action::Close, Context::Run) if app.takes_question_back() => Some("undo"),
-        (Action::Close, Context::Run | Context::Recorded | Context::Live) => {
-            app.returns_to_findings().then_some("findings")
-        }
         _ => binding.footer,
     }
 }
@@ -165,7 +168,9 @@ fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
         | (Action::Check, Edit) => Rank::Core,
         // The way back from a question of the audience.
         (Action::Summary, Lesson | Question) if app.lesson_state().is_advanced() => Rank::Core,
-        (Action::Lesson, Run) if app.lesson_state().begun && !app.takes_question_back() => Rank::Exit,
+        (Action::Lesson, Run) if app.lesson_state().begun && app.destination() != Some(Destination::BeforeQuestion) => {
+            Rank::Exit
+        }
         (Action::Menu, Run | Recorded | Lesson | Question) => Rank::Menu,
         (Action::Menu, _) | (Action::Tick(_), Context::WhatIf) => Rank::Screen,
         _ if binding.contexts == [Anywhere] || (binding.contexts[0] == Clock && !matches!(context, Run | Live)) => {

@@ -9,7 +9,7 @@ use ratatui::text::Line;
 use super::chrome;
 use super::lines::{LineBuilder, best_fit, columns_in, extent, write_all};
 use crate::model::text::width;
-use crate::tui::app::{App, Screen};
+use crate::tui::app::{App, Destination, Screen};
 use crate::tui::keymap::{self, Action, Binding, Context};
 use crate::tui::theme::{Appearance, StyleRole};
 
@@ -72,12 +72,12 @@ fn sections(app: &App) -> [Section; 3] {
         Action::Lesson => app.lesson().is_none(),
         // The ends of the lesson should not change its list of keys.
         Action::PageForward | Action::PageBack | Action::Chapter(_) => true,
-        Action::Close if app.escape_help().is_none() => false,
+        Action::Close if app.destination().is_none() => false,
         action => app.refusal(action).is_none(),
     };
     let available = || keymap::bindings(app.context()).filter(is_available);
     let row = |binding: &Binding| {
-        let escape = if binding.action == Action::Close { app.escape_help() } else { None };
+        let escape = if binding.action == Action::Close { app.destination().map(Destination::help) } else { None };
         key(appearance, binding.main_key(), escape.unwrap_or(binding.help).to_owned())
     };
     let others = |is_global: bool| {

@@ -8,7 +8,7 @@ use super::text_block::{Priority, TextBlock};
 use super::{Scene, caption, lesson};
 use crate::model::Time;
 use crate::model::text::width;
-use crate::tui::app::{App, Medium, StatusMessage};
+use crate::tui::app::{App, Destination, Medium, StatusMessage};
 use crate::tui::theme::StyleRole;
 
 const COLUMNS_OF_SMALL_TERMINAL: usize = 78;
@@ -118,10 +118,12 @@ fn hint(app: &App, is_alone: bool) -> Option<String> {
         at if at >= app.end_of_run() => {
             format!("This is the end of the run. {right} opens the summary, and w explains it.")
         }
-        _ if app.takes_question_back() => {
+        _ if app.destination() == Some(Destination::BeforeQuestion) => {
             format!("{right} steps the clock. x adds a question, and Esc takes this one back.")
         }
-        _ if app.returns_to_summary() => format!("{right} steps the clock. Esc returns to the summary."),
+        _ if app.destination() == Some(Destination::Summary) => {
+            format!("{right} steps the clock. Esc returns to the summary.")
+        }
         _ if app.lesson_state().begun => format!("{right} steps the clock, and l returns to the lesson."),
         Time::ZERO => format!("{right} steps the clock, and ] jumps to the next event."),
         _ => return None,

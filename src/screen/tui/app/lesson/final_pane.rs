@@ -1,6 +1,6 @@
 //! The summary as the lesson's last page. It is the same pane that `s` opens, and also turns pages.
 
-use crate::tui::app::{App, Mode, Screen, StatusMessage};
+use crate::tui::app::{App, Screen, StatusMessage};
 use crate::tui::grid::Cell;
 use crate::tui::keymap::{Action, Direction};
 use crate::tui::lesson::LessonState;
@@ -27,12 +27,9 @@ impl App {
             Action::Move(Direction::Up) if fault == 0 && (strategy == 0 || is_rightmost) => self.act(Action::PageBack),
             Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
             Action::Move(_) | Action::Nth(_) => return self.act_in_summary(action),
-            Action::Open | Action::Close => {
+            Action::Open => {
                 self.leave();
                 self.open_selected_run();
-                if action == Action::Close {
-                    self.mode = Mode::Left;
-                }
             }
             Action::Summary if !self.lesson.is_advanced() => {
                 let hint = "This is the summary. Enter opens the selected run.";

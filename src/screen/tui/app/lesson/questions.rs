@@ -25,7 +25,7 @@ impl App {
             _ if action.move_selection(&mut selected, chapters.len()) => {
                 self.modal = Some(Modal::Questions { selected });
             }
-            Action::Close | Action::PageBack | Action::Summary | Action::Lesson => self.modal = None,
+            Action::Close | Action::PageBack | Action::Summary | Action::Lesson => self.escape(),
             Action::Help | Action::Theme | Action::Blank | Action::Notes | Action::Big => self.act(action),
             _ => {
                 self.modal = None;
