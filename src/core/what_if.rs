@@ -128,7 +128,15 @@ fn check(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
         Circumstance::KeyExpiry(_) if !run.scenario().contract.stores_keys() => return Err(Obstacle::NoStoredKeys),
         Circumstance::ErrorAfterEffect => has_same_settings && has_error_after_first_effect(run),
         Circumstance::NoResponses => loses_every_response(run),
-        _ => has_same_settings,
+        Circumstance::TurnRepeats(_) | Circumstance::Rejected => spec.circumstances().contains(circumstance),
+        Circumstance::LongerTimeout(_)
+        | Circumstance::NoRetry
+        | Circumstance::IgnoredKeys
+        | Circumstance::KeyExpiry(_)
+        | Circumstance::SlowService(_)
+        | Circumstance::SecondWorker(_)
+        | Circumstance::SecondOperation(_)
+        | Circumstance::Restart { .. } => has_same_settings,
     };
     if is_already_so {
         return Err(Obstacle::AlreadySo);

@@ -3,6 +3,9 @@
 //! A circumstance holds for the whole run. Some are *settings*, which a released scenario can state: "the key expires"
 //! is a short retention. The others are *rules*, which the simulator evaluates as it runs: under "no response ever
 //! comes", a response is lost whichever agent it is for, and however often that agent has restarted.
+//!
+//! Code that must decide something for each circumstance uses a `match` without a wildcard, so that the compiler leads
+//! to it when one is added.
 
 mod file;
 mod kind;
@@ -79,7 +82,16 @@ impl Circumstance {
             Self::LongerTimeout(timeout) => format!("we wait {}", timeout.human()),
             Self::KeyExpiry(retention) => format!("keys expire after {}", retention.human()),
             Self::SlowService(processing) => format!("the service takes {}", processing.human()),
-            _ => {
+            Self::NoRetry
+            | Self::Rewording(_)
+            | Self::IgnoredKeys
+            | Self::SecondWorker(_)
+            | Self::SecondOperation(_)
+            | Self::Restart { .. }
+            | Self::TurnRepeats(_)
+            | Self::ErrorAfterEffect
+            | Self::Rejected
+            | Self::NoResponses => {
                 let [long, _] = self.kind().clauses(task);
                 long.to_owned()
             }

@@ -224,7 +224,7 @@ impl Effect {
         self.is_charge() && &*self.verb == "charges"
     }
 
-    fn is_charge(&self) -> bool {
+    pub(crate) fn is_charge(&self) -> bool {
         &*self.noun == "charge"
     }
 }

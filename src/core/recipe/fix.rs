@@ -74,12 +74,27 @@ fn without(changes: &[Change], unwanted: Change) -> Vec<Change> {
 }
 
 fn corrects(run: &RunSpec, changes: &[Change]) -> bool {
-    // If the service rejects every request, no outcome can be better than an honest failure.
-    let is_rejected = run.circumstances().contains(&Circumstance::Rejected);
-    is_at_worst(
-        &applied(run, changes),
-        if is_rejected { OutcomeKind::HonestFailure } else { OutcomeKind::HonestUnknown },
-    )
+    let limit = run.circumstances().iter().map(outcome_to_accept).fold(OutcomeKind::HonestUnknown, OutcomeKind::max);
+    is_at_worst(&applied(run, changes), limit)
+}
+
+/// The worst outcome that still counts as fixed in this circumstance.
+const fn outcome_to_accept(circumstance: &Circumstance) -> OutcomeKind {
+    match circumstance {
+        Circumstance::Rejected => OutcomeKind::HonestFailure,
+        Circumstance::LongerTimeout(_)
+        | Circumstance::NoRetry
+        | Circumstance::Rewording(_)
+        | Circumstance::IgnoredKeys
+        | Circumstance::KeyExpiry(_)
+        | Circumstance::SlowService(_)
+        | Circumstance::SecondWorker(_)
+        | Circumstance::SecondOperation(_)
+        | Circumstance::Restart { .. }
+        | Circumstance::TurnRepeats(_)
+        | Circumstance::ErrorAfterEffect
+        | Circumstance::NoResponses => OutcomeKind::HonestUnknown,
+    }
 }
 
 /// A request that is still in flight at the horizon counts too.

@@ -3,9 +3,11 @@
 use retryscope::model::Scenario;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::{Report, Trace};
+use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::internal::steps;
 use serde_json::{Value, json};
+use strum::VariantNames as _;
 
 const FAULTS: [&str; 4] = ["none", "lost-ack", "late-commit", "redelivery"];
 
@@ -171,4 +173,12 @@ fn a_search_finds_a_fault_that_depends_on_the_records_deadline() {
     };
     assert_eq!(duplicates("50s"), 0);
     assert!(duplicates("62s") > 0);
+}
+
+#[test]
+fn every_circumstance_has_a_row_of_results() {
+    let rows: Vec<&str> = RESULTS.lines().filter_map(|row| row.split('|').next()).map(str::trim).collect();
+    for name in CircumstanceKind::VARIANTS {
+        assert!(rows.contains(name), "add {name} to RESULTS");
+    }
 }

@@ -138,7 +138,7 @@ fn listed(values: &[String], columns: usize) -> String {
 /// The customer, if the task is a charge.
 fn payer(task: &Task) -> Option<String> {
     let customer = task.args.customer().filter(|name| !name.trim().is_empty())?;
-    (&*task.effect().noun == "charge").then(|| fit(&customer, VALUE_MIN, "…"))
+    task.effect().is_charge().then(|| fit(&customer, VALUE_MIN, "…"))
 }
 
 /// `create_charge(acme, $49.00)`.

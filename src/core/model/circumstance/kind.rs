@@ -41,7 +41,7 @@ impl CircumstanceKind {
 
     /// The words after "What if", in a long form and in one of at most 24 columns.
     pub fn clauses(self, task: &Task) -> [&'static str; 2] {
-        let is_payment = &*task.effect().noun == "charge";
+        let is_payment = task.effect().is_charge();
         match self {
             Self::Restart => ["the agent restarts"; 2],
             Self::IgnoredKeys => ["the service ignores keys"; 2],

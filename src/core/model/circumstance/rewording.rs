@@ -18,7 +18,7 @@ pub struct Rewording {
 impl Rewording {
     /// Rewords the task's free text. A task without any gets a description.
     pub fn of(task: &Task) -> Self {
-        let is_payment = &*task.effect().noun == "charge" && task.args.customer().is_some();
+        let is_payment = task.effect().is_charge() && task.args.customer().is_some();
         let words = Wordings::of(task, is_payment);
         let mut rewording = Self::to(task, words.patch(&words.retry));
         // `Wordings` trims the text, but an argument that the task has must stay as it is.

@@ -3,12 +3,11 @@
 use serde_json::{Map, Value};
 
 use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
-use crate::model::circumstance::Circumstance;
-use crate::model::circumstance::Rewording;
+use crate::model::Time;
+use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::spec::{KeySource, Parts};
 use crate::model::strategy::KeyPolicy;
 use crate::model::task::Args;
-use crate::model::{SimDuration, Time};
 
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
@@ -51,19 +50,37 @@ impl<'a> Rules<'a> {
             *own.key == KeySource::Strategy && matches!(spec.strategy.key, KeyPolicy::PerIntent | KeyPolicy::AfterFirst)
         };
 
-        let has = |circumstance| parts.circumstances.contains(&circumstance);
-        let turn_repeats_after: Option<SimDuration> = parts.circumstances.iter().find_map(|one| match one {
-            Circumstance::TurnRepeats(after) => Some(*after),
-            _ => None,
-        });
-        Self {
+        let mut rules = Self {
             has_derived_key: specs.iter().zip(&agents).any(derives_key),
             agents,
             args: table.args.clone(),
-            loses_responses: has(Circumstance::NoResponses),
-            fails_first_effect: has(Circumstance::ErrorAfterEffect),
-            rejects_requests: has(Circumstance::Rejected),
-            turn_repeats_at: turn_repeats_after.map(|after| Time::ZERO + after),
+            loses_responses: false,
+            fails_first_effect: false,
+            rejects_requests: false,
+            turn_repeats_at: None,
+        };
+        for circumstance in &parts.circumstances {
+            rules.add(circumstance);
+        }
+        rules
+    }
+
+    fn add(&mut self, circumstance: &Circumstance) {
+        match circumstance {
+            Circumstance::NoResponses => self.loses_responses = true,
+            Circumstance::ErrorAfterEffect => self.fails_first_effect = true,
+            Circumstance::Rejected => self.rejects_requests = true,
+            Circumstance::TurnRepeats(after) => self.turn_repeats_at = Some(Time::ZERO + *after),
+            // A rewording is in the rules of each agent, and the others are settings.
+            Circumstance::LongerTimeout(_)
+            | Circumstance::NoRetry
+            | Circumstance::Rewording(_)
+            | Circumstance::IgnoredKeys
+            | Circumstance::KeyExpiry(_)
+            | Circumstance::SlowService(_)
+            | Circumstance::SecondWorker(_)
+            | Circumstance::SecondOperation(_)
+            | Circumstance::Restart { .. } => {}
         }
     }
 

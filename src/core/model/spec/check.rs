@@ -1,7 +1,7 @@
 //! The errors and warnings of a run spec, beyond those of its scenario.
 
 use super::{Parts, RunSpec};
-use crate::model::circumstance::{Circumstance, CircumstanceKind};
+use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::json::{Error, Errors, one_of, quote};
 use crate::model::strategy::KeyPolicy;
 use crate::model::{Scenario, Text};
@@ -50,13 +50,26 @@ impl Parts {
 
     /// The end of the sentence "found model-rewords …".
     fn problem_with(&self, circumstance: &Circumstance, nearest: &Scenario) -> Option<String> {
-        let adds_agent =
-            [CircumstanceKind::SecondWorker, CircumstanceKind::SecondOperation].contains(&circumstance.kind());
-        if adds_agent && nearest.others.len() >= Scenario::AGENTS_MAX {
-            return Some(format!("beside too many others, allowed: {} agents in all", Scenario::AGENTS_MAX));
+        match circumstance {
+            Circumstance::SecondWorker(_) | Circumstance::SecondOperation(_) => {
+                let has_too_many = nearest.others.len() >= Scenario::AGENTS_MAX;
+                has_too_many.then(|| format!("beside too many others, allowed: {} agents in all", Scenario::AGENTS_MAX))
+            }
+            Circumstance::Rewording(rewording) => self.problem_with_rewording(rewording),
+            Circumstance::LongerTimeout(_)
+            | Circumstance::NoRetry
+            | Circumstance::IgnoredKeys
+            | Circumstance::KeyExpiry(_)
+            | Circumstance::SlowService(_)
+            | Circumstance::Restart { .. }
+            | Circumstance::TurnRepeats(_)
+            | Circumstance::ErrorAfterEffect
+            | Circumstance::Rejected
+            | Circumstance::NoResponses => None,
         }
+    }
 
-        let Circumstance::Rewording(rewording) = circumstance else { return None };
+    fn problem_with_rewording(&self, rewording: &Rewording) -> Option<String> {
         if rewording.retry().is_empty() {
             return Some("without new words, allowed: at least one argument in retry".to_owned());
         }

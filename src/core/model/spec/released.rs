@@ -69,12 +69,40 @@ impl RunSpec {
                 scenario.strategy.key = KeyPolicy::None;
             }
         }
-        if self.circumstances().contains(&Circumstance::NoResponses) && scenario.fault.plan.is_empty() {
-            scenario.fault.name = Text::new("all-responses-lost");
-            for call in (1..=scenario.strategy.max_attempts.get()).take(Fault::LONGEST_PLAN) {
-                scenario.fault.plan.call_mut(Call::new(call)).response = MessageDelivery::Lost;
-            }
+        for circumstance in self.circumstances() {
+            approximate(circumstance, &mut scenario);
         }
         scenario
+    }
+}
+
+/// Imitates a rule with the settings of a released scenario, if they can.
+fn approximate(circumstance: &Circumstance, scenario: &mut Scenario) {
+    match circumstance {
+        Circumstance::NoResponses => lose_responses(scenario),
+        // The nearest scenario has the settings and the rewording already. The other rules have no likeness.
+        Circumstance::LongerTimeout(_)
+        | Circumstance::NoRetry
+        | Circumstance::Rewording(_)
+        | Circumstance::IgnoredKeys
+        | Circumstance::KeyExpiry(_)
+        | Circumstance::SlowService(_)
+        | Circumstance::SecondWorker(_)
+        | Circumstance::SecondOperation(_)
+        | Circumstance::Restart { .. }
+        | Circumstance::TurnRepeats(_)
+        | Circumstance::ErrorAfterEffect
+        | Circumstance::Rejected => {}
+    }
+}
+
+/// Loses the response to every attempt, unless the scenario has faults of its own.
+fn lose_responses(scenario: &mut Scenario) {
+    if !scenario.fault.plan.is_empty() {
+        return;
+    }
+    scenario.fault.name = Text::new("all-responses-lost");
+    for call in (1..=scenario.strategy.max_attempts.get()).take(Fault::LONGEST_PLAN) {
+        scenario.fault.plan.call_mut(Call::new(call)).response = MessageDelivery::Lost;
     }
 }

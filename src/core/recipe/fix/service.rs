@@ -1,7 +1,7 @@
 //! The changes that make a service deduplicate reliably. Each has one sentence and one effect.
 
 use crate::model::Contract;
-use crate::model::circumstance::CircumstanceKind;
+use crate::model::circumstance::Circumstance;
 use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention};
 use crate::model::spec::{Parts, RunSpec};
 
@@ -36,14 +36,28 @@ impl ServiceChange {
         }
     }
 
+    /// The change that puts an end to a circumstance, if the circumstance is a flaw of the service's keys.
+    const fn that_ends(circumstance: &Circumstance) -> Option<Self> {
+        match circumstance {
+            Circumstance::IgnoredKeys => Some(Self::HonourKeys),
+            Circumstance::KeyExpiry(_) => Some(Self::KeepKeys),
+            Circumstance::LongerTimeout(_)
+            | Circumstance::NoRetry
+            | Circumstance::Rewording(_)
+            | Circumstance::SlowService(_)
+            | Circumstance::SecondWorker(_)
+            | Circumstance::SecondOperation(_)
+            | Circumstance::Restart { .. }
+            | Circumstance::TurnRepeats(_)
+            | Circumstance::ErrorAfterEffect
+            | Circumstance::Rejected
+            | Circumstance::NoResponses => None,
+        }
+    }
+
     /// Changes the contract, and ends a circumstance that would undo the change.
     pub(crate) fn apply(self, parts: &mut Parts) {
-        let ended = match self {
-            Self::HonourKeys => Some(CircumstanceKind::IgnoredKeys),
-            Self::KeepKeys => Some(CircumstanceKind::KeyExpiry),
-            Self::LockKey | Self::HoldLock | Self::SaveAtomically | Self::ReplayResponse => None,
-        };
-        parts.circumstances.retain(|circumstance| Some(circumstance.kind()) != ended);
+        parts.circumstances.retain(|circumstance| Self::that_ends(circumstance) != Some(self));
 
         let contract = &mut parts.plain.contract;
         match self {

@@ -29,8 +29,6 @@ use crate::tui::what_if::{QuestionList, Variation};
 
 /// The selection's marker, a digit and a space.
 const NUMBER_COLUMNS: usize = 3;
-/// The rows of the list, with its heading.
-const LIST_ROWS: u16 = 13;
 /// The rows in which the usual pair of runs fits.
 const PICTURE_ROWS: u16 = 19;
 /// Every reason gets the same rows, so that the list stays in place.
@@ -134,7 +132,7 @@ fn results(run: &Trace, variation: &Variation) -> Vec<String> {
     let verb = if after == [1] { "is" } else { "are" };
     let quoted = report_word(report);
 
-    if before == after && report_word(run.tally().reports[0]) == quoted {
+    if before == after && without_reason(run.tally().reports[0]) == without_reason(report) {
         return vec![format!("the outcome is the same: {count}"), "the outcome is the same".to_owned()];
     }
     match (&before[..], &after[..]) {
@@ -150,6 +148,13 @@ fn results(run: &Trace, variation: &Variation) -> Vec<String> {
             let total = run.scenario().task.effect().counted(after.iter().sum::<u32>());
             vec![format!("{} operations make {total}", after.len()), format!("there are {total}")]
         }
+    }
+}
+
+const fn without_reason(report: Option<Report>) -> Option<Report> {
+    match report {
+        Some(Report::FailedBecause(_)) => Some(Report::Failed),
+        other => other,
     }
 }
 
@@ -173,14 +178,15 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, app: &App, list: &QuestionList, 
         .text(StyleRole::Title, format!("What if{}", appearance.glyph(Glyph::Ellipsis)))
         .pad_to(NUMBER_COLUMNS + columns.question)
         .text(StyleRole::Title, cut(appearance, &capital(&task.effect().plural), columns.outcome - 1));
+    let rows_with_heading = extent(Question::ALL.len() + 1);
     // If the rows are scarce, the headline names the question.
-    let has_heading = area.height >= LIST_ROWS;
+    let has_heading = area.height >= rows_with_heading;
     if has_heading {
         write(frame, area, &heading.line());
     }
 
     let rows = lower(area, has_heading.into());
-    let pitch = if rows.height >= 2 * LIST_ROWS { 2 } else { 1 };
+    let pitch = if rows.height >= 2 * rows_with_heading { 2 } else { 1 };
     let shown = list::window(list.selected, Question::ALL.len(), rows.height / pitch);
     for (index, row) in shown.zip(lower(rows, usize::from(pitch - 1)).rows().step_by(pitch.into())) {
         let is_selected = index == list.selected;

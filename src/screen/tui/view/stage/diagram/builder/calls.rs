@@ -1,6 +1,6 @@
 //! The rows for the model's calls, and for what the harness does with each.
 
-use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
+use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Pin};
 use retryscope_core::internal::steps::{self, HarnessStep, RecordState, StepKind};
 
@@ -28,15 +28,30 @@ pub(super) struct Caller {
 fn shows_record(trace: &Trace, agent: AgentId) -> bool {
     let Some(pin) = trace.spec().key_of(agent).pin() else { return false };
     let strategy = trace.strategy_of(agent);
-    let involves_record = |circumstance: &Circumstance| {
-        use CircumstanceKind::{IgnoredKeys, KeyExpiry, Rewording, TurnRepeats};
-        matches!(circumstance.kind(), Rewording | TurnRepeats | IgnoredKeys | KeyExpiry)
-    };
     trace.spec().circumstances().iter().any(involves_record)
         || trace.agents().len() > 1
         || pin.key_lifetime != Pin::KEY_LIFETIME
         || strategy.crash.is_some()
         || strategy.drift.is_some()
+}
+
+/// Whether the record explains what happens in this circumstance.
+const fn involves_record(circumstance: &Circumstance) -> bool {
+    match circumstance {
+        Circumstance::Rewording(_)
+        | Circumstance::IgnoredKeys
+        | Circumstance::KeyExpiry(_)
+        | Circumstance::SecondWorker(_)
+        | Circumstance::SecondOperation(_)
+        | Circumstance::Restart { .. }
+        | Circumstance::TurnRepeats(_) => true,
+        Circumstance::LongerTimeout(_)
+        | Circumstance::NoRetry
+        | Circumstance::SlowService(_)
+        | Circumstance::ErrorAfterEffect
+        | Circumstance::Rejected
+        | Circumstance::NoResponses => false,
+    }
 }
 
 impl Builder<'_> {
