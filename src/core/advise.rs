@@ -9,7 +9,7 @@ mod deprecated;
 pub(crate) mod questionnaire;
 pub(crate) mod recipe;
 mod rewording;
-mod text;
+pub(crate) mod text;
 
 use std::sync::atomic::AtomicBool;
 

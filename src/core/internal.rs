@@ -10,6 +10,7 @@ pub use crate::verdict::caveat;
 pub mod advise {
     pub use crate::advise::questionnaire::is_relevant;
     pub use crate::advise::recipe::{recipe_condition, recommended_spec};
+    pub use crate::advise::text::{FixLine, fix_outline};
 }
 
 pub mod challenge {
@@ -21,6 +22,14 @@ pub mod challenge {
 
 pub mod circumstance {
     pub use crate::model::circumstance::{Circumstance, CircumstanceKind, Rewording};
+}
+
+pub mod details {
+    pub use crate::sim::details::topics::{Topic, by_topic};
+}
+
+pub mod fault {
+    pub use crate::model::fault::describe::in_prose;
 }
 
 pub mod lesson {
@@ -38,7 +47,8 @@ pub mod live {
 
 pub mod names {
     pub use crate::trace::names::*;
-    pub use crate::trace::story::brief::named_sentence;
+    pub use crate::trace::story::brief::{headline_in, named_sentence};
+    pub use crate::trace::story::vocabulary::Vocabulary;
 }
 
 pub mod outcome {
@@ -63,5 +73,6 @@ pub mod steps {
 }
 
 pub mod what_if {
+    pub use crate::sim::alternatives::delay::delay_in;
     pub use crate::what_if::{Change, Obstacle, Question};
 }

@@ -3,6 +3,7 @@
 use super::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
 use super::{Question, answered, questions};
 use crate::model::number::counted;
+use crate::model::strategy::habit::Habit;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Verify};
 use crate::model::{Scenario, Strategy};
 use crate::recipe;
@@ -14,18 +15,21 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     let all = questions();
     let mut changes = Vec::new();
     let mut answers = Vec::new();
+    let mut has_key_change = false;
     for question in &all {
         let Some(given) = question.given(&fixed).filter(|given| question.given(scenario) != Some(*given)) else {
             continue;
         };
         changes.push(instruction(question, scenario, &fixed));
         answers.push(&question.answers[given]);
+        has_key_change |= question.id.as_str() == CLIENT_KEY;
     }
     // Apply the answers together, because some are invalid on their own.
     let mut explained = answered(scenario, &answers).unwrap_or_else(|_| scenario.clone()).strategy;
     if explained.drift.is_some() && fix.strategy.drift.is_none() && fix.strategy.key == KeyPolicy::PerIntent {
         explained.drift = None;
-        if !changes.contains(&pin_the_key()) {
+        // A change to this key has said so already.
+        if !has_key_change {
             changes.insert(0, pin_the_key());
         }
     }
@@ -66,19 +70,13 @@ fn instruction(question: &Question, before: &Scenario, after: &Scenario) -> Stri
     }
 }
 
-/// The differences that no question covers, taken from the descriptions of the two strategies.
+/// The differences that no question covers.
 fn other_changes(scenario: &Scenario, before: &Strategy, after: &Strategy) -> Vec<String> {
-    let only_in = |text: &str, other: &str| {
-        let other = sentences(scenario, other);
-        sentences(scenario, text).into_iter().filter(move |sentence| !other.contains(sentence))
-    };
-    let added = only_in(&after.describe(), &before.describe());
-    let removed = only_in(&before.describe_more(), &after.describe_more());
-    added.chain(removed.map(|sentence| format!("Remove this behavior: {sentence}"))).collect()
-}
+    let describe = |habit: Habit| scenario.task.effect().reword(habit.sentence().trim_end_matches('.'));
+    let old = before.habits();
+    let new = after.habits();
 
-fn sentences(scenario: &Scenario, text: &str) -> Vec<String> {
-    let text = scenario.task.effect().reword(text);
-    let each = text.split(". ").map(|sentence| sentence.trim().trim_end_matches('.').to_owned());
-    each.filter(|sentence| !sentence.is_empty()).collect()
+    let added = new.iter().filter(|habit| !old.contains(habit)).map(|habit| describe(*habit));
+    let removed = before.optional_habits().into_iter().filter(|habit| !new.contains(habit));
+    added.chain(removed.map(|habit| format!("Remove this behavior: {}", describe(habit)))).collect()
 }

@@ -49,50 +49,75 @@ impl Advice {
 
     /// The fix as one paragraph.
     pub fn fix_summary(&self) -> String {
-        self.fix_lines().iter().map(|line| line.trim_start_matches("- ")).collect::<Vec<_>>().join(" ")
+        fix_outline(self).into_iter().map(|line| line.into_text("")).collect::<Vec<_>>().join(" ")
     }
 
     /// The fix as short lines. The first one sums it up, and each step starts with `- `, as in a Markdown list.
     pub fn fix_lines(&self) -> Vec<String> {
-        if matches!(self.mend, Remedy::Unneeded) {
-            return vec!["No changes are needed.".to_owned()];
-        }
-        let recipe = Recipe::of(&self.scenario);
-        let mut lines = self.client_lines(&recipe);
-        let results = self.recommended_results();
-        if results.is_right() {
-            lines.extend(evidence(&recipe.spec, results));
-            return lines;
-        }
-
-        lines.extend(remaining_failures(&recipe.spec, results));
-        lines.extend(results.baseline_problem().map(str::to_owned));
-        match &self.mend {
-            Remedy::Answers { answers, scenario, .. } => {
-                lines.push("Only the service can remove the remaining risk:".to_owned());
-                lines.extend(todo(answers, scenario).iter().map(|request| format!("- {request}")));
-                lines.extend(self.sends_once().then(|| format!("- Only after that: {}", recipe::SUMMARY)));
-            }
-            _ => lines.push("No change to the service's handling of keys removes that risk.".to_owned()),
-        }
-        lines
+        fix_outline(self).into_iter().map(|line| line.into_text("- ")).collect()
     }
 
     /// A heading, and what the client has to change.
-    fn client_lines(&self, recipe: &Recipe) -> Vec<String> {
+    fn client_lines(&self, recipe: &Recipe) -> Vec<FixLine> {
         let steps = match &recipe.steps[..] {
             // Only the record is left, which a released scenario cannot show.
             [] if self.meanwhile.is_none() => &[recipe::SUMMARY.to_owned()],
-            [] => return vec!["Your client already follows the recipe.".to_owned()],
+            [] => return vec![FixLine::Remark("Your client already follows the recipe.".to_owned())],
             steps => steps,
         };
         let heading = if self.sends_once() {
-            "Your service takes no keys, so send once:".to_owned()
+            "Your service takes no keys, so send once".to_owned()
         } else {
-            format!("Your client needs {}:", counted(steps.len(), "change"))
+            format!("Your client needs {}", counted(steps.len(), "change"))
         };
-        std::iter::once(heading).chain(steps.iter().map(|step| format!("- {step}"))).collect()
+        std::iter::once(FixLine::Heading(heading)).chain(steps.iter().cloned().map(FixLine::Step)).collect()
     }
+}
+
+/// A line of the fix.
+#[derive(Clone, Debug)]
+pub enum FixLine {
+    /// It introduces the steps below it, and has no final punctuation.
+    Heading(String),
+    Step(String),
+    /// The evidence, or a limit of the fix.
+    Remark(String),
+}
+
+impl FixLine {
+    /// The line as plain text, with `bullet` before a step.
+    fn into_text(self, bullet: &str) -> String {
+        match self {
+            Self::Heading(heading) => heading + ":",
+            Self::Step(step) => format!("{bullet}{step}"),
+            Self::Remark(remark) => remark,
+        }
+    }
+}
+
+/// The lines of [`Advice::fix_lines`], each with its role.
+pub fn fix_outline(advice: &Advice) -> Vec<FixLine> {
+    if matches!(advice.mend, Remedy::Unneeded) {
+        return vec![FixLine::Remark("No changes are needed.".to_owned())];
+    }
+    let recipe = Recipe::of(&advice.scenario);
+    let mut lines = advice.client_lines(&recipe);
+    let results = advice.recommended_results();
+    if results.is_right() {
+        lines.extend(evidence(&recipe.spec, results).into_iter().map(FixLine::Remark));
+        return lines;
+    }
+
+    lines.extend(remaining_failures(&recipe.spec, results).map(FixLine::Remark));
+    lines.extend(results.baseline_problem().map(|problem| FixLine::Remark(problem.to_owned())));
+    if let Remedy::Answers { answers, scenario, .. } = &advice.mend {
+        lines.push(FixLine::Heading("Only the service can remove the remaining risk".to_owned()));
+        lines.extend(todo(answers, scenario).into_iter().map(FixLine::Step));
+        lines.extend(advice.sends_once().then(|| FixLine::Step(format!("Only after that: {}", recipe::SUMMARY))));
+    } else {
+        lines.push(FixLine::Remark("No change to the service's handling of keys removes that risk.".to_owned()));
+    }
+    lines
 }
 
 /// What was simulated, and what the result relies on.

@@ -33,6 +33,11 @@ struct Arguments {
     written_order: Vec<String>,
 }
 
+pub(crate) struct InvalidArgument {
+    pub(crate) name: &'static str,
+    pub(crate) problem: String,
+}
+
 impl Args {
     /// The largest amount in cents that can be charged: a hundred million of the currency.
     pub const AMOUNT_MAX: u64 = 10_000_000_000;
@@ -43,15 +48,18 @@ impl Args {
     }
 
     fn validate(map: &Map<String, Value>) -> Result<(), String> {
+        Self::first_invalid(map).map_or(Ok(()), |InvalidArgument { name, problem }| Err(format!("{name}: {problem}")))
+    }
+
+    pub(crate) fn first_invalid(map: &Map<String, Value>) -> Option<InvalidArgument> {
         if let Some(found) = map.get("customer").filter(|customer| !customer.is_string()) {
-            return Err(format!("customer: found {found}, allowed: a string"));
+            return Some(InvalidArgument { name: "customer", problem: format!("found {found}, allowed: a string") });
         }
-        match map.get("amountCents") {
-            Some(found) if !found.as_u64().is_some_and(|cents| (1..=Self::AMOUNT_MAX).contains(&cents)) => Err(
-                format!("amountCents: found {found}, allowed: a whole number of cents from 1 to {}", Self::AMOUNT_MAX),
-            ),
-            _ => Ok(()),
-        }
+
+        let is_valid = |amount: &Value| amount.as_u64().is_some_and(|cents| (1..=Self::AMOUNT_MAX).contains(&cents));
+        let found = map.get("amountCents").filter(|amount| !is_valid(amount))?;
+        let problem = format!("found {found}, allowed: a whole number of cents from 1 to {}", Self::AMOUNT_MAX);
+        Some(InvalidArgument { name: "amountCents", problem })
     }
 
     /// The arguments of a simple charge.

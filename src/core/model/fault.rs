@@ -11,6 +11,7 @@ use super::time::{SimDuration, Time};
 
 mod delivery;
 mod delivery_serde;
+pub(crate) mod describe;
 mod file;
 
 pub use super::deprecated::{LookupFate, OutageAnswer, RequestFate, ResponseFate, ServiceFate};
@@ -198,18 +199,6 @@ impl FaultPlan {
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
-
-    /// One clause per entry: `call 1: the response is lost`.
-    pub fn describe(&self) -> String {
-        if self.is_empty() && self.pauses.is_empty() {
-            return "nothing goes wrong".to_owned();
-        }
-        let calls = self.calls.iter().map(CallFault::describe);
-        let lookups = self.lookups.iter().map(LookupFault::describe);
-        let outages = self.outages.iter().map(Outage::describe);
-        let pauses = self.pauses.iter().map(Pause::describe);
-        calls.chain(lookups).chain(outages).chain(pauses).collect::<Vec<_>>().join("; ")
-    }
 }
 
 impl Preset for Fault {
@@ -244,39 +233,4 @@ impl Fault {
     pub fn of_call(&self, call: u32) -> (RequestDelivery, MessageDelivery) {
         self.plan.call(call).map_or_else(Default::default, |fault| (fault.request, fault.response))
     }
-}
-
-impl CallFault {
-    fn describe(&self) -> String {
-        let clauses = [self.request.describe("request"), self.service.describe(), self.response.describe("response")];
-        describe_entry(format!("call {}", self.call), clauses)
-    }
-}
-
-impl LookupFault {
-    fn describe(&self) -> String {
-        let clauses = [self.request.describe("lookup"), self.service.describe(), self.response.describe("result")];
-        describe_entry(format!("lookup {}", self.lookup), clauses)
-    }
-}
-
-impl Pause {
-    fn describe(&self) -> String {
-        format!("backoff {} lasts {}", self.pause, self.lasts.human())
-    }
-}
-
-impl Outage {
-    fn describe(&self) -> String {
-        let sees = match self.sees {
-            OutageResponse::Unavailable => "returns 503",
-            OutageResponse::Nothing => "does not respond",
-        };
-        format!("the service is down from {} to {} and {sees}", self.from.human(), self.until.human())
-    }
-}
-
-fn describe_entry(what: String, clauses: [Option<String>; 3]) -> String {
-    let clauses: Vec<String> = clauses.into_iter().flatten().collect();
-    if clauses.is_empty() { what + ": nothing goes wrong" } else { what + ": " + &clauses.join(", ") }
 }

@@ -12,6 +12,7 @@ use super::time::SimDuration;
 
 mod backoff;
 mod describe;
+pub(crate) mod habit;
 mod retry_on;
 
 pub use super::deprecated::{Memo, OnRefused, Trouble};

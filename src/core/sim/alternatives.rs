@@ -2,6 +2,8 @@
 //!
 //! Each alternative changes the fault plan and simulates again from the start. A trace is never patched.
 
+pub(crate) mod delay;
+
 use std::sync::Arc;
 
 use rayon::prelude::*;

@@ -1,6 +1,6 @@
 //! Names for messages and effects in text and on screen. Attempt 2 sends "request 2" and gets "response 2".
 
-use super::{ChargeId, Message, MessageId, Notice, Payload, Response, Trace};
+use super::{ChargeId, Message, MessageId, Payload, Trace};
 use crate::model::AgentId;
 use crate::trace::names;
 
@@ -35,16 +35,7 @@ impl Trace {
     /// `request 1 (resend)`; further ones are numbered, as in `(copy 2)`. A response has its request's suffix.
     pub fn message_label(&self, id: MessageId) -> String {
         let message = self.message(id);
-        let noun = match message.payload {
-            Payload::Request { .. } => "request",
-            Payload::Response { answer: Response::Broken { .. }, .. } => "connection error",
-            Payload::Response { .. } => "response",
-            Payload::Lookup { .. } => "lookup",
-            Payload::Finding { .. } => "lookup result",
-            Payload::LookupFailed { .. } => "lookup error",
-            Payload::Notice { notice: Notice::Progress, .. } => "progress notification",
-            Payload::Notice { notice: Notice::Cancel, .. } => "cancellation",
-        };
+        let noun = names::noun(message.payload).long;
         let suffix = self.timeline().repeats.suffix(message.answers().unwrap_or(id));
         format!("{noun} {}{suffix}", self.message_number(id))
     }
@@ -117,7 +108,7 @@ impl Repeats {
     }
 
     fn suffix(&self, id: MessageId) -> String {
-        let marks = self.marks(id, ["resend", "copy"], " ");
+        let marks = self.marks(id, [names::RESEND.long, names::COPY.long], " ");
         if marks.is_empty() { String::new() } else { format!(" ({})", marks.join(", ")) }
     }
 

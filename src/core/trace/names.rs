@@ -2,8 +2,11 @@
 //!
 //! *Refused* means only that the service rejected the key or the arguments, which no retry can change. For example, a
 //! 409 is a *conflict*, and a client that stops if it is refused still retries that.
+//!
+//! A message has a [`noun`], which says only what kind it is, and a name for [what it says](of_message). For example,
+//! "response 2" is a "conflict". The released [`Message::word`] and [`Trace::message_label`] give the noun.
 
-use crate::trace::{Message, Notice, Payload, Refusal, Response, Trace};
+use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Response, Trace};
 
 /// The words for one kind of message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,6 +23,8 @@ const fn names(long: &'static str, short: &'static str, explained: &'static [&'s
 }
 
 pub const REQUEST: Names = names("request", "req", &[]);
+pub const COPY: Names = names("copy", "copy", &[]);
+pub const RESEND: Names = names("resend", "resend", &[]);
 pub const SUCCESS: Names = names("success", "success", &[]);
 pub const REFUSED: Names = names("refused", "refused", &[]);
 pub const CONFLICT: Names = names("conflict", "conflict", &[]);
@@ -29,18 +34,37 @@ pub const SERVER_ERROR: Names = names("server error", "error", &["server error: 
 pub const RESET: Names =
     names("reset", "reset", &["connection reset: outcome unknown", "reset: outcome unknown", "connection reset"]);
 pub const NO_CONNECTION: Names = names("no connection", "no conn", &[]);
+const LOOKUP: Names = names("lookup", "read", &[]);
+const LOOKUP_ERROR: Names = names("lookup error", "error", &[]);
+const PROGRESS: Names = names("progress", "progress", &["progress: keeps waiting"]);
+const CANCELLATION: Names = names("cancellation", "cancel", &[]);
+
+/// What a message is called before its number, and in one word. A copy has its original's label, with a suffix.
+pub const fn noun(payload: Payload) -> Names {
+    match payload {
+        Payload::Request { copy_of: None, .. } => names(REQUEST.long, REQUEST.long, &[]),
+        Payload::Request { copy_of: Some(_), .. } => names(REQUEST.long, COPY.short, &[]),
+        Payload::Response { answer: Response::Broken { .. }, .. } => names("connection error", "error", &[]),
+        Payload::Response { .. } => names("response", "response", &[]),
+        Payload::Lookup { .. } => names(LOOKUP.long, LOOKUP.long, &[]),
+        Payload::Finding { .. } => names("lookup result", "result", &[]),
+        Payload::LookupFailed { .. } => LOOKUP_ERROR,
+        Payload::Notice { notice: Notice::Progress, .. } => names("progress notification", PROGRESS.short, &[]),
+        Payload::Notice { notice: Notice::Cancel, .. } => CANCELLATION,
+    }
+}
 
 pub const fn of_message(payload: Payload) -> Names {
     match payload {
         Payload::Request { copy_of: None, .. } => REQUEST,
-        Payload::Request { copy_of: Some(_), .. } => names("copy", "copy", &[]),
+        Payload::Request { copy_of: Some(_), .. } => COPY,
         Payload::Response { answer, .. } => of_response(answer),
-        Payload::Lookup { .. } => names("lookup", "read", &[]),
+        Payload::Lookup { .. } => LOOKUP,
         Payload::Finding { found: Some(_), .. } => names("found", "found", &[]),
         Payload::Finding { found: None, .. } => names("not found", "none", &[]),
-        Payload::LookupFailed { .. } => names("lookup error", "error", &[]),
-        Payload::Notice { notice: Notice::Progress, .. } => names("progress", "progress", &["progress: keeps waiting"]),
-        Payload::Notice { notice: Notice::Cancel, .. } => names("cancellation", "cancel", &[]),
+        Payload::LookupFailed { .. } => LOOKUP_ERROR,
+        Payload::Notice { notice: Notice::Progress, .. } => PROGRESS,
+        Payload::Notice { notice: Notice::Cancel, .. } => CANCELLATION,
     }
 }
 
@@ -54,21 +78,61 @@ pub const fn of_response(response: Response) -> Names {
     }
 }
 
-/// A [`Refusal`] is any response that says that the request was not processed.
+/// A [`Refusal`] is any response that says that the request was not processed. Each kind has a name of its own.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RefusalKind {
+    Refused,
+    Conflict,
+    Unavailable,
+    RateLimited,
+    ClientError,
+}
+
+impl RefusalKind {
+    pub(super) const fn of(refusal: Refusal) -> Self {
+        match refusal {
+            Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { status: 400 | 422 } => {
+                Self::Refused
+            }
+            Refusal::InProgress | Refusal::AlreadyUsed | Refusal::Status { status: 409 } => Self::Conflict,
+            Refusal::Unavailable | Refusal::Status { status: 503 } => Self::Unavailable,
+            Refusal::RateLimited { .. } | Refusal::Status { status: 429 } => Self::RateLimited,
+            Refusal::Status { .. } => Self::ClientError,
+        }
+    }
+}
+
 pub const fn of_refusal(refusal: Refusal) -> Names {
-    let (kind, explained): (Names, &[&str]) = match refusal {
-        Refusal::KeyReused => (REFUSED, &["refused: same key, other arguments", "refused: other args"]),
-        Refusal::KeyMissing => (REFUSED, &["refused: a key is required", "refused: no key"]),
-        Refusal::KeyNotTaken => (REFUSED, &["refused: keys not accepted", "refused: has a key"]),
-        Refusal::InProgress => (CONFLICT, &["conflict: still in progress", "conflict: running"]),
-        Refusal::AlreadyUsed => (CONFLICT, &["conflict: key already used", "conflict: key used"]),
-        Refusal::Status { status: 409 } => (CONFLICT, &[]),
-        Refusal::Unavailable | Refusal::Status { status: 503 } => (UNAVAILABLE, &[]),
-        Refusal::RateLimited { .. } | Refusal::Status { status: 429 } => (RATE_LIMITED, &[]),
-        Refusal::Status { status: 400 | 422 } => (REFUSED, &[]),
-        Refusal::Status { .. } => (names("client error", "error", &[]), &[]),
+    let of_kind = match RefusalKind::of(refusal) {
+        RefusalKind::Refused => REFUSED,
+        RefusalKind::Conflict => CONFLICT,
+        RefusalKind::Unavailable => UNAVAILABLE,
+        RefusalKind::RateLimited => RATE_LIMITED,
+        RefusalKind::ClientError => names("client error", "error", &[]),
     };
-    Names { explained, ..kind }
+    let explained: &[&str] = match refusal {
+        Refusal::KeyReused => &["refused: same key, other arguments", "refused: other args"],
+        Refusal::KeyMissing => &["refused: a key is required", "refused: no key"],
+        Refusal::KeyNotTaken => &["refused: keys not accepted", "refused: has a key"],
+        Refusal::InProgress => &["conflict: still in progress", "conflict: running"],
+        Refusal::AlreadyUsed => &["conflict: key already used", "conflict: key used"],
+        Refusal::Unavailable | Refusal::RateLimited { .. } | Refusal::Status { .. } => &[],
+    };
+    Names { explained, ..of_kind }
+}
+
+/// A reported status in one word, without its reason.
+pub const fn of_report(report: Report) -> &'static str {
+    match report {
+        Report::Completed => "completed",
+        Report::Failed | Report::FailedBecause(_) => "failed",
+        Report::UnknownEscalate => "unknown",
+    }
+}
+
+/// Whether a request is a resend or a copy, which its label says in a suffix.
+pub fn is_repeat(trace: &Trace, request: MessageId) -> bool {
+    trace.is_resend(request) || matches!(trace.message(request).payload, Payload::Request { copy_of: Some(_), .. })
 }
 
 /// The label of a request or a lookup, and its abbreviations. None of them fits another message of the same agent.
@@ -83,7 +147,12 @@ pub fn numbered(trace: &Trace, message: &Message) -> Vec<String> {
 /// The ways to say that a message is lost, longest first.
 pub fn lost(trace: &Trace, message: &Message) -> [String; 4] {
     let label = trace.message_label(message.id);
-    [format!("{label} is lost"), format!("{label} lost"), format!("{} lost", message.word()), "lost".to_owned()]
+    [
+        format!("{label} is lost"),
+        format!("{label} lost"),
+        format!("{} lost", noun(message.payload).short),
+        "lost".to_owned(),
+    ]
 }
 
 /// What the service did with `request` instead of processing it, as a clause.

@@ -93,28 +93,51 @@ pub fn repeats_turn(trace: &Trace, agent: AgentId, instant: Time) -> bool {
     at(trace, agent, instant).any(|step| step.what == StepKind::RepeatsTurn)
 }
 
+/// A narration is in the present tense, and an explanation in the past tense.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Tense {
+    Present,
+    Past,
+}
+
 impl HarnessStep {
     /// What the harness does, as a clause in the present tense. `None` if an event says it already.
     pub fn clause(&self, trace: &Trace) -> Option<String> {
+        self.clause_in(Tense::Present, trace)
+    }
+
+    /// Like [`HarnessStep::clause`], in the past tense.
+    pub fn past_clause(&self, trace: &Trace) -> Option<String> {
+        self.clause_in(Tense::Past, trace)
+    }
+
+    fn clause_in(&self, tense: Tense, trace: &Trace) -> Option<String> {
         let id = shown(&trace.task_of(self.agent).id);
         let pin = trace.spec().key_of(self.agent).pin();
+        let verb = |present, past| if tense == Tense::Present { present } else { past };
+        let [is, has] = [verb("is", "was"), verb("has", "had")];
+        let [saves, finds, waits] = [verb("saves", "saved"), verb("finds", "found"), verb("waits", "waited")];
+        let [shows, sends, blocks] = [verb("shows", "showed"), verb("sends", "sent"), verb("blocks", "blocked")];
+
         Some(match self.what {
-            StepKind::Saves(_) => format!("the harness saves the call under {id}"),
-            StepKind::Waits(_) => format!("the harness finds an attempt for {id} in flight, and waits"),
+            StepKind::Saves(_) => format!("the harness {saves} the call under {id}"),
+            StepKind::Waits(_) => format!("the harness {finds} an attempt for {id} in flight, and {waits}"),
             StepKind::Refuses(_) => {
                 let name = self.changed_argument(trace).unwrap_or_default();
-                format!("the call has another {name} than the one saved under {id}, so the harness sends nothing")
+                format!("the call {has} another {name} than the one saved under {id}, so the harness {sends} nothing")
             }
             StepKind::Answers(RecordState::Completed) => {
-                format!("the record shows that {id} is completed, so the harness sends nothing")
+                format!("the record {shows} that {id} {is} completed, so the harness {sends} nothing")
             }
-            StepKind::Answers(_) => format!("the record shows that {id} has failed, so the harness sends nothing"),
+            StepKind::Answers(_) => {
+                format!("the record {shows} that {id} {has} failed, so the harness {sends} nothing")
+            }
             StepKind::Blocks if pin.is_some_and(Pin::sends_once) => {
-                format!("the harness finds that {id} was already sent, and blocks the repeat")
+                format!("the harness {finds} that {id} was already sent, and {blocks} the repeat")
             }
             StepKind::Blocks => {
                 let lifetime = pin?.key_lifetime.human();
-                format!("the key of {id} has outlived its {lifetime}, so the harness blocks the repeat")
+                format!("the key of {id} {has} outlived its {lifetime}, so the harness {blocks} the repeat")
             }
             StepKind::Called(_)
             | StepKind::Sends(..)

@@ -2,6 +2,7 @@
 
 pub(crate) mod brief;
 mod message;
+pub(crate) mod vocabulary;
 
 use strum::IntoStaticStr;
 
@@ -17,6 +18,7 @@ use crate::model::text::capital;
 use crate::model::{Effect, SimDuration, Time};
 pub use brief::{headline, in_short};
 use message::{arrived, sent};
+use vocabulary::{Usual, Vocabulary};
 
 /// The party that an event is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, strum::VariantNames)]
@@ -68,12 +70,16 @@ pub fn who(trace: &Trace, event: &Event) -> Actor {
 
 /// Narrates an event. With several agents, it has a prefix such as `[agent 2]`.
 pub fn sentence(trace: &Trace, event: &Event) -> String {
-    with_agent(trace, event, plain(trace, event))
+    with_agent(trace, event, plain(trace, event), &Usual)
 }
 
-fn with_agent(trace: &Trace, event: &Event, text: String) -> String {
+fn with_agent(trace: &Trace, event: &Event, text: String, vocabulary: &impl Vocabulary) -> String {
     let speaks_of_agent = !matches!(event.what, EventKind::Stood { .. } | EventKind::Ended { .. });
-    if trace.agents().len() > 1 && speaks_of_agent { format!("[{}] {text}", event.agent) } else { text }
+    if trace.agents().len() > 1 && speaks_of_agent {
+        format!("[{}] {text}", vocabulary.agent(event.agent))
+    } else {
+        text
+    }
 }
 
 /// When the lock that a request took at `at` expires, if it does.
@@ -111,9 +117,7 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
     let label = event.what.message().map(|id| trace.message_label(id)).unwrap_or_default();
     match event.what {
         EventKind::AttemptStarted { attempt, key, times_out_at } => {
-            let key = with_key(trace, key);
-            let timeout = times_out_at.map(|until| format!(" and a {} timeout", until.since(event.at).human()));
-            format!("Attempt {attempt} starts with {key}{}.", timeout.unwrap_or_default())
+            attempt_started(trace, attempt, key, times_out_at.map(|until| until.since(event.at)), &Usual)
         }
         EventKind::Sent(message) => sent(trace, &message, event),
         EventKind::Arrived(id) => arrived(trace, id, effect),
@@ -189,6 +193,27 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
             format!("The run ends at its time limit (the horizon). Messages still in flight: {never_landed}.")
         }
     }
+}
+
+fn attempt_started(
+    trace: &Trace,
+    attempt: u32,
+    key: Option<Key>,
+    timeout: Option<SimDuration>,
+    vocabulary: &impl Vocabulary,
+) -> String {
+    let mut equipment = Vec::new();
+    if let Some(name) = key.and_then(|key| vocabulary.key(key)) {
+        equipment.push(format!("idempotency key {name}"));
+    } else if key.is_some() || vocabulary.mentions_missing_key() {
+        equipment.push(with_key(trace, key));
+    }
+    equipment.extend(timeout.map(|timeout| format!("a {} timeout", timeout.human())));
+
+    if equipment.is_empty() {
+        return format!("Attempt {attempt} starts.");
+    }
+    format!("Attempt {attempt} starts with {}.", equipment.join(" and "))
 }
 
 /// Narrates a lookup's read, including any charge that it missed.

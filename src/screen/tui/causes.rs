@@ -3,6 +3,7 @@
 //! An explanation uses only the events up to its snapshot, so it never reveals the future.
 
 mod key;
+mod lookup;
 mod outcome;
 mod repeats;
 mod retry;
@@ -10,6 +11,7 @@ mod wait;
 
 use retryscope_core::internal::steps::HarnessStep;
 
+use self::retry::Repeat;
 use super::clock::events_until;
 use crate::model::text::capital;
 use crate::model::{SimDuration, Time};
@@ -64,7 +66,7 @@ impl<'a> History<'a> {
             return self.explain_outcome();
         };
         let latest = self.explain_duplicate(duplicate);
-        Explanation { headline: self.headline_of_repeats(&latest.headline), ..latest }
+        Explanation { headline: self.headline_of_repeats(duplicate).unwrap_or(latest.headline), ..latest }
     }
 
     /// Why the task was sent again, and why the service did not recognise the repeat.
@@ -72,15 +74,21 @@ impl<'a> History<'a> {
         let Some(original) = self.original_of(duplicate) else {
             return Explanation::of(format!("{} repeats an earlier entry.", self.trace.effect_id(duplicate.id)));
         };
-        let earlier = self.world.ledger[..duplicate.id.index()].iter().filter(|other| other.task == duplicate.task);
-        let repeated = self.repeated_by(duplicate, earlier).unwrap_or(original);
-        let mut explanation = self.explain_repeat(repeated, duplicate);
+        let repeated = self.effect_repeated_by(duplicate).unwrap_or(original);
+        let Repeat { reason, mut causes } = self.explain_repeat(repeated, duplicate);
         let has_same_key = duplicate.key.is_some() && original.key == duplicate.key;
         let unrecognised = self.why_unrecognised(if has_same_key { original } else { repeated }, duplicate);
-        explanation.detail.clone_from(&unrecognised.sentence);
-        explanation.causes.truncate(CAUSES_MAX - 1);
-        explanation.causes.push(unrecognised);
-        explanation
+
+        let detail = unrecognised.sentence.clone();
+        causes.truncate(CAUSES_MAX - 1);
+        causes.push(unrecognised);
+        Explanation { headline: sentence(&reason.clause), detail, causes }
+    }
+
+    /// The earlier effect of its task that best explains a duplicate.
+    fn effect_repeated_by(self, duplicate: &Charge) -> Option<&'a Charge> {
+        let earlier = self.world.ledger[..duplicate.id.index()].iter();
+        self.repeated_by(duplicate, earlier.filter(|other| other.task == duplicate.task))
     }
 
     /// The charge that a duplicate repeats: the latest of its task with the same key, or else the latest.
@@ -118,21 +126,6 @@ impl<'a> History<'a> {
         arrival.is_some_and(|at| self.trace.scenario().fault.plan.outage(at).is_some())
     }
 
-    /// Why the lookup that ended with this event gave no result, as a clause. `None` if it gave one.
-    fn lookup_failure(self, end: &Event) -> Option<&'static str> {
-        let (lookup, clause) = match end.what {
-            EventKind::LookupTimedOut { lookup } => (lookup, "the lookup timed out"),
-            EventKind::NothingToRead { .. } => return Some("no lookup was possible"),
-            EventKind::Arrived(id) => match self.trace.message(id).payload {
-                Payload::LookupFailed { to } => (to, "the lookup failed"),
-                _ => return None,
-            },
-            _ => return None,
-        };
-        let has_arrived = self.trace.message(lookup).arrives_at().is_some_and(|at| at <= end.at);
-        Some(if has_arrived && self.met_outage(lookup) { "the service was down for the lookup" } else { clause })
-    }
-
     /// The known events of a message's agent, after it was sent.
     fn events_after(self, message: &'a Message) -> impl Iterator<Item = &'a Event> {
         let is_at_start = message.sent_at == Time::ZERO;
@@ -151,16 +144,11 @@ impl Explanation {
     pub(super) const fn of(headline: String) -> Self {
         Self { headline, detail: String::new(), causes: Vec::new() }
     }
-
-    fn of_one(cause: Cause) -> Self {
-        Self { headline: cause.sentence.clone(), detail: String::new(), causes: vec![cause] }
-    }
 }
 
 impl Cause {
-    /// Turns a clause into a sentence.
     fn new(at: Time, place: Place, clause: &str) -> Self {
-        Self { at, place, sentence: format!("{}.", capital(clause)) }
+        Self { at, place, sentence: sentence(clause) }
     }
 
     fn of_agent(event: &Event, clause: &str) -> Self {
@@ -170,4 +158,9 @@ impl Cause {
     fn of_sender(request: &Message, clause: &str) -> Self {
         Self::new(request.sent_at, Place::Sender(request.id), clause)
     }
+}
+
+/// Turns a clause into a sentence. The clause must not start with the user's own text, which would get a capital.
+fn sentence(clause: &str) -> String {
+    format!("{}.", capital(clause))
 }

@@ -1,6 +1,7 @@
 //! The text of the Details screen: a run's fault, settings and outcome, each said once.
 
 use retryscope_core::internal::caveat;
+use retryscope_core::internal::details::{Topic, by_topic};
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, is_hashed};
 
 use super::grid::Grid;
@@ -9,8 +10,10 @@ use crate::model::key::intent_key;
 use crate::model::strategy::KeyPolicy;
 use crate::model::text::{capital, shown};
 use crate::model::{AgentId, Scenario, Strategy};
-use crate::sim::details::{self, Paragraph, sources};
+use crate::sim::details::sources;
 use crate::trace::Trace;
+
+pub(super) type Paragraph = (Topic, String);
 
 /// How much of a run's future the text may tell.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,38 +37,40 @@ pub(super) fn headline(trace: &Trace) -> String {
 pub(super) fn name_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid) {
     let circumstances = wording::circumstances(grid);
     if !circumstances.is_empty() {
-        paragraphs.insert(0, ("What if", sentence(&wording::listed(&circumstances))));
+        paragraphs.insert(0, (Topic::WhatIf, sentence(&wording::listed(&circumstances))));
     }
 }
 
 pub(super) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph> {
     // The report of the `run` command has the same facts, and words some of them well enough.
-    let report = details::of(trace, disclosure == Disclosure::Outcome);
-    let reported =
-        |headings: &'static [&str]| report.iter().filter(move |(heading, _)| headings.contains(heading)).cloned();
+    let report = by_topic(trace, disclosure == Disclosure::Outcome);
+    let reported = |topics: &'static [Topic]| report.iter().filter(move |(topic, _)| topics.contains(topic)).cloned();
     let scenario = trace.scenario();
     let is_simulated = trace.observed().is_none();
 
-    let mut all: Vec<Paragraph> = reported(&["About", "Source", "Observed"]).collect();
+    let mut all: Vec<Paragraph> = reported(&[Topic::About, Topic::Source, Topic::Observed]).collect();
     all.dedup();
     if disclosure >= Disclosure::Fault && (is_simulated || !scenario.fault.plan.is_empty()) {
-        all.push(("Fault", sentence(&wording::faults(&scenario.fault.plan))));
+        all.push((Topic::Fault, sentence(&wording::faults(&scenario.fault.plan))));
     }
     if disclosure == Disclosure::Outcome {
-        all.push(("Outcome", outcome(trace)));
+        all.push((Topic::Outcome, outcome(trace)));
     }
-    all.extend(reported(&["Warning"]));
+    all.extend(reported(&[Topic::Warning]));
     if is_simulated {
         all.extend(strategy(trace));
         all.extend(key(trace));
-        all.push(("Tool", format!("{}, for the operation {}.", shown(&scenario.task.tool), shown(&scenario.task.id))));
+        all.push((
+            Topic::Tool,
+            format!("{}, for the operation {}.", shown(&scenario.task.tool), shown(&scenario.task.id)),
+        ));
     }
     // The first agent of a simulated run has been described above.
-    all.extend(reported(&["Task", "Strategy"]).skip(if is_simulated { 2 } else { 0 }));
+    all.extend(reported(&[Topic::Task, Topic::Strategy]).skip(if is_simulated { 2 } else { 0 }));
     all.extend(service(trace));
-    all.extend(reported(&["Before"]));
+    all.extend(reported(&[Topic::Before]));
     if is_simulated {
-        all.push(("Network", network(trace)));
+        all.push((Topic::Network, network(trace)));
     }
     all
 }
@@ -97,18 +102,16 @@ fn outcome(trace: &Trace) -> String {
 fn strategy(trace: &Trace) -> [Paragraph; 3] {
     let scenario = trace.scenario();
     let Strategy { timeout, max_attempts, backoff, .. } = &scenario.strategy;
-    // The description starts with the numbers, which get rows of their own here.
-    let description = trace.spec().describe_strategy(AgentId::default());
-    let key = trace.spec().key().describe(&scenario.strategy);
-    let behaviour = &description[description.find(&key).unwrap_or(0)..];
+    // The numbers get rows of their own.
+    let behaviour = trace.spec().describe_without_timing(AgentId::default());
     let attempts = match max_attempts.get() {
         1 => "Only one.".to_owned(),
         most => format!("At most {most}."),
     };
     [
-        ("Strategy", scenario.task.effect().reword(behaviour)),
-        ("Timeout", format!("The agent waits {} for each response.", timeout.human())),
-        ("Attempts", format!("{attempts} After an unsuccessful one, the backoff is {}.", backoff.human())),
+        (Topic::Strategy, scenario.task.effect().reword(&behaviour)),
+        (Topic::Timeout, format!("The agent waits {} for each response.", timeout.human())),
+        (Topic::Attempts, format!("{attempts} After an unsuccessful one, the backoff is {}.", backoff.human())),
     ]
 }
 
@@ -118,7 +121,7 @@ fn key(trace: &Trace) -> Option<Paragraph> {
     let on_retry = match trace.spec().key() {
         KeySource::Hashed => {
             let text = "It is hashed from the tool and the arguments of every call, so other words change it.";
-            return Some(("Key", text.to_owned()));
+            return Some((Topic::Key, text.to_owned()));
         }
         KeySource::Pinned(pin) if pin.sends_once() => return None,
         KeySource::Pinned(_) => "It is pinned: saved with those arguments, and resent with them.",
@@ -128,18 +131,18 @@ fn key(trace: &Trace) -> Option<Paragraph> {
     };
     let key = intent_key(&task.id, &task.tool, &task.args.to_value());
     let made = "is made from the operation ID, the tool and a hash of the first arguments";
-    Some(("Key", format!("{} {made}. {on_retry}", shown(&key))))
+    Some((Topic::Key, format!("{} {made}. {on_retry}", shown(&key))))
 }
 
 fn service(trace: &Trace) -> Vec<Paragraph> {
     if !trace.knows_contract() {
-        return vec![("Service", "How it handles idempotency keys is unknown.".to_owned())];
+        return vec![(Topic::Service, "How it handles idempotency keys is unknown.".to_owned())];
     }
     let scenario = trace.scenario();
     let rules = sentence(&scenario.task.effect().reword(&scenario.contract.describe()));
     let (source, assumptions) = sources(&scenario.contract);
-    let continued = source.into_iter().chain(assumptions).map(|text| ("", text));
-    std::iter::once(("Service", rules)).chain(continued).collect()
+    let continued = source.into_iter().chain(assumptions).map(|text| (Topic::Continued, text));
+    std::iter::once((Topic::Service, rules)).chain(continued).collect()
 }
 
 fn network(trace: &Trace) -> String {

@@ -2,7 +2,7 @@
 
 use crate::model::by_name::Preset as _;
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
-use retryscope_core::internal::{caveat, outcome};
+use retryscope_core::internal::{caveat, fault, outcome};
 
 use super::grid::Grid;
 use crate::model::strategy::{KeyPolicy, Verify};
@@ -63,12 +63,7 @@ pub(super) fn is_named(fault: &Fault) -> bool {
 
 /// A fault plan as a clause, such as `on call 1, the response is lost`.
 pub(super) fn faults(plan: &FaultPlan) -> String {
-    let description = plan.describe().replace(", 0 s apart", " at once");
-    let clauses = description.split("; ").map(|entry| match entry.split_once(": ") {
-        Some((message, fault)) => format!("on {message}, {fault}"),
-        None => entry.to_owned(),
-    });
-    clauses.collect::<Vec<_>>().join("; ")
+    fault::in_prose(plan)
 }
 
 /// What one of the summary's four faults does, in a long and a short form.
@@ -137,11 +132,13 @@ pub(super) fn agent_name(trace: &Trace, agent: AgentId) -> String {
     }
 }
 
-/// `request 1`, or `invoice-8's request 1` or `agent 2's request 1` if there are several agents.
+/// `request 1`, or `request 1 of invoice-8` or `agent 2's request 1` if there are several agents.
+///
+/// The name may start a sentence, so the user's operation ID never comes first.
 pub(super) fn message_name(trace: &Trace, message: &Message) -> String {
     let name = trace.message_label(message.id);
     match operation_of(trace, message.agent) {
-        Some(id) => format!("{id}'s {name}"),
+        Some(id) => format!("{name} of {id}"),
         None if trace.agents().len() > 1 => format!("{}'s {name}", message.agent),
         None => name,
     }

@@ -112,41 +112,6 @@ pub enum LookupOutcome {
     Lag(SimDuration),
 }
 
-impl RequestDelivery {
-    pub(super) fn describe(self, what: &str) -> Option<String> {
-        match self {
-            Self::Once(one) => one.describe(what),
-            Self::Copied { copies, apart } => {
-                let times = match copies.get() {
-                    2 => "twice".to_owned(),
-                    n => format!("{n} times"),
-                };
-                Some(format!("the {what} arrives {times}, {} apart", apart.human()))
-            }
-            Self::Leased { lease, deliveries } => Some(format!(
-                "a queue redelivers the {what} every {} until it is acknowledged, {deliveries} times at most",
-                lease.human()
-            )),
-            Self::Refused => Some(format!("the connection for the {what} is refused")),
-        }
-    }
-}
-
-impl MessageDelivery {
-    /// Describes the fault for a message called `what`, or returns `None` for normal delivery.
-    pub(super) fn describe(self, what: &str) -> Option<String> {
-        match self {
-            Self::Delivered => None,
-            Self::Lost => Some(format!("the {what} is lost")),
-            Self::Delayed(by) => Some(format!("the {what} takes {} to arrive", by.human())),
-            Self::Drawn { from, to } => {
-                Some(format!("the {what} takes from {} to {} to arrive", from.human(), to.human()))
-            }
-            Self::Reset => Some(format!("the connection is reset during the {what}")),
-        }
-    }
-}
-
 fn retry_after<'de, D: Deserializer<'de>>(deserializer: D) -> Result<SimDuration, D::Error> {
     let span = SimDuration::deserialize(deserializer)?;
     let max = ServiceOutcome::RETRY_AFTER_MAX;
@@ -161,28 +126,4 @@ fn retry_after_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
 impl ServiceOutcome {
     /// The longest `Retry-After`. Events store it as 16-bit seconds.
     pub const RETRY_AFTER_MAX: SimDuration = SimDuration::hours(18);
-
-    pub(super) fn describe(self) -> Option<String> {
-        Some(match self {
-            Self::Works => return None,
-            Self::ErrorBefore => "the service fails before the commit".to_owned(),
-            Self::ErrorAfter => "the service fails after the commit".to_owned(),
-            Self::Unavailable => "the service is unavailable".to_owned(),
-            Self::RateLimited { retry_after: SimDuration::ZERO } => "the request is rate-limited".to_owned(),
-            Self::RateLimited { retry_after } => {
-                format!("the request is rate-limited for {}", retry_after.human())
-            }
-            Self::Crash => "the service crashes at the commit".to_owned(),
-        })
-    }
-}
-
-impl LookupOutcome {
-    pub(super) fn describe(self) -> Option<String> {
-        match self {
-            Self::Works => None,
-            Self::Error => Some("the read fails".to_owned()),
-            Self::Lag(by) => Some(format!("the read is {} behind", by.human())),
-        }
-    }
 }

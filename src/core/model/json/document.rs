@@ -74,7 +74,7 @@ impl<'a> Document<'a> {
                 Err(next) => error = next,
             }
         }
-        let with_position = |error: Error| Error { at: Some(self.place(&error.path, error.is_of_name)), ..error };
+        let with_position = |error: Error| Error { at: Some(self.place(&error.path, error.is_of_name())), ..error };
         Err(search.errors.into_iter().map(with_position).collect::<Vec<_>>().into())
     }
 
@@ -87,7 +87,8 @@ impl<'a> Document<'a> {
 
     /// Adds a position to each error and sorts them by position.
     pub fn placed(&self, errors: Errors) -> Errors {
-        errors.each(|error| Error { at: error.at.or_else(|| Some(self.place(&error.path, error.is_of_name))), ..error })
+        errors
+            .each(|error| Error { at: error.at.or_else(|| Some(self.place(&error.path, error.is_of_name()))), ..error })
     }
 }
 

@@ -8,8 +8,6 @@ use crate::model::text::{Text, fit};
 
 /// The maximum width of quoted user text, in columns.
 const QUOTE_COLUMNS: usize = 60;
-/// The message for a missing required field.
-const MISSING: &str = "missing field";
 /// How many characters are kept at each end of a long path.
 const PATH_COLUMNS: usize = 100;
 
@@ -22,8 +20,14 @@ pub struct Error {
     pub at: Option<(usize, usize)>,
     /// The problem and the allowed values.
     pub message: String,
-    /// Whether the error is about the field's name rather than its value.
-    pub(super) is_of_name: bool,
+    pub(super) kind: ErrorKind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ErrorKind {
+    WrongValue,
+    MissingField,
+    UnknownField { suggestion: Option<&'static str> },
 }
 
 /// The errors of a document, sorted by position. Displays one per line.
@@ -38,7 +42,7 @@ impl Error {
 
     /// An error about the value at `path`, without a position.
     pub fn at_path(path: impl Into<String>, message: impl Into<String>) -> Self {
-        Self { path: path.into(), at: None, message: message.into(), is_of_name: false }
+        Self { path: path.into(), at: None, message: message.into(), kind: ErrorKind::WrongValue }
     }
 
     /// "found .., allowed: ..".
@@ -49,12 +53,17 @@ impl Error {
     /// `found "x" (did you mean "b"?), allowed: a, b or c`. `or` describes an additional alternative.
     pub fn unknown_name(name: &str, allowed: &[&str], or: Option<&str>) -> Self {
         let choice = one_of(&[allowed, or.as_slice()].concat());
-        Self::new(format!("found {}{}, allowed: {choice}", quote(name), did_you_mean(name, allowed)))
+        Self::new(format!("found {}{}, allowed: {choice}", quote(name), did_you_mean(nearest(name, allowed))))
     }
 
     /// Whether a required field is missing.
     pub fn is_missing(&self) -> bool {
-        self.message == MISSING
+        self.kind == ErrorKind::MissingField
+    }
+
+    /// Whether the error is about the field's name rather than its value.
+    pub(super) const fn is_of_name(&self) -> bool {
+        matches!(self.kind, ErrorKind::UnknownField { .. })
     }
 
     /// Prefixes the error's path with `path`.
@@ -73,9 +82,8 @@ impl Error {
     /// Whether this error reports a misspelling of the field at `path`.
     pub(super) fn hints_at(&self, path: &str) -> bool {
         let name = path.rsplit('.').next().unwrap_or_default();
-        self.is_of_name
+        matches!(self.kind, ErrorKind::UnknownField { suggestion } if suggestion == Some(name))
             && self.path.rsplit_once('.').map(|(object, _)| object) == path.rsplit_once('.').map(|(object, _)| object)
-            && self.message.contains(&format!("(did you mean \"{name}\"?)"))
     }
 
     /// Sets the position, unless the error already has one.
@@ -185,12 +193,13 @@ impl de::Error for Error {
 
     fn unknown_field(field: &str, allowed: &'static [&'static str]) -> Self {
         let list = if allowed.is_empty() { "none".to_owned() } else { allowed.join(", ") };
-        let message = format!("unknown field{}; allowed: {list}", did_you_mean(field, allowed));
-        Self { is_of_name: true, ..Self::at_path(step(field), message) }
+        let suggestion = nearest(field, allowed);
+        let message = format!("unknown field{}; allowed: {list}", did_you_mean(suggestion));
+        Self { kind: ErrorKind::UnknownField { suggestion }, ..Self::at_path(step(field), message) }
     }
 
     fn missing_field(field: &'static str) -> Self {
-        Self::at_path(field, MISSING)
+        Self { kind: ErrorKind::MissingField, ..Self::at_path(field, "missing field") }
     }
 }
 
@@ -211,12 +220,16 @@ pub fn one_of(choice: &[&str]) -> String {
     }
 }
 
-/// A suggestion for a misspelled name, or an empty string.
-fn did_you_mean(name: &str, allowed: &[&str]) -> String {
+fn did_you_mean(suggestion: Option<&str>) -> String {
+    suggestion.map(|name| format!(" (did you mean \"{name}\"?)")).unwrap_or_default()
+}
+
+/// The allowed name of which this one may be a misspelling.
+fn nearest<'a>(name: &str, allowed: &[&'a str]) -> Option<&'a str> {
     let length = name.chars().count();
     // The distance is quadratic in the length, and no allowed name is anywhere near as long.
     if length > QUOTE_COLUMNS {
-        return String::new();
+        return None;
     }
     let lower = name.to_lowercase();
     let near = allowed
@@ -224,7 +237,7 @@ fn did_you_mean(name: &str, allowed: &[&str]) -> String {
         .map(|candidate| (strsim::damerau_levenshtein(&lower, &candidate.to_lowercase()), candidate))
         .filter(|(distance, candidate)| *distance <= (length.min(candidate.len()) / 3).max(1))
         .min_by_key(|(distance, _)| *distance);
-    near.map(|(_, candidate)| format!(" (did you mean \"{candidate}\"?)")).unwrap_or_default()
+    near.map(|(_, candidate)| *candidate)
 }
 
 /// Translates serde's expectation, such as `u8`, for the file's author.

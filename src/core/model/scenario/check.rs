@@ -6,6 +6,7 @@ use crate::model::contract::{Contract, Keys, ReadPath};
 use crate::model::json::{Error, Errors, quote};
 use crate::model::participants::AgentId;
 use crate::model::strategy::{KeyPolicy, Reaction, Strategy, Verify};
+use crate::model::task::Args;
 use crate::model::{SimDuration, Task};
 
 impl Scenario {
@@ -26,7 +27,7 @@ impl Scenario {
             let other = n.checked_sub(1);
             let place = other.map_or_else(String::new, |n| format!("others[{n}]."));
             let own = other.is_none_or(|n| self.others[n].strategy.is_some());
-            self.check_agent(&mut refuse, &place, (strategy, own), task, starts_at);
+            self.check_agent(&mut refuse, &place, (strategy, own), starts_at);
             if self.all_agent_settings().take(n).any(|(known, ..)| known.id == task.id && known != task) {
                 let found = format!("found the id {} with a different tool or arguments", task.id);
                 refuse(&format!("{place}task"), found + ", allowed: the same task, or another id");
@@ -61,7 +62,6 @@ impl Scenario {
         refuse: &mut impl FnMut(&str, String),
         place: &str,
         (strategy, own): (&Strategy, bool),
-        task: &Task,
         starts_at: SimDuration,
     ) {
         // Report an inherited strategy's errors only once, for the first agent.
@@ -87,10 +87,9 @@ impl Scenario {
             refuse(&format!("{place}strategy.crash.at"), found);
         }
         if let Some(drift) = &strategy.drift
-            && let Err(error) = task.args.patched(&drift.args)
+            && let Some(invalid) = Args::first_invalid(&drift.args)
         {
-            let (name, message) = error.split_once(": ").unwrap_or(("", &error));
-            refuse(&format!("{place}strategy.drift.args.{name}"), message.to_owned());
+            refuse(&format!("{place}strategy.drift.args.{}", invalid.name), invalid.problem);
         }
     }
 

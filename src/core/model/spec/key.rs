@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Parts, RunSpec};
+use crate::model::strategy::habit::Habit;
 use crate::model::strategy::{Drift, KeyPolicy};
 use crate::model::task::Args;
 use crate::model::text::shown;
@@ -133,6 +134,15 @@ impl Pin {
 impl RunSpec {
     /// An agent's strategy in its circumstances, in sentences.
     pub fn describe_strategy(&self, agent: AgentId) -> String {
+        self.describe_habits(agent, Strategy::habits)
+    }
+
+    /// Like [`RunSpec::describe_strategy`], without the number of attempts, the timeout and the backoff.
+    pub fn describe_without_timing(&self, agent: AgentId) -> String {
+        self.describe_habits(agent, Strategy::habits_without_timing)
+    }
+
+    fn describe_habits(&self, agent: AgentId, habits_of: fn(&Strategy) -> Vec<Habit>) -> String {
         let strategy = self.nearest().agent_settings(agent.index()).1;
         // The nearest `drift` only approximates a hash or a rewording.
         let drift = self.parts().map_or(strategy, |parts| parts.strategy_of(agent.index())).drift.clone();
@@ -145,7 +155,7 @@ impl RunSpec {
             },
             ..drift
         });
-        Strategy { drift, ..strategy.clone() }.describe_with_key(&key.describe(strategy))
+        Habit::describe_all(&habits_of(&Strategy { drift, ..strategy.clone() }), &key.describe(strategy))
     }
 
     /// A copy in which the first agent pins its key as the recipe says, if it has the key `per-intent`.

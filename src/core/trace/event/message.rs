@@ -5,6 +5,7 @@ use strum::Display;
 
 use super::{ChargeId, Key, MessageId};
 use crate::model::{AgentId, ArgsId, Time};
+use crate::trace::names;
 
 /// A message on the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -187,16 +188,7 @@ impl Response {
 impl Message {
     /// A one-word name for the kind of message, such as `request`.
     pub const fn word(&self) -> &'static str {
-        match self.payload {
-            Payload::Request { copy_of: Some(_), .. } => "copy",
-            Payload::Request { .. } => "request",
-            Payload::Response { answer: Response::Broken { .. }, .. } | Payload::LookupFailed { .. } => "error",
-            Payload::Response { .. } => "response",
-            Payload::Finding { .. } => "result",
-            Payload::Notice { notice: Notice::Progress, .. } => "progress",
-            Payload::Notice { notice: Notice::Cancel, .. } => "cancel",
-            Payload::Lookup { .. } => "lookup",
-        }
+        names::noun(self.payload).short
     }
 
     /// The arrival time, or `None` if it is lost.

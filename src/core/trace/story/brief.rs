@@ -1,9 +1,10 @@
 //! Short narration: a few words for an event, and a headline for an instant.
 
-use super::{sentence, with_agent};
+use super::vocabulary::{Usual, Vocabulary};
+use super::{attempt_started, plain, with_agent};
 use crate::model::Time;
 use crate::model::text::capital;
-use crate::trace::names::{self, NO_CONNECTION, REFUSED};
+use crate::trace::names::{self, NO_CONNECTION, RefusalKind};
 use crate::trace::steps;
 use crate::trace::{Delivery, Event, EventKind, Message, Payload, Response, Trace};
 
@@ -90,13 +91,23 @@ const fn weight(event: &Event) -> u8 {
     }
 }
 
-/// Narrates an event for people. [`sentence`] calls every rejected request "refused", even after a 409 or a 503. That
+/// Narrates an event for people. [`sentence`](super::sentence) calls every rejected request "refused", even after a 409 or a 503. That
 /// wording is part of the JSON output, and so it stays there.
 pub fn named_sentence(trace: &Trace, event: &Event) -> String {
-    with_screen_names(trace, event).unwrap_or_else(|| sentence(trace, event))
+    sentence_in(trace, event, &Usual)
 }
 
-/// `None` if [`sentence`] has the right name already.
+fn sentence_in(trace: &Trace, event: &Event, vocabulary: &impl Vocabulary) -> String {
+    let text = match event.what {
+        EventKind::AttemptStarted { attempt, key, times_out_at } => {
+            attempt_started(trace, attempt, key, times_out_at.map(|until| until.since(event.at)), vocabulary)
+        }
+        _ => with_screen_names(trace, event).unwrap_or_else(|| plain(trace, event)),
+    };
+    with_agent(trace, event, text, vocabulary)
+}
+
+/// `None` if [`plain`] has the right name already.
 fn with_screen_names(trace: &Trace, event: &Event) -> Option<String> {
     let message = trace.message(event.what.message()?);
     let label = trace.message_label(message.answers().unwrap_or(message.id));
@@ -104,11 +115,11 @@ fn with_screen_names(trace: &Trace, event: &Event) -> Option<String> {
     let receiver =
         if trace.strategy_of(message.agent).transport.is_some() { "The transport layer" } else { "The agent" };
     let text = match (event.what, message.payload) {
-        (EventKind::Refused { refusal, .. }, _) if names::of_refusal(refusal).long != REFUSED.long => {
+        (EventKind::Refused { refusal, .. }, _) if RefusalKind::of(refusal) != RefusalKind::Refused => {
             format!("The service answers {label} with \"{}\": {refusal}.", names::of_refusal(refusal).long)
         }
         (EventKind::Arrived(_), Payload::Response { answer: Response::Refused(refusal), .. })
-            if names::of_refusal(refusal).long != REFUSED.long =>
+            if RefusalKind::of(refusal) != RefusalKind::Refused =>
         {
             format!("{receiver} learns that {}.", names::refusal_clause(refusal, &label))
         }
@@ -120,22 +131,27 @@ fn with_screen_names(trace: &Trace, event: &Event) -> Option<String> {
         }
         _ => return None,
     };
-    Some(with_agent(trace, event, text))
+    Some(text)
 }
 
 /// Narrates the most important event at an instant.
 pub fn headline(trace: &Trace, at: Time) -> String {
+    headline_in(trace, at, &Usual)
+}
+
+/// Like [`headline`], with a screen's own names.
+pub fn headline_in(trace: &Trace, at: Time, vocabulary: &impl Vocabulary) -> String {
     let fresh = trace.events_at(at);
     let Some(main_event) = fresh.iter().max_by_key(|event| weight(event)) else {
         return "Nothing new happens.".to_owned();
     };
-    let mut text = named_sentence(trace, main_event);
+    let mut text = sentence_in(trace, main_event, vocabulary);
     // A lost response belongs with the charge that it would have confirmed.
     let lost =
         fresh.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));
     if let Some(lost) = lost.filter(|lost| *lost != main_event) {
         text.push(' ');
-        text.push_str(&sentence(trace, lost));
+        text.push_str(&with_agent(trace, lost, plain(trace, lost), vocabulary));
     }
     text
 }

@@ -11,7 +11,7 @@ use crate::tui::lesson::PageKind;
 impl App {
     /// Scrolls the details. Other actions close them and then apply as usual.
     pub(super) fn act_in_details(&mut self, mut first: usize, action: Action) {
-        if action.move_selection(&mut first, self.details().len()) {
+        if action.move_selection(&mut first, self.details_by_topic().len()) {
             self.overlay = Some(Overlay::Details(first));
             return;
         }
@@ -25,6 +25,10 @@ impl App {
 
     /// The paragraphs of the details page. They never give away the answer to a question.
     pub fn details(&self) -> Vec<Paragraph> {
+        self.details_by_topic().into_iter().map(|(topic, text)| (topic.heading(), text)).collect()
+    }
+
+    pub(in crate::tui) fn details_by_topic(&self) -> Vec<details::Paragraph> {
         let is_guessing =
             self.lesson().is_some_and(|lesson| lesson.page().kind == PageKind::Question || lesson.beat().hidden);
         let disclosure = if self.details_show_outcome() {

@@ -82,7 +82,8 @@ impl<'a> History<'a> {
         self.last_events(agent).find_map(|event| {
             let found_nothing = matches!(event.what, EventKind::Arrived(id)
                 if matches!(self.trace.message(id).payload, Payload::Finding { found: None, .. }));
-            let clause = if found_nothing { "the last lookup found nothing" } else { self.lookup_failure(event)? };
+            let clause =
+                if found_nothing { "the last lookup found nothing" } else { self.lookup_failure(event)?.clause() };
             Some(Cause::of_agent(event, clause))
         })
     }
@@ -93,7 +94,7 @@ impl<'a> History<'a> {
         let name = agent_name(self.trace, agent);
         let noun = &trace.task_of(agent).effect().noun;
         let unsent = self.world.report_of(agent).and_then(|(at, _)| steps::unsent_call(trace, agent, at));
-        if let Some((step, clause)) = unsent.and_then(|step| Some((step, step.clause(trace)?))) {
+        if let Some((step, clause)) = unsent.and_then(|step| Some((step, step.past_clause(trace)?))) {
             return Some(Cause::new(step.at, Place::Step(*step), &clause));
         }
         if let Some(event) = self.last_events(agent).find(|event| event.what == EventKind::Remembered) {

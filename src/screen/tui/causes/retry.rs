@@ -3,12 +3,41 @@
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
 
-use super::{Cause, Explanation, History, Place};
-use crate::model::text::capital;
-use crate::model::{AgentId, SimDuration, Time};
+use super::lookup::LookupMiss;
+use super::wait::{Obstacle, Problem};
+use super::{Cause, History, Place};
+use crate::model::{AgentId, SimDuration};
 use crate::trace::world::Charge;
 use crate::trace::{Event, EventKind, Message, MessageId, Payload};
 use crate::tui::wording::{agent_name, message_name};
+
+/// Why a task reached the service once more.
+pub(super) struct Repeat {
+    pub(super) reason: Reason,
+    /// In time order.
+    pub(super) causes: Vec<Cause>,
+}
+
+/// The cause that says most about a repeat.
+#[derive(Clone)]
+pub(super) struct Reason {
+    pub(super) agent: AgentId,
+    pub(super) trigger: Trigger,
+    /// Such as `response 1 was lost, so the agent retried`.
+    pub(super) clause: String,
+}
+
+/// What a reason's clause says, apart from its agent and the number of its message.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Trigger {
+    Unknown,
+    Redelivery { deliveries: usize },
+    OtherAgent,
+    Restart,
+    Lookup(LookupMiss),
+    Obstacle { problem: Problem, is_sdk_retry: bool },
+    NeedlessRepeat { has_succeeded: bool },
+}
 
 /// What an agent did between one request and its next.
 #[derive(Default)]
@@ -22,60 +51,67 @@ struct Interval<'a> {
 }
 
 impl<'a> History<'a> {
-    pub(super) fn explain_repeat(self, original: &Charge, duplicate: &Charge) -> Explanation {
+    pub(super) fn explain_repeat(self, original: &Charge, duplicate: &Charge) -> Repeat {
         let Some((one, other)) = original.request.zip(duplicate.request) else {
-            return Explanation::of("The task was sent again.".to_owned());
+            let clause = "the task was sent again".to_owned();
+            let reason = Reason { agent: AgentId::default(), trigger: Trigger::Unknown, clause };
+            return Repeat { reason, causes: Vec::new() };
         };
         let mut requests = [self.as_sent(one), self.as_sent(other)];
         requests.sort_by_key(|request| request.id);
         let [first, second] = requests;
         if first.id == second.id {
-            Explanation::of_one(self.redelivery(first, one.max(other)))
+            self.redelivery(first, one.max(other))
         } else if first.agent == second.agent {
             let effect = if self.as_sent(one).id == first.id { original } else { duplicate };
             self.explain_retry(first, effect, second)
         } else {
             let task = &self.trace.task_of(second.agent).id;
             let clause = format!("{} and {} both worked on {task}", first.agent, second.agent);
-            Explanation::of_one(Cause::of_sender(second, &clause))
+            let causes = vec![Cause::of_sender(second, &clause)];
+            Repeat { reason: Reason { agent: second.agent, trigger: Trigger::OtherAgent, clause }, causes }
         }
     }
 
-    fn redelivery(self, request: &Message, copy: MessageId) -> Cause {
+    fn redelivery(self, request: &Message, copy: MessageId) -> Repeat {
         let lease = self.trace.lease_of(request);
         // The network makes all its copies at once. A queue can make another at any later time.
         let last = if lease.is_some() { self.world.at } else { self.trace.message(copy).sent_at };
         let sent = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= last);
         let is_delivery = |message: &&Message| self.as_sent(message.id).id == request.id && self.has_arrived(message);
-        let times = times(sent.filter(is_delivery).count());
+        let deliveries = sent.filter(is_delivery).count();
+        let times = times(deliveries);
         let name = message_name(self.trace, request);
         let clause = match lease {
             Some(lease) => format!("no response came within {}, so the queue delivered {name} {times}", lease.human()),
             None => format!("the network delivered {name} {times}"),
         };
-        Cause::new(self.trace.message(copy).sent_at, Place::Arrow(copy), &clause)
+        let causes = vec![Cause::new(self.trace.message(copy).sent_at, Place::Arrow(copy), &clause)];
+        Repeat { reason: Reason { agent: request.agent, trigger: Trigger::Redelivery { deliveries }, clause }, causes }
     }
 
     /// Why an agent went on after `first`, which led to `effect`.
-    fn explain_retry(self, first: &'a Message, effect: &Charge, second: &Message) -> Explanation {
+    fn explain_retry(self, first: &'a Message, effect: &Charge, second: &Message) -> Repeat {
         let agent = agent_name(self.trace, first.agent);
         let name = self.trace.message_label(first.id);
         let interval = self.interval_after(first);
         let obstacle = self.obstacle(first);
         let retried = |clause: &str| Cause::of_sender(interval.next_request.as_ref().unwrap_or(second), clause);
-        let mut causes = Vec::from_iter(obstacle.as_ref().map(super::wait::Obstacle::cause));
-        let mut headline = None;
-        if let Some(restart) = interval.restart {
+        let mut causes = Vec::from_iter(obstacle.as_ref().map(Obstacle::cause));
+
+        let (trigger, clause) = if let Some(restart) = interval.restart {
             if self.end_of_wait(first).is_some_and(|end| matches!(end.what, EventKind::HarnessCrashed { .. })) {
                 causes.clear();
             }
-            causes.push(Cause::of_agent(restart, &self.restart_clause(restart, &name)));
+            let clause = self.restart_clause(restart, &name);
+            causes.push(Cause::of_agent(restart, &clause));
+            (Trigger::Restart, clause)
         } else if let Some(end) = interval.lookup {
-            let clause = self.failed_lookup(first, end, effect);
-            causes.push(Cause::of_agent(end, &format!("{clause}, so {agent} retried")));
+            let miss = self.lookup_miss(end, effect);
+            let clause = format!("{}, so {agent} retried", miss.clause(&name, &self.trace.effect_id(effect.id)));
+            causes.push(Cause::of_agent(end, &clause));
+            (Trigger::Lookup(miss), clause)
         } else if let Some(obstacle) = obstacle {
-            let who = if interval.is_sdk_retry { "the SDK" } else { &agent };
-            headline = Some(format!("{}, so {who} retried.", capital(&obstacle.clause)));
             let decision = match self.overstated_lifetime(first.agent) {
                 Some(lifetime) => format!("the harness assumed that keys last {}, and resent", lifetime.human()),
                 None => format!("{agent} could not know whether {name} had taken effect, and retried"),
@@ -84,13 +120,17 @@ impl<'a> History<'a> {
                 Some(end) if !interval.is_sdk_retry => Cause::of_agent(end, &decision),
                 _ => retried(&format!("the SDK sent the request again, without telling {agent}")),
             });
+            let who = if interval.is_sdk_retry { "the SDK" } else { &agent };
+            let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry: interval.is_sdk_retry };
+            (trigger, format!("{}, so {who} retried", obstacle.clause))
         } else {
             let has_succeeded = self.end_of_wait(first).is_some_and(|end| end.at <= second.sent_at);
             let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
-            causes.push(retried(&format!("{agent} repeated {name} {when}")));
-        }
-        let headline = headline.or_else(|| Some(causes.last()?.sentence.clone())).unwrap_or_default();
-        Explanation { headline, detail: String::new(), causes }
+            let clause = format!("{agent} repeated {name} {when}");
+            causes.push(retried(&clause));
+            (Trigger::NeedlessRepeat { has_succeeded }, clause)
+        };
+        Repeat { reason: Reason { agent: first.agent, trigger, clause }, causes }
     }
 
     /// Why an agent that had restarted sent its request again.
@@ -137,37 +177,6 @@ impl<'a> History<'a> {
             }
         }
         interval
-    }
-
-    /// Why the lookup that ended with this event did not find `effect`, as a clause.
-    fn failed_lookup(self, request: &Message, end: &Event, effect: &Charge) -> String {
-        let read = end.what.message().and_then(|result| self.read_behind(self.trace.message(result)));
-        let Some((read_at, lag)) = read else {
-            return self.lookup_failure(end).unwrap_or("the lookup failed").to_owned();
-        };
-        let name = self.trace.message_label(request.id);
-        let id = self.trace.effect_id(effect.id);
-        let arrival = effect.request.and_then(|request| self.trace.message(request).arrives_at());
-        if arrival.is_some_and(|at| at > read_at) {
-            format!("the lookup ran before {name} arrived")
-        } else if effect.at > read_at {
-            format!("the lookup ran before {name} had finished")
-        } else if effect.at + lag > read_at {
-            format!("the lookup missed {id} in data that was {} old", lag.human())
-        } else {
-            format!("the lookup did not match {id}")
-        }
-    }
-
-    /// The time and the staleness of the read that gave a lookup's result.
-    fn read_behind(self, result: &Message) -> Option<(Time, SimDuration)> {
-        let Payload::Finding { to, .. } = result.payload else { return None };
-        self.events_after(self.trace.message(to)).take_while(|event| event.at <= result.sent_at).find_map(|event| {
-            match event.what {
-                EventKind::Read { lookup, lag, .. } if lookup == to => Some((event.at, lag)),
-                _ => None,
-            }
-        })
     }
 }
 

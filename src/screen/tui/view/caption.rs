@@ -1,5 +1,7 @@
 //! The caption: a headline and one more sentence about the current event or, at the end, about the outcome.
 
+use retryscope_core::internal::names::{Vocabulary, headline_in};
+
 use super::Scene;
 use super::lines::{self, sentences, time_left, wrap};
 use super::outcome::{WITH_CAVEAT, outcome_style};
@@ -7,13 +9,10 @@ use super::stage::key_name;
 use crate::model::text::capital;
 use crate::model::{AgentId, Time};
 use crate::trace::world::{Activity, Gap};
-use crate::trace::{Belief, EventKind, Key, Payload, Snapshot, story};
+use crate::trace::{Belief, EventKind, Key, Snapshot};
 use crate::tui::causes::{Explanation, History};
 use crate::tui::theme::StyleRole;
 use crate::tui::wording::{agent_name, operation_of};
-
-/// How many of an instant's events are searched for keys.
-const KEYED_EVENTS_MAX: usize = 16;
 
 pub(super) struct Caption {
     pub(super) role: StyleRole,
@@ -56,41 +55,27 @@ fn event(scene: &Scene<'_>) -> String {
     let happening = trace.events_at(world.at);
     // The client's last action is more informative than the end of the recording.
     let is_only_the_end = happening.iter().all(|event| matches!(event.what, EventKind::Ended { .. }));
-    let text = match trace.event_before(world.at) {
+    match trace.event_before(world.at) {
         _ if happening.is_empty() => between_events(scene),
-        Some(last) if is_only_the_end => story::headline(trace, last),
-        _ => story::headline(trace, world.at),
-    };
-    let text = with_agent_names(scene, text);
-    if scene.mentions_keys { with_short_keys(scene, text) } else { without_keys(&text) }
-}
-
-/// Replaces a prefix such as `[agent 2]` with the operation ID that names the agent on the stage.
-fn with_agent_names(scene: &Scene<'_>, text: String) -> String {
-    scene.trace.agents().fold(text, |text, agent| match operation_of(scene.trace, agent) {
-        Some(id) => text.replace(&format!("[{agent}]"), &format!("[{id}]")),
-        None => text,
-    })
-}
-
-/// Leaves out that an attempt has no key, for a lesson that has yet to introduce keys.
-fn without_keys(text: &str) -> String {
-    text.replace(" no idempotency key and ", " ").replace(" with no idempotency key", "")
-}
-
-/// Names the simulated keys of the current events as the stage does.
-fn with_short_keys(scene: &Scene<'_>, mut text: String) -> String {
-    let trace = scene.trace;
-    for event in trace.events_at(scene.world.at).iter().rev().take(KEYED_EVENTS_MAX) {
-        let key = match (event.what, event.what.message().map(|id| trace.message(id).payload)) {
-            (EventKind::AttemptStarted { key, .. }, _) | (_, Some(Payload::Request { key, .. })) => key,
-            _ => None,
-        };
-        if let Some(key) = key.filter(|key| !matches!(key, Key::Given(_))) {
-            text = text.replace(&trace.key_text(key), &key_name(trace, key));
-        }
+        Some(last) if is_only_the_end => headline_in(trace, last, scene),
+        _ => headline_in(trace, world.at, scene),
     }
-    text
+}
+
+/// The caption names agents and keys as the stage does.
+impl Vocabulary for Scene<'_> {
+    fn agent(&self, agent: AgentId) -> String {
+        operation_of(self.trace, agent).map_or_else(|| agent.to_string(), str::to_owned)
+    }
+
+    fn key(&self, key: Key) -> Option<String> {
+        let is_shortened = self.mentions_keys && !matches!(key, Key::Given(_));
+        is_shortened.then(|| key_name(self.trace, key))
+    }
+
+    fn mentions_missing_key(&self) -> bool {
+        self.mentions_keys
+    }
 }
 
 fn is_recorded(scene: &Scene<'_>) -> bool {
@@ -145,7 +130,7 @@ fn between_events(scene: &Scene<'_>) -> String {
         },
         Activity::Down { until } => format!("{name} has crashed and restarts at {until}."),
         Activity::Nothing if is_recorded(scene) => {
-            trace.event_before(world.at).map_or_else(String::new, |last| story::headline(trace, last))
+            trace.event_before(world.at).map_or_else(String::new, |last| headline_in(trace, last, scene))
         }
         Activity::Nothing => String::new(),
     }

@@ -3,6 +3,7 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::internal::details::Topic;
 
 use super::lines::{LineBuilder, beside, columns_in};
 use super::{chrome, preview, run};
@@ -13,8 +14,8 @@ use crate::tui::{details, wording};
 const HEADING_COLUMNS: usize = 10;
 /// Wider paragraphs are hard to read.
 const COLUMNS_MAX: usize = 110;
-/// These headings start a new subject, after a blank row if there is room.
-const SUBJECTS: [&str; 3] = ["Fault", "Strategy", "Service"];
+/// These topics start a new subject, after a blank row if there is room.
+const SUBJECTS: [Topic; 3] = [Topic::Fault, Topic::Strategy, Topic::Service];
 
 /// `first` is the index of the first visible paragraph.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
@@ -24,12 +25,18 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
     let title = format!("Details  {}  {}", run::name(appearance, trace), service.unwrap_or_default());
     let body = chrome::page(frame, area, app, title.trim_end(), "");
     let columns = columns_in(body).min(COLUMNS_MAX);
-    let all = app.details();
+    let all = app.details_by_topic();
     // Scrolling stops at the last paragraph.
     let visible = &all[first.min(all.len().saturating_sub(1))..];
-    let wrap = |(heading, text): &(&'static str, String)| {
-        let role = if *heading == "Warning" { StyleRole::Late } else { StyleRole::Text };
-        beside(LineBuilder::new(appearance).text(StyleRole::Title, *heading), HEADING_COLUMNS, role, text, columns)
+    let wrap = |(topic, text): &details::Paragraph| {
+        let role = if *topic == Topic::Warning { StyleRole::Late } else { StyleRole::Text };
+        beside(
+            LineBuilder::new(appearance).text(StyleRole::Title, topic.heading()),
+            HEADING_COLUMNS,
+            role,
+            text,
+            columns,
+        )
     };
     let paragraphs: Vec<Vec<Line<'static>>> = visible.iter().map(wrap).collect();
     let needed: usize = paragraphs.iter().map(Vec::len).sum();
@@ -37,8 +44,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, first: usize) {
 
     let mut spare = usize::from(body.height).saturating_sub(needed);
     let mut lines = Vec::new();
-    for ((heading, _), paragraph) in visible.iter().zip(paragraphs) {
-        if spare > 0 && !lines.is_empty() && SUBJECTS.contains(heading) {
+    for ((topic, _), paragraph) in visible.iter().zip(paragraphs) {
+        if spare > 0 && !lines.is_empty() && SUBJECTS.contains(topic) {
             lines.push(Line::default());
             spare -= 1;
         }

@@ -139,11 +139,16 @@ impl<'a> Scene<'a> {
     /// The total, and the number of operations if there are several.
     pub(crate) fn counted(&self) -> String {
         let counted = self.trace.scenario().task.effect().counted(self.world.charged());
-        let tasks = if self.trace.has_more_tasks() {
+        let operations = self.operations();
+        if operations > 1 { format!("{counted} for {operations} operations") } else { counted }
+    }
+
+    /// The number of operations to which the ledger's count belongs.
+    pub(super) fn operations(&self) -> usize {
+        if self.trace.has_more_tasks() {
             self.world.ledger.iter().filter(|charge| charge.nth == 1).count()
         } else {
             self.world.charged_each().len()
-        };
-        if tasks > 1 { format!("{counted} for {tasks} operations") } else { counted }
+        }
     }
 }

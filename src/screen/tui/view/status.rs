@@ -3,7 +3,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::Style;
-use retryscope_core::internal::{Currency, outcome};
+use retryscope_core::internal::{Currency, names, outcome};
 
 use super::letters::{self, FULL, QUARTER};
 use super::lines::{best_fit, centered, extent, join_values, lower};
@@ -86,8 +86,8 @@ fn report(scene: &Scene<'_>) -> Status {
         Some(Report::UnknownEscalate) => "unknown, asks a person".to_owned(),
         Some(report) => report.to_string(),
     });
-    let full = join_values(texts.clone());
-    let short = join_values(texts.map(|text| text.split([':', ',']).next().unwrap_or_default().to_owned()));
+    let full = join_values(texts);
+    let short = join_values(reports.iter().map(|report| report.map_or(missing, names::of_report).to_owned()));
     let worst = reports.iter().flatten().max_by_key(|report| **report != Report::Completed);
     let mut texts = vec![format!("Reported: {full}"), format!("Reported: {short}"), short.clone()];
     let mut role = worst.map_or(StyleRole::Title, |report| reported(*report).0);

@@ -5,6 +5,7 @@ mod questions;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::internal::names;
 
 use super::pane::fill;
 use super::stage::narrow;
@@ -44,11 +45,6 @@ fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes
     list
 }
 
-const fn report_word(report: Option<Report>) -> &'static str {
-    match report {
-        None => "none",
-        Some(Report::Completed) => "completed",
-        Some(Report::Failed | Report::FailedBecause(_)) => "failed",
-        Some(Report::UnknownEscalate) => "unknown",
-    }
+fn report_word(report: Option<Report>) -> &'static str {
+    report.map_or("none", names::of_report)
 }

@@ -3,6 +3,7 @@
 //! Each question has sentences for its usual outcomes. A sentence is used only if the simulated run has the facts that
 //! it states. Any other run gets the explanation that Why gives.
 
+use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Pin};
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::what_if::{Obstacle, Question};
@@ -293,7 +294,7 @@ fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     } else if !has_waited_in_vain(after) {
         format!("Waiting {timeout} avoids the timeout only because this delay is {delay}. Another delay can be longer.")
     } else if let Some(lost) = lost.filter(|_| after.ends_like(before)) {
-        format!("A lost {} never arrives, however long the agent waits.", lost.word())
+        format!("A lost {} never arrives, however long the agent waits.", names::noun(lost.payload).short)
     } else if after.has_timeout() && after.longest_delay() > after.0.scenario().strategy.timeout {
         format!("The delay of {delay} is still longer than the timeout of {timeout}.")
     } else if after.ends_like(before) {

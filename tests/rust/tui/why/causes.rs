@@ -13,6 +13,7 @@ use retryscope::trace::{EventKind, Message, Payload, Response, Trace};
 use retryscope::tui::app::App;
 use retryscope::tui::view::caption_text;
 use retryscope::tui::why::Why;
+use retryscope_core::internal::spec::RunSpec;
 
 use crate::support::generators::{sensible, times};
 use crate::tui::paint::{at_end, press_unchecked};
@@ -81,6 +82,26 @@ fn the_closing_sentence_explains_every_duplicate() {
     }
 }
 
+fn run_of(file: &str) -> Trace {
+    RunSpec::from_json(file).unwrap().simulate().unwrap()
+}
+
+#[test]
+fn an_operation_id_stays_as_it_was_written() {
+    let run = run_of(
+        r#"{"task": {"id": "invoice-7", "tool": "create_charge", "args": {"customer": "acme", "amountCents": 4900}},
+            "strategy": "naive-retry", "fault": "lost-ack", "whatIf": ["second-operation"]}"#,
+    );
+    assert_eq!(causes(&run)[0], "Response 1 of invoice-7 was lost, so the invoice-7 agent timed out.");
+}
+
+#[test]
+fn a_step_of_the_harness_is_in_the_past_tense_like_the_other_causes() {
+    let run = run_of(r#"{"strategy": {"key": "pinned", "keyLifetime": "0s"}, "fault": "lost-ack"}"#);
+    let causes = causes(&run).join(" ");
+    assert!(causes.contains("The harness found that") && causes.contains("and blocked the repeat."), "{causes}");
+}
+
 /// Checks each claim of a sentence against the events.
 fn assert_supported(trace: &Trace, sentence: &str) {
     let lower = sentence.to_lowercase();
@@ -90,7 +111,7 @@ fn assert_supported(trace: &Trace, sentence: &str) {
         let operations: BTreeSet<&str> = trace.agents().map(|agent| &*trace.task_of(agent).id).collect();
         let name = match trace.agents().len() {
             1 => name,
-            agents if agents == operations.len() => format!("{}'s {name}", trace.task_of(message.agent).id),
+            agents if agents == operations.len() => format!("{name} of {}", trace.task_of(message.agent).id),
             _ => format!("{}'s {name}", message.agent),
         };
         lower.match_indices(&name).any(|(at, _)| {

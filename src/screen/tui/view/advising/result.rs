@@ -12,7 +12,7 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::advise::recipe_condition;
+use retryscope_core::internal::advise::{FixLine, fix_outline, recipe_condition};
 use retryscope_core::internal::lesson::{Step, steps};
 use retryscope_core::internal::recipe;
 
@@ -88,33 +88,39 @@ fn last_rows(area: Rect, rows: usize) -> Rect {
 }
 
 /// The headline, and the lines below it.
-fn sentences(advice: &Advice) -> (String, Vec<String>) {
-    let mut lines = advice.fix_lines();
-    let headline = format!("{}.", lines.remove(0).trim_end_matches([':', '.']));
-    (headline, if advice.is_safe() { advice.verdict_lines() } else { lines })
+fn sentences(advice: &Advice) -> (String, Vec<FixLine>) {
+    let mut lines = fix_outline(advice);
+    let headline = match lines.remove(0) {
+        FixLine::Heading(heading) => heading + ".",
+        FixLine::Step(sentence) | FixLine::Remark(sentence) => sentence,
+    };
+    if advice.is_safe() {
+        lines = advice.verdict_lines().into_iter().map(FixLine::Remark).collect();
+    }
+    (headline, lines)
 }
 
-fn is_change(sentence: &str) -> bool {
-    sentence.starts_with("- ")
+const fn is_change(sentence: &FixLine) -> bool {
+    matches!(sentence, FixLine::Step(_))
 }
 
-fn is_heading(sentence: &str) -> bool {
-    sentence.ends_with(':')
+const fn is_heading(sentence: &FixLine) -> bool {
+    matches!(sentence, FixLine::Heading(_))
 }
 
-fn styled(appearance: Appearance, sentence: &str, columns: usize) -> Vec<Line<'static>> {
+fn styled(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Line<'static>> {
     let item = |role, text: &str| {
         lines::beside(LineBuilder::new(appearance).text(StyleRole::Key, "- "), 2, role, text, columns)
     };
-    match sentence.strip_prefix("- ") {
-        Some(change) => item(StyleRole::Title, change),
-        None if is_heading(sentence) => lines::wrapped(appearance, StyleRole::Title, sentence, columns),
-        None => item(StyleRole::Text, sentence),
+    match sentence {
+        FixLine::Heading(heading) => lines::wrapped(appearance, StyleRole::Title, &format!("{heading}:"), columns),
+        FixLine::Step(step) => item(StyleRole::Title, step),
+        FixLine::Remark(remark) => item(StyleRole::Text, remark),
     }
 }
 
 /// As many whole paragraphs as fit in `rows`. If all do, blank rows set the changes apart from the evidence.
-fn joined(sentences: &[String], paragraphs: Vec<Vec<Line<'static>>>, rows: usize) -> Vec<Line<'static>> {
+fn joined(sentences: &[FixLine], paragraphs: Vec<Vec<Line<'static>>>, rows: usize) -> Vec<Line<'static>> {
     let starts_group = |index: usize| {
         let ends_changes = index > 0 && is_change(&sentences[index - 1]) && !is_change(&sentences[index]);
         ends_changes || (index > 0 && is_heading(&sentences[index]))

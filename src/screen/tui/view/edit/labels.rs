@@ -1,7 +1,9 @@
 //! The editor's words for the fields of a scenario file.
 
+use serde_json::Value;
+
 use crate::model::text::capital;
-use crate::tui::edit::{Row, RowKind};
+use crate::tui::edit::{Row, RowKind, ValueKind};
 
 /// The label of a field whose name is not plain English already.
 fn label(field: &str) -> Option<&'static str> {
@@ -69,20 +71,24 @@ pub(super) fn of(row: &Row) -> String {
     match row.kind {
         RowKind::Required | RowKind::Optional => label(&row.label).map_or_else(|| capital(&row.label), str::to_owned),
         RowKind::Item | RowKind::Member(_) => capital(&in_text(&row.label)),
-        RowKind::Addition => format!("Add {}", addition(row.label.trim_start_matches("add: "))),
+        RowKind::Addition => format!("Add {}", addition(row)),
     }
 }
 
-/// What a row adds to its list, given the name of a new item.
-fn addition(item: &str) -> &str {
-    match item {
-        "call 1" => "a fault to a call",
-        "lookup 1" => "a fault to a lookup",
-        "pause 1" => "a fixed backoff",
-        "down" => "an outage",
-        "an agent" => item,
-        _ => "an entry",
+/// What a row adds to its list, judged by the fields of a new item.
+fn addition(row: &Row) -> &'static str {
+    const BY_FIELD: [(&str, &str); 4] = [
+        ("call", "a fault to a call"),
+        ("lookup", "a fault to a lookup"),
+        ("pause", "a fixed backoff"),
+        ("down", "an outage"),
+    ];
+    let [ValueKind::Composite(Value::Object(item))] = &row.accepts[..] else { return "an entry" };
+    // Only an agent needs no field.
+    if item.is_empty() {
+        return "an agent";
     }
+    BY_FIELD.into_iter().find(|(field, _)| item.contains_key(*field)).map_or("an entry", |(_, words)| words)
 }
 
 /// The explanation of a row. The schema's own is about the file, so the main parts get another.

@@ -128,9 +128,8 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
     let effect = trace.scenario().task.effect();
     let each = effect.counted_each(&world.charged_each());
     let counted = scene.counted();
-    // `2 for 2 operations`.
-    let without_noun =
-        counted.rsplit_once(" for ").map(|(_, operations)| format!("{} for {operations}", world.charged()));
+    let operations = scene.operations();
+    let without_noun = (operations > 1).then(|| format!("{} for {operations} operations", world.charged()));
     let mut texts = vec![
         counted.clone(),
         without_noun.unwrap_or(counted),

@@ -5,6 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
 use retryscope_core::internal::caveat::{self, Caveat};
+use retryscope_core::internal::names;
 use retryscope_core::internal::outcome::words;
 
 use crate::model::text::width;
@@ -40,7 +41,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
     let counted = scenario.task.effect().counted_each(&counts);
     let is_plain = matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate) && caveat.is_none();
     if is_plain && super::states_report(app) {
-        return draw_count(frame, area, app, kind, [&number, &counted], style(outcome.role));
+        let effect = scenario.task.effect();
+        let noun = if counts == [1] { &effect.noun } else { &effect.plural };
+        return draw_count(
+            frame,
+            area,
+            app,
+            kind,
+            &Count { number: &number, noun, whole: &counted },
+            style(outcome.role),
+        );
     }
 
     let [figure, rest] = layout::split(area, QUARTER.width * extent(number.len()) + 2);
@@ -63,9 +73,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, app: &App, cell: Cell)
         ledger.splice(..0, labels.map(|word| format!("{count}: {word}")));
     }
     let describe = |report: &Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
-    let reports: Vec<String> = tally.said(scenario).iter().map(describe).collect();
-    let short = join_values(reports.iter().map(|report| report.split(':').next().unwrap_or_default().to_owned()));
-    let full = join_values(reports.into_iter());
+    let reports = tally.said(scenario);
+    let short = join_values(reports.iter().map(|report| report.map_or("nothing", names::of_report).to_owned()));
+    let full = join_values(reports.iter().map(describe));
     let report = [format!("reported: {full}"), full, short];
 
     area = lower(area, usize::from(area.height.saturating_sub(2) / 2));
@@ -85,17 +95,17 @@ pub(super) fn count_label(appearance: Appearance, kind: OutcomeKind, counted: &s
     }
 }
 
+/// `2`, `charges` and `2 charges`.
+struct Count<'a> {
+    number: &'a str,
+    noun: &'a str,
+    whole: &'a str,
+}
+
 /// Draws only the count, in the largest letters that fit beside its noun.
-fn draw_count(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    app: &App,
-    kind: OutcomeKind,
-    [number, counted]: [&str; 2],
-    style: Style,
-) {
+fn draw_count(frame: &mut Frame<'_>, area: Rect, app: &App, kind: OutcomeKind, count: &Count<'_>, style: Style) {
     let appearance = app.appearance();
-    let noun = counted.strip_prefix(number).unwrap_or(counted).trim_start();
+    let Count { number, noun, whole } = *count;
     let noun = match kind {
         OutcomeKind::Right => format!("{noun} {}", appearance.glyph(outcome_style(kind).glyph)),
         _ => count_label(appearance, kind, noun),
@@ -106,7 +116,7 @@ fn draw_count(
     let Some((font, columns)) =
         fonts.find(|(font, columns)| font.height <= area.height && columns + 1 + noun_columns <= area.width)
     else {
-        let forms = [counted, number].map(|count| count_label(appearance, kind, count));
+        let forms = [whole, number].map(|count| count_label(appearance, kind, count));
         let row = lower(area, usize::from(area.height.saturating_sub(1) / 2));
         return centered(frame, row, &best_fit(appearance, &forms, area.width.into()), style);
     };

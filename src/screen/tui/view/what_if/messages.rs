@@ -11,10 +11,11 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::caveat;
+use retryscope_core::internal::what_if::delay_in;
 
 use super::{draw_beside_list, report_word};
 use crate::sim::alternatives::Alternative;
-use crate::trace::{Tally, Trace};
+use crate::trace::{Report, Tally, Trace};
 use crate::tui::app::App;
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
 use crate::tui::view::lines::{LineBuilder, best_fit, extent, join_values, lower, write_all};
@@ -84,11 +85,10 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, app: &App, what_if: &WhatIf) 
     for index in list::window(what_if.alternative, options.len(), lower(area, 1).height / each) {
         let is_selected = index == what_if.alternative;
         let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Text) };
-        let words = best_fit(
-            appearance,
-            &[&options[index].words, &options[index].words.replace("arrives late, after", "takes")],
-            columns - 2,
-        );
+        let delay = what_if.in_flight().and_then(|message| delay_in(app.trace(), message, &options[index]));
+        let mut forms = vec![options[index].words.clone()];
+        forms.extend(delay.map(|delay| format!("takes {}", delay.human())));
+        let words = best_fit(appearance, &forms, columns - 2);
         lines.extend(is_spaced.then(Line::default));
         lines.push(LineBuilder::list_row(appearance, is_selected).styled_text(format!(" {words} "), style).line());
         lines.push(outcome(appearance, app.trace(), &options[index], columns));
@@ -100,7 +100,8 @@ fn outcome(appearance: Appearance, trace: &Trace, option: &Alternative, columns:
     let scenario = &option.scenario;
     let count = scenario.task.effect().counted_each(&option.tally.charged_each(scenario));
     let report = reports(&option.tally, trace);
-    let texts = if report == "completed" { vec![count] } else { vec![format!("{count}, {report}"), count] };
+    let is_completed = option.tally.said(trace.scenario()).iter().all(|said| *said == Some(Report::Completed));
+    let texts = if is_completed { vec![count] } else { vec![format!("{count}, {report}"), count] };
     let text = best_fit(appearance, &texts, columns.saturating_sub(4));
     let kind = option.run.as_deref().unwrap_or(trace).worst();
     let caveat = caveat::of_run(option.run.as_deref().unwrap_or(trace));

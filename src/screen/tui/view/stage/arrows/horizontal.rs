@@ -2,6 +2,7 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::internal::names;
 
 use super::super::Stage;
 use super::super::diagram::{Row, RowKind, Wire};
@@ -61,7 +62,7 @@ impl Stage<'_> {
         let is_beside = segment.from.max(segment.to) < label_area.x;
         // A label inside its line needs a space on either side, and room for the head and for some of the line.
         // The name of a resend or a copy needs all the room.
-        let has_long_name = message.is_outbound() && self.scene.trace.message_label(id).contains('(');
+        let has_long_name = names::is_repeat(self.scene.trace, id);
         let line_columns =
             if label_area.width >= 16 && !is_lost && !has_long_name && !self.is_unread(message) { 2 } else { 0 };
         let mut taken = if is_beside { 0 } else { 3 + line_columns };

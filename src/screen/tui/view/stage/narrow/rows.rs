@@ -2,11 +2,12 @@
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
+use retryscope_core::internal::names;
 
 use super::super::Stage;
 use super::super::arrows::Track;
 use super::super::diagram::{Lane, LedgerEntry, Row, Wire};
-use crate::trace::{EventKind, Message};
+use crate::trace::{EventKind, Message, Payload};
 use crate::tui::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::view::lines::{LineBuilder, extent, put, replacing, write};
@@ -51,9 +52,14 @@ impl Stage<'_> {
             let has_words = row.is_some_and(|row| self.draw_narrow_row(frame, &areas, row));
             let is_below_start = |track: &&Track<'_>| track.lane.is_delayed && track.lane.top == index.checked_sub(1);
             if !has_words && index > 0 && passing.iter().any(is_below_start) {
-                let is_copy = |track: &&Track<'_>| self.scene.trace.message(track.lane.message).word() == "copy";
+                let is_copy = |track: &&Track<'_>| {
+                    matches!(
+                        self.scene.trace.message(track.lane.message).payload,
+                        Payload::Request { copy_of: Some(_), .. }
+                    )
+                };
                 let word = if passing.iter().copied().filter(is_below_start).all(|track| is_copy(&track)) {
-                    "copy"
+                    names::COPY.short
                 } else {
                     "delayed"
                 };

@@ -1,0 +1,144 @@
+//! Descriptions of a fault plan.
+
+use super::{
+    CallFault, FaultPlan, LookupFault, LookupOutcome, MessageDelivery, Outage, OutageResponse, Pause, RequestDelivery,
+    ServiceOutcome,
+};
+use crate::model::time::SimDuration;
+
+const NO_FAULT: &str = "nothing goes wrong";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Style {
+    /// `call 1: the response is lost`
+    List,
+    /// `on call 1, the response is lost`
+    Prose,
+}
+
+/// A fault plan as part of a sentence, such as `on call 1, the response is lost`.
+pub fn in_prose(plan: &FaultPlan) -> String {
+    plan.describe_as(Style::Prose)
+}
+
+impl FaultPlan {
+    /// One clause per entry: `call 1: the response is lost`.
+    pub fn describe(&self) -> String {
+        self.describe_as(Style::List)
+    }
+
+    fn describe_as(&self, style: Style) -> String {
+        if self.is_empty() && self.pauses.is_empty() {
+            return NO_FAULT.to_owned();
+        }
+        let calls = self.calls.iter().map(|call| call.describe(style));
+        let lookups = self.lookups.iter().map(|lookup| lookup.describe(style));
+        let outages = self.outages.iter().map(Outage::describe);
+        let pauses = self.pauses.iter().map(Pause::describe);
+        calls.chain(lookups).chain(outages).chain(pauses).collect::<Vec<_>>().join("; ")
+    }
+}
+
+impl CallFault {
+    fn describe(&self, style: Style) -> String {
+        let clauses =
+            [self.request.describe("request", style), self.service.describe(), self.response.describe("response")];
+        describe_entry(&format!("call {}", self.call), clauses, style)
+    }
+}
+
+impl LookupFault {
+    fn describe(&self, style: Style) -> String {
+        let clauses = [self.request.describe("lookup"), self.service.describe(), self.response.describe("result")];
+        describe_entry(&format!("lookup {}", self.lookup), clauses, style)
+    }
+}
+
+fn describe_entry(target: &str, clauses: [Option<String>; 3], style: Style) -> String {
+    let clauses: Vec<String> = clauses.into_iter().flatten().collect();
+    let faults = if clauses.is_empty() { NO_FAULT.to_owned() } else { clauses.join(", ") };
+    match style {
+        Style::List => format!("{target}: {faults}"),
+        Style::Prose => format!("on {target}, {faults}"),
+    }
+}
+
+impl Pause {
+    fn describe(&self) -> String {
+        format!("backoff {} lasts {}", self.pause, self.lasts.human())
+    }
+}
+
+impl Outage {
+    fn describe(&self) -> String {
+        let sees = match self.sees {
+            OutageResponse::Unavailable => "returns 503",
+            OutageResponse::Nothing => "does not respond",
+        };
+        format!("the service is down from {} to {} and {sees}", self.from.human(), self.until.human())
+    }
+}
+
+impl RequestDelivery {
+    fn describe(self, what: &str, style: Style) -> Option<String> {
+        match self {
+            Self::Once(one) => one.describe(what),
+            Self::Copied { copies, apart } => {
+                let times = match copies.get() {
+                    2 => "twice".to_owned(),
+                    n => format!("{n} times"),
+                };
+                if style == Style::Prose && apart.is_zero() {
+                    return Some(format!("the {what} arrives {times} at once"));
+                }
+                Some(format!("the {what} arrives {times}, {} apart", apart.human()))
+            }
+            Self::Leased { lease, deliveries } => Some(format!(
+                "a queue redelivers the {what} every {} until it is acknowledged, {deliveries} times at most",
+                lease.human()
+            )),
+            Self::Refused => Some(format!("the connection for the {what} is refused")),
+        }
+    }
+}
+
+impl MessageDelivery {
+    /// Describes the fault for a message called `what`, or returns `None` for normal delivery.
+    fn describe(self, what: &str) -> Option<String> {
+        match self {
+            Self::Delivered => None,
+            Self::Lost => Some(format!("the {what} is lost")),
+            Self::Delayed(by) => Some(format!("the {what} takes {} to arrive", by.human())),
+            Self::Drawn { from, to } => {
+                Some(format!("the {what} takes from {} to {} to arrive", from.human(), to.human()))
+            }
+            Self::Reset => Some(format!("the connection is reset during the {what}")),
+        }
+    }
+}
+
+impl ServiceOutcome {
+    fn describe(self) -> Option<String> {
+        Some(match self {
+            Self::Works => return None,
+            Self::ErrorBefore => "the service fails before the commit".to_owned(),
+            Self::ErrorAfter => "the service fails after the commit".to_owned(),
+            Self::Unavailable => "the service is unavailable".to_owned(),
+            Self::RateLimited { retry_after: SimDuration::ZERO } => "the request is rate-limited".to_owned(),
+            Self::RateLimited { retry_after } => {
+                format!("the request is rate-limited for {}", retry_after.human())
+            }
+            Self::Crash => "the service crashes at the commit".to_owned(),
+        })
+    }
+}
+
+impl LookupOutcome {
+    fn describe(self) -> Option<String> {
+        match self {
+            Self::Works => None,
+            Self::Error => Some("the read fails".to_owned()),
+            Self::Lag(by) => Some(format!("the read is {} behind", by.human())),
+        }
+    }
+}

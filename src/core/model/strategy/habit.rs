@@ -1,0 +1,231 @@
+//! A strategy as a list of *habits*. Each is one sentence of its description, with the values that the sentence states.
+//!
+//! For example, "At most 3 attempts; each waits 30 s for a response." is one habit. Two strategies are compared by
+//! their habits, and only the differences are put into words.
+
+use super::{Backoff, KeyPolicy, OnExhausted, Reaction, RetryOn, Strategy, SuccessCache, Survival, Verify};
+use crate::model::number::thousands;
+use crate::model::time::SimDuration;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Habit {
+    Attempts {
+        most: u32,
+        timeout: SimDuration,
+    },
+    BacksOffBeforeVerifying(Backoff),
+    BacksOffBetweenAttempts(Backoff),
+    BacksOffAfterEachAttempt(Backoff),
+    Key(KeyPolicy),
+    Verifies(Verify),
+    Reacts(Setback, Reaction),
+    OutOfAttempts(OnExhausted),
+    VerifiesAfter(SimDuration),
+    WaitsOutReadLag,
+    CachesByTask,
+    CachesByArguments,
+    Transport {
+        retries: u32,
+        timeout: SimDuration,
+        backoff: Backoff,
+        repeats_key: bool,
+    },
+    TransportRetriesOn(RetryOn),
+    KeyWouldFollowArguments,
+    Drifts {
+        from_attempt: u32,
+        key_follows: bool,
+    },
+    /// Only a generated key can be lost, so any other has no `key`.
+    Crashes {
+        at: SimDuration,
+        resume_after: SimDuration,
+        key: Option<Survival>,
+        progress: Survival,
+    },
+}
+
+/// Something to which a strategy has a [`Reaction`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Setback {
+    Refusal,
+    Timeout,
+    ServerError,
+    ConnectionError,
+    Conflict,
+    Unavailable,
+    InconclusiveLookup,
+}
+
+impl Strategy {
+    /// All habits, in the order of the description.
+    pub(crate) fn habits(&self) -> Vec<Habit> {
+        [self.timing_habits(), self.habits_without_timing()].concat()
+    }
+
+    fn timing_habits(&self) -> Vec<Habit> {
+        let most = self.max_attempts.get();
+        let backoff = match (most, self.verify) {
+            (1, Verify::None) => None,
+            (1, _) => Some(Habit::BacksOffBeforeVerifying(self.backoff)),
+            (_, Verify::None) => Some(Habit::BacksOffBetweenAttempts(self.backoff)),
+            _ => Some(Habit::BacksOffAfterEachAttempt(self.backoff)),
+        };
+        std::iter::once(Habit::Attempts { most, timeout: self.timeout }).chain(backoff).collect()
+    }
+
+    /// All habits except the number of attempts, the timeout and the backoff.
+    pub(crate) fn habits_without_timing(&self) -> Vec<Habit> {
+        let mut habits = vec![Habit::Key(self.key)];
+        if self.verify != Verify::None {
+            habits.push(Habit::Verifies(self.verify));
+        }
+        habits.push(Habit::Reacts(Setback::Refusal, self.on_refused));
+        habits.push(Habit::OutOfAttempts(self.on_exhausted));
+        habits.extend(self.optional_habits());
+        habits
+    }
+
+    /// The habits that a strategy can do without.
+    pub(crate) fn optional_habits(&self) -> Vec<Habit> {
+        let reactions = [
+            (Setback::Timeout, self.on_timeout),
+            (Setback::ServerError, self.on_server_error),
+            (Setback::ConnectionError, self.on_reset),
+            (Setback::Conflict, self.on_conflict),
+            (Setback::Unavailable, self.on_unavailable),
+            (Setback::InconclusiveLookup, self.on_unverified),
+        ];
+        let endings = reactions.into_iter().filter(|(_, reaction)| *reaction != Reaction::Retry);
+        let mut habits: Vec<Habit> = endings.map(|(setback, reaction)| Habit::Reacts(setback, reaction)).collect();
+
+        if !self.verify_after.is_zero() {
+            habits.push(Habit::VerifiesAfter(self.verify_after));
+        }
+        if self.verify_knows_lag {
+            habits.push(Habit::WaitsOutReadLag);
+        }
+        match self.memo {
+            SuccessCache::None => {}
+            SuccessCache::ByTask => habits.push(Habit::CachesByTask),
+            SuccessCache::ByArguments => habits.push(Habit::CachesByArguments),
+        }
+
+        if let Some(transport) = &self.transport {
+            habits.push(Habit::Transport {
+                retries: transport.retries.get(),
+                timeout: transport.timeout,
+                backoff: transport.backoff,
+                repeats_key: transport.repeats_key,
+            });
+            if transport.retry_on != RetryOn::ALL {
+                habits.push(Habit::TransportRetriesOn(transport.retry_on));
+            }
+        }
+        if let Some(drift) = &self.drift {
+            habits.push(if drift.args.is_empty() && drift.key_follows {
+                Habit::KeyWouldFollowArguments
+            } else {
+                Habit::Drifts { from_attempt: drift.from_attempt.get(), key_follows: drift.key_follows }
+            });
+        }
+        if let Some(crash) = &self.crash {
+            let key = (self.key == KeyPolicy::PerRun).then_some(crash.key);
+            habits.push(Habit::Crashes {
+                at: crash.at,
+                resume_after: crash.resume_after,
+                key,
+                progress: crash.progress,
+            });
+        }
+        habits
+    }
+}
+
+impl Habit {
+    /// The sentences of several habits, with `key` in place of the one about the key.
+    pub(crate) fn describe_all(habits: &[Self], key: &str) -> String {
+        let describe = |habit: &Self| if let Self::Key(_) = habit { key.to_owned() } else { habit.sentence() };
+        habits.iter().map(describe).collect::<Vec<_>>().join(" ")
+    }
+
+    pub(crate) fn sentence(self) -> String {
+        match self {
+            Self::Attempts { most: 1, timeout } => format!("1 attempt; it waits {} for a response.", timeout.human()),
+            Self::Attempts { most, timeout } => {
+                format!("At most {} attempts; each waits {} for a response.", thousands(most.into()), timeout.human())
+            }
+            Self::BacksOffBeforeVerifying(backoff) => format!("Backoff before verifying: {}.", backoff.human()),
+            Self::BacksOffBetweenAttempts(backoff) => format!("Backoff between attempts: {}.", backoff.human()),
+            Self::BacksOffAfterEachAttempt(backoff) => format!("Backoff after each attempt: {}.", backoff.human()),
+            Self::Key(key) => key.describe().to_owned(),
+            Self::Verifies(verify) => verify.describe().to_owned(),
+            Self::Reacts(setback, reaction) => format!("{} {}.", setback.subject(), predicate(reaction)),
+            Self::OutOfAttempts(report) => format!("Out of attempts, it reports: {}.", status(report)),
+            Self::VerifiesAfter(wait) => {
+                format!("It verifies no sooner than {} after an attempt starts.", wait.human())
+            }
+            Self::WaitsOutReadLag => "It waits for the read lag to pass before it verifies.".to_owned(),
+            Self::CachesByTask => "The client caches successes by task.".to_owned(),
+            Self::CachesByArguments => "The client caches successes by arguments.".to_owned(),
+            Self::Transport { retries, timeout, backoff, repeats_key } => {
+                let key = if repeats_key { "the same key" } else { "no key" };
+                let times = if retries == 1 { "once".to_owned() } else { format!("up to {retries} times") };
+                let timeout = timeout.human();
+                let backoff = backoff.human();
+                format!("Its transport layer retries {times} with {key} (timeout {timeout}; backoff {backoff}).")
+            }
+            Self::TransportRetriesOn(retry_on) => {
+                let triggers: Vec<&str> = retry_on.each().map(|trigger| trigger.into_str()).collect();
+                let triggers = if triggers.is_empty() { "nothing".to_owned() } else { triggers.join(", ") };
+                format!("It only retries on: {triggers}.")
+            }
+            Self::KeyWouldFollowArguments => "The key would change if the arguments did.".to_owned(),
+            Self::Drifts { from_attempt, key_follows } => {
+                let key = if key_follows { "the key changes with them" } else { "the key stays the same" };
+                format!("The arguments change from attempt {from_attempt} on; {key}.")
+            }
+            Self::Crashes { at, resume_after, key, progress } => {
+                let word = |survival| if survival == Survival::Kept { "kept" } else { "lost" };
+                let key = key.map_or_else(String::new, |key| format!("its key {} and ", word(key)));
+                format!(
+                    "The agent crashes {} into the run and resumes {} later with {key}its progress {}.",
+                    at.human(),
+                    resume_after.human(),
+                    word(progress)
+                )
+            }
+        }
+    }
+}
+
+impl Setback {
+    const fn subject(self) -> &'static str {
+        match self {
+            Self::Refusal => "A refusal",
+            Self::Timeout => "A timeout",
+            Self::ServerError => "A server error",
+            Self::ConnectionError => "A connection error",
+            Self::Conflict => "A conflict",
+            Self::Unavailable => "A 503 or 429 response",
+            Self::InconclusiveLookup => "An inconclusive lookup",
+        }
+    }
+}
+
+const fn predicate(reaction: Reaction) -> &'static str {
+    match reaction {
+        Reaction::Retry => "is retried",
+        Reaction::Fail => "ends the task as failed",
+        Reaction::Escalate => "ends the task as unknown",
+        Reaction::Completed => "ends the task as completed",
+    }
+}
+
+const fn status(report: OnExhausted) -> &'static str {
+    match report {
+        OnExhausted::Failed => "failed",
+        OnExhausted::Escalate => "unknown: escalate",
+        OnExhausted::Completed => "completed",
+    }
+}

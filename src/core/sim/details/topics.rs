@@ -1,0 +1,163 @@
+//! The paragraphs of a run's description, each with its topic.
+
+use super::{key_reuse, sources};
+use crate::model::Scenario;
+use crate::model::spec::HasSpec as _;
+use crate::model::text::{capital, shown};
+use crate::trace::{OutcomeKind, Trace};
+
+/// What a paragraph is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "most are described by their heading")]
+pub enum Topic {
+    Scenario,
+    About,
+    Source,
+    Observed,
+    WhatIf,
+    Fault,
+    Outcome,
+    Warning,
+    Task,
+    Tool,
+    Strategy,
+    Timeout,
+    Attempts,
+    Key,
+    Service,
+    /// An effect that was in the ledger at the start.
+    Before,
+    Network,
+    /// More about the previous topic.
+    Continued,
+}
+
+impl Topic {
+    /// The word before the paragraph. It is empty for one that continues another.
+    pub const fn heading(self) -> &'static str {
+        match self {
+            Self::Scenario => "Scenario",
+            Self::About => "About",
+            Self::Source => "Source",
+            Self::Observed => "Observed",
+            Self::WhatIf => "What if",
+            Self::Fault => "Fault",
+            Self::Outcome => "Outcome",
+            Self::Warning => "Warning",
+            Self::Task => "Task",
+            Self::Tool => "Tool",
+            Self::Strategy => "Strategy",
+            Self::Timeout => "Timeout",
+            Self::Attempts => "Attempts",
+            Self::Key => "Key",
+            Self::Service => "Service",
+            Self::Before => "Before",
+            Self::Network => "Network",
+            Self::Continued => "",
+        }
+    }
+}
+
+/// The paragraphs of [`of`](super::of).
+pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
+    let scenario = trace.scenario();
+    let effect = trace.scenario().task.effect();
+    let mut all = Vec::new();
+    if !scenario.name.is_empty() {
+        all.push((Topic::Scenario, shown(&scenario.name)));
+    }
+    if let Some(about) = &scenario.about {
+        all.push((Topic::About, about.what.to_string()));
+        all.extend(about.sources.iter().map(|source| (Topic::Source, source.to_string())));
+    }
+    let mut warnings = if with_future { trace.all_warnings() } else { trace.warnings() };
+    if with_future {
+        all.push((Topic::Outcome, outcome(trace)));
+    }
+    warnings.extend(trace.observed().into_iter().flat_map(|observed| &observed.notes).map(ToString::to_string));
+    all.extend(warnings.into_iter().map(|warning| (Topic::Warning, warning)));
+    all.extend(
+        trace.spec().check().err().map(|errors| (Topic::Warning, format!("This scenario is invalid: {errors}."))),
+    );
+    all.extend(agents(trace));
+    all.extend(circumstances(trace));
+    if with_future {
+        all.push((Topic::Fault, format!("{}: {}.", shown(&scenario.fault.name), scenario.fault.plan.describe())));
+    }
+    let contract = &scenario.contract;
+    if trace.knows_contract() {
+        all.push((Topic::Service, format!("{}: {}.", shown(&contract.name), effect.reword(&contract.describe()))));
+        let (source, assumptions) = sources(contract);
+        all.extend(source.into_iter().chain(assumptions).map(|text| (Topic::Continued, text)));
+        all.push((Topic::Continued, effect.reword(&key_reuse(contract))));
+    } else {
+        all.push((Topic::Service, "Its idempotency contract is unknown.".to_owned()));
+    }
+    for prior in &contract.ledger {
+        all.push((
+            Topic::Before,
+            format!("Already in the ledger at the start: {}.", effect.shown(&prior.0).join(", ")),
+        ));
+    }
+    if trace.observed().is_none() {
+        all.push((Topic::Network, network(scenario)));
+    }
+    all
+}
+
+fn outcome(trace: &Trace) -> String {
+    if let Some(outcome) = trace.incomplete_outcome() {
+        return capital(&outcome) + ".";
+    }
+    let of_one = |kind: OutcomeKind| {
+        format!("{}. {}", capital(kind.words()), trace.scenario().task.effect().reword(kind.meaning()))
+    };
+    match trace.kinds().as_slice() {
+        [kind] => of_one(*kind),
+        kinds => {
+            let each = kinds.iter().zip(1..).map(|(kind, n)| format!("Agent {n}: {}", of_one(*kind)));
+            each.collect::<Vec<_>>().join(" ")
+        }
+    }
+}
+
+fn agents(trace: &Trace) -> Vec<(Topic, String)> {
+    let scenario = trace.scenario();
+    let mut all = Vec::new();
+    for agent in trace.agents() {
+        let task = trace.task_of(agent);
+        let other = agent.index().checked_sub(1).map(|n| &scenario.others[n]);
+        let who = capital(&agent.to_string());
+        let starts = other.map_or_else(String::new, |other| format!("{who} starts at {}: ", other.starts_at.human()));
+        let (tool, args) = trace.tool_call_of(agent);
+        let asked = task.effect().asked(args);
+        let id = shown(&task.id);
+        let tool = shown(&tool);
+        all.push((Topic::Task, format!("{starts}{asked} ({id}, tool {tool}). Goal: exactly once.")));
+        if let Some(observed) = trace.observed() {
+            // A real client's strategy is unknown.
+            all.push((Topic::Observed, format!("{}. This run was not simulated.", observed.source)));
+        } else if let Some(strategy) = other.map_or(Some(&scenario.strategy), |other| other.strategy.as_ref()) {
+            let description = task.effect().reword(&trace.spec().describe_strategy(agent));
+            let whose = if other.is_some() { format!("{who}: ") } else { String::new() };
+            all.push((Topic::Strategy, format!("{whose}{}. {description}", capital(&shown(&strategy.title())))));
+        }
+    }
+    all
+}
+
+fn circumstances(trace: &Trace) -> Option<(Topic, String)> {
+    let task = &trace.scenario().task;
+    let clauses: Vec<String> = trace.spec().circumstances().iter().map(|one| one.describe(task)).collect();
+    (!clauses.is_empty()).then(|| (Topic::WhatIf, capital(&clauses.join("; ")) + "."))
+}
+
+fn network(scenario: &Scenario) -> String {
+    let latency = scenario.network.latency.human();
+    let horizon = scenario.horizon.human();
+    let seed = match scenario.seed {
+        0 => String::new(),
+        seed => format!(" Random seed: {seed}."),
+    };
+    format!("{latency} each way. The simulation continues for {horizon} after the last report.{seed}")
+}

@@ -1,0 +1,96 @@
+//! Why a lookup did not prevent a retry.
+
+use super::History;
+use crate::model::{SimDuration, Time};
+use crate::trace::world::Charge;
+use crate::trace::{Event, EventKind, Message, Payload};
+
+/// Why a lookup gave no result.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum LookupFailure {
+    Impossible,
+    ServiceDown,
+    TimedOut,
+    Error,
+}
+
+/// Why a lookup did not find an effect.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum LookupMiss {
+    NoResult(LookupFailure),
+    BeforeArrival,
+    BeforeEffect,
+    StaleData(SimDuration),
+    NoMatch,
+}
+
+impl LookupFailure {
+    pub(super) const fn clause(self) -> &'static str {
+        match self {
+            Self::Impossible => "no lookup was possible",
+            Self::ServiceDown => "the service was down for the lookup",
+            Self::TimedOut => "the lookup timed out",
+            Self::Error => "the lookup failed",
+        }
+    }
+}
+
+impl LookupMiss {
+    /// `request` and `effect` are the names of the request and of the effect that it had.
+    pub(super) fn clause(self, request: &str, effect: &str) -> String {
+        match self {
+            Self::NoResult(failure) => failure.clause().to_owned(),
+            Self::BeforeArrival => format!("the lookup ran before {request} arrived"),
+            Self::BeforeEffect => format!("the lookup ran before {request} had finished"),
+            Self::StaleData(lag) => format!("the lookup missed {effect} in data that was {} old", lag.human()),
+            Self::NoMatch => format!("the lookup did not match {effect}"),
+        }
+    }
+}
+
+impl History<'_> {
+    /// Why the lookup that ended with this event gave no result. `None` if it gave one.
+    pub(super) fn lookup_failure(self, end: &Event) -> Option<LookupFailure> {
+        let (lookup, failure) = match end.what {
+            EventKind::LookupTimedOut { lookup } => (lookup, LookupFailure::TimedOut),
+            EventKind::NothingToRead { .. } => return Some(LookupFailure::Impossible),
+            EventKind::Arrived(id) => match self.trace.message(id).payload {
+                Payload::LookupFailed { to } => (to, LookupFailure::Error),
+                _ => return None,
+            },
+            _ => return None,
+        };
+        let has_arrived = self.trace.message(lookup).arrives_at().is_some_and(|at| at <= end.at);
+        Some(if has_arrived && self.met_outage(lookup) { LookupFailure::ServiceDown } else { failure })
+    }
+
+    /// Why the lookup that ended with this event did not find `effect`.
+    pub(super) fn lookup_miss(self, end: &Event, effect: &Charge) -> LookupMiss {
+        let read = end.what.message().and_then(|result| self.read_behind(self.trace.message(result)));
+        let Some((read_at, lag)) = read else {
+            return LookupMiss::NoResult(self.lookup_failure(end).unwrap_or(LookupFailure::Error));
+        };
+
+        let arrival = effect.request.and_then(|request| self.trace.message(request).arrives_at());
+        if arrival.is_some_and(|at| at > read_at) {
+            LookupMiss::BeforeArrival
+        } else if effect.at > read_at {
+            LookupMiss::BeforeEffect
+        } else if effect.at + lag > read_at {
+            LookupMiss::StaleData(lag)
+        } else {
+            LookupMiss::NoMatch
+        }
+    }
+
+    /// The time and the staleness of the read that gave a lookup's result.
+    fn read_behind(self, result: &Message) -> Option<(Time, SimDuration)> {
+        let Payload::Finding { to, .. } = result.payload else { return None };
+        self.events_after(self.trace.message(to)).take_while(|event| event.at <= result.sent_at).find_map(|event| {
+            match event.what {
+                EventKind::Read { lookup, lag, .. } if lookup == to => Some((event.at, lag)),
+                _ => None,
+            }
+        })
+    }
+}
