@@ -12,6 +12,7 @@ use crate::tui::app::App;
 use crate::tui::ballot::Phones;
 use crate::tui::challenges::{Challenges, Progress};
 use crate::tui::edit::Edit;
+use crate::tui::findings::FindingEntry;
 use crate::tui::runtime::{FileReader, Runtime};
 use crate::tui::{self, Program};
 
@@ -58,6 +59,11 @@ pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Resul
 /// Like [`Challenges::new`], for files that may have more than a released scenario.
 pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
     Challenges::of_specs(own, progress)
+}
+
+/// Gives a finding the location that a narrow column shows.
+pub fn set_short_location(entry: &mut FindingEntry, location: String) {
+    entry.short_location = Some(location);
 }
 
 /// The run that the editor holds.

@@ -40,6 +40,8 @@ fn entry(finding: &Finding) -> FindingEntry {
         _ => Severity::Other,
     };
     let mut entry = FindingEntry::new(severity, finding.kind.to_string(), finding.headline(), finding.location());
+    let line = finding.line.map(|line| format!(":{line}")).unwrap_or_default();
+    retryscope_screen::internal::set_short_location(&mut entry, format!("{}{line}", finding.file));
     for detail in finding.details() {
         entry.add_detail(detail.label, detail.text);
     }

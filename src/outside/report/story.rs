@@ -4,11 +4,12 @@
 
 use std::fmt::{self, Write};
 
+use retryscope_core::internal::details::{Topic, by_topic};
+
 use super::gateway::narration_for_people;
 use super::{shown, written};
 use crate::model::task::Name;
 use crate::model::text::capital;
-use crate::sim::details;
 use crate::trace::judgement::AgentResult;
 use crate::trace::story::Actor;
 use crate::trace::world::Charge;
@@ -28,8 +29,8 @@ pub fn text(run: &Trace) -> String {
 /// The run's details, except for the outcome, which is printed last.
 fn parameters(out: &mut impl Write, run: &Trace) -> fmt::Result {
     let mut about = "";
-    for (heading, text) in details::of(run, true).into_iter().filter(|(heading, _)| *heading != "Outcome") {
-        about = if heading.is_empty() { about } else { heading };
+    for (topic, text) in by_topic(run, true).into_iter().filter(|(topic, _)| *topic != Topic::Outcome) {
+        about = if topic == Topic::Continued { about } else { topic.heading() };
         writeln!(out, "{about}: {text}")?;
     }
     writeln!(out)

@@ -28,6 +28,8 @@ pub struct FindingEntry {
     pub(super) kind: String,
     pub(super) headline: String,
     pub(super) location: String,
+    /// The location for a narrow column.
+    pub(crate) short_location: Option<String>,
     pub(super) details: Vec<Detail>,
 }
 
@@ -39,7 +41,7 @@ pub(super) struct Detail {
 
 impl FindingEntry {
     pub const fn new(severity: Severity, kind: String, headline: String, location: String) -> Self {
-        Self { severity, kind, headline, location, details: Vec::new() }
+        Self { severity, kind, headline, location, short_location: None, details: Vec::new() }
     }
 
     /// Adds a labelled paragraph to the description below the list.

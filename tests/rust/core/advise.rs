@@ -1,5 +1,6 @@
 //! `advise`: the questions, the verdict, the fix and the saved files.
 
+use rayon::prelude::*;
 use retryscope::advise::prevent::Prevention;
 use retryscope::advise::{self, Remedy, advise, checklist, default_scenario, questions};
 use retryscope::model::by_name::Preset;
@@ -17,6 +18,7 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::advise::recommended_spec;
+use retryscope_core::internal::circumstance::CircumstanceKind;
 use serde_json::json;
 
 use crate::support;
@@ -663,6 +665,40 @@ fn combinations(start: Scenario, ids: &[&str]) -> Vec<Scenario> {
         let answers = |scenario| question.answers.iter().filter_map(move |answer| answer.apply(scenario).ok());
         scenarios.iter().flat_map(answers).collect()
     })
+}
+
+/// Every service with every client. The recipe does not depend on a search, so one result stands in for all, and each
+/// recipe is simulated once. A quick run takes a sample.
+#[test]
+fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restart() {
+    let start = || default_scenario(Contract::default());
+    let services = combinations(start(), &["keys", "kept", "repeat", "running", "lookup"]);
+    let clients = combinations(start(), &["client-key", "looks", "tries", "waits", "above"]);
+    let now = advise::judge(&start(), &NEVER).now;
+    let lost = Fault::preset("lost-ack").expect("a fault");
+
+    let is_valid = |index: &usize| {
+        let contract = services[index / clients.len()].contract.clone();
+        let scenario = Scenario { contract: contract.clone(), ..clients[index % clients.len()].clone() };
+        if scenario.check().is_err() {
+            return false;
+        }
+        let advice = advise::Advice { scenario, now: now.clone(), mend: Remedy::None, meanwhile: None };
+        let recipe = recommended_spec(&advice);
+        let lifetime = recipe.key().pin().expect("a pinned key").key_lifetime;
+        let is_in_time = contract.retention.limit().is_none_or(|kept| lifetime <= kept);
+        assert!(is_in_time && lifetime.is_zero() != contract.stores_keys(), "{:?}", advice.scenario);
+
+        let restarted =
+            recipe.under(lost.clone()).with(|parts| parts.add(CircumstanceKind::Restart.usual(&parts.plain)));
+        let run = restarted.simulate().expect("a short run");
+        assert!(recipe.rewording().is_some() && run.ledger().len() == 1, "{:?}", advice.scenario);
+        assert!(run.worst().is_honest(), "{:?}", advice.scenario);
+        true
+    };
+    let step = if support::effort::is_thorough() { 1 } else { 211 };
+    let tried = (0..services.len() * clients.len()).into_par_iter().step_by(step).filter(is_valid).count();
+    assert!(tried * step > 300_000, "{tried}");
 }
 
 /// Every kind of service, each with other clients, and the real search. A quick run takes a sample.

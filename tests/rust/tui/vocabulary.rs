@@ -29,7 +29,7 @@ fn jargon_after(app: &mut App, keys: &str, jargon: &Regex) -> Option<String> {
 }
 
 /// The keys that open each screen from a finished run. The search is cut down to one fault.
-const SCREENS: [&str; 21] = [
+const SCREENS: [&str; 22] = [
     "",
     "p P",
     "m",

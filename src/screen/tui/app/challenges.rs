@@ -43,7 +43,6 @@ impl App {
             Action::Tab(StepDirection::Forward) => self.analysis.challenges.toggle_field_editor(self.grid.open()),
             Action::Hint => self.analysis.challenges.next_hint(),
             Action::Check => self.judge_all(),
-            Action::Close => self.toggle_challenges(),
             _ if self.challenges().shows_fix_it() => return self.act_in_fix_it(action),
             Action::Move(direction @ (Direction::Left | Direction::Right))
                 if self.challenges().fault_picker().is_some() =>

@@ -103,7 +103,7 @@ fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, room: usi
         .pad_to(columns.headline);
     let Some(location) = columns.location else { return line.cut(StyleRole::Text, &entry.headline, room) };
     // The file's name says more than its directory.
-    let place = entry.location.rsplit_once(", trace ").map_or(entry.location.as_str(), |(place, _)| place);
+    let place = entry.short_location.as_deref().unwrap_or(&entry.location);
     let place = match room.saturating_sub(location + 1) {
         available if width(&entry.location) <= available => entry.location.clone(),
         available if width(place) <= available => place.to_owned(),
