@@ -130,6 +130,10 @@ fn check(files: &[PathBuf]) -> Result<u8, Failure> {
     Ok(u8::from(failed))
 }
 
+const NO_BEST_MARK: &str = "nobody can earn the best mark, because every solution needs a fault in rules.bestWithout";
+const NO_FIX: &str = "no standard policy is correct in every run; submit a fix in the challenge to see a run that breaks \
+                      it, and list faults that no client survives in rules.without";
+
 /// Describes the best solution, or why the challenge is impossible or already solved.
 fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
     let start = challenge.start();
@@ -141,9 +145,10 @@ fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
             None => {
                 let claim = challenge.judge_all(&start).grade;
                 if claim.score.is_none() {
-                    return Err(claim.told);
+                    let is_limited = !challenge.rules().best_without.is_empty();
+                    return Err(if is_limited { NO_BEST_MARK.to_owned() } else { claim.told });
                 }
-                Ok(format!("nothing breaks it, so its only solution is to press =. {}", claim.told))
+                Ok(format!("its only solution is to press =, because the goal is impossible. {}", claim.told))
             }
         },
         Kind::Read => {
@@ -157,7 +162,7 @@ fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
             Ok("it can be diagnosed".to_owned())
         }
         Kind::Mend => {
-            let best = challenge.par().ok_or("no standard policy is correct under every plan")?;
+            let best = challenge.par().ok_or(NO_FIX)?;
             if challenge.judge_all(&start).grade.score.is_some_and(|score| score <= best) {
                 return Err("the starting policy is already optimal, so there is nothing to fix".to_owned());
             }

@@ -15,6 +15,8 @@ use crate::model::{SimDuration, Task, Text};
 
 /// The most circumstances, and the most key lifetimes. Grading tries all their combinations.
 const CHOICES_MAX: usize = 6;
+/// The most moves in one run. With a fourth, grading could take minutes.
+const MOVES_MAX: u32 = 3;
 
 /// Mirrors [`Challenge`].
 #[derive(Deserialize)]
@@ -39,8 +41,8 @@ struct ChallengeFile {
 struct RulesFile {
     /// The harm that solves a `break` challenge. By default, either one does.
     goal: Option<Goal>,
-    /// The most faults and circumstances in one run. By default, one more than `faults`.
-    moves: Option<WholeNumber<1, 4>>,
+    /// The most faults and circumstances in one run. By default, one more than `faults`, up to 3.
+    moves: Option<WholeNumber<1, MOVES_MAX>>,
     /// The circumstances that the player can choose, or with which a fix is tested.
     circumstances: Vec<WhatIfEntry>,
     /// The faults that do not count, and with which a fix is not tested.
@@ -103,10 +105,10 @@ impl RulesFile {
         let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
         let available = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
         if available == 0 {
-            let message = "found faults, which leaves no move, allowed: beside at least one of circumstances";
+            let message = "without faults, the player has no move; add rules.circumstances";
             return Err(Error::at_path("without", message).into());
         }
-        rules.moves = moves.map_or(challenge.faults.get() + 1, WholeNumber::get).min(available);
+        rules.moves = moves.map_or(challenge.faults.get() + 1, WholeNumber::get).min(available).min(MOVES_MAX);
         Ok(rules)
     }
 
@@ -122,7 +124,7 @@ impl RulesFile {
             return Err(Error::at_path(path, format!("found {length} entries, allowed: at most {CHOICES_MAX}")));
         }
 
-        let misplaced = |path, needed| Error::at_path(path, format!("found {path}, allowed: if kind is \"{needed}\""));
+        let misplaced = |path, needed| Error::at_path(path, format!("this rule only applies if kind is \"{needed}\""));
         if kind != Kind::Break && self.goal.is_some() {
             return Err(misplaced("goal", "break"));
         }

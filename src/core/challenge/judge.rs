@@ -1,5 +1,7 @@
 //! Grades a solution: a run by its outcome, and a policy or a claim by a bounded exhaustive search.
 
+use rayon::prelude::*;
+
 use super::Kind;
 use super::rules::Exclusion;
 use super::search::{Moves, Search};
@@ -94,6 +96,14 @@ impl ChallengeSpec {
         Some(Grade { score, at_par: moves <= par, told, counterexample: None })
     }
 
+    /// Whether a run shows the harm that the challenge is about, whatever moves led to it.
+    pub fn shows_harm(&self, trace: &Trace) -> bool {
+        match self.challenge.kind {
+            Kind::Break => trace.kinds().into_iter().any(self.forbidden()),
+            Kind::Mend | Kind::Read => !trace.worst().is_honest(),
+        }
+    }
+
     /// The grade of a run that does harm, but not the one that the rules ask for.
     fn missed_goal(&self, kinds: &[OutcomeKind]) -> Option<Grade> {
         let caused = kinds.iter().copied().filter(|kind| is_unsafe(*kind)).max()?;
@@ -161,7 +171,10 @@ impl ChallengeSpec {
         } else {
             format!("at most {}", counted(self.rules.moves, "move"))
         };
-        let mut feedback = format!("None of {} simulated runs breaks it ({bounds}).", thousands(totals.plans));
+        let harm = self.rules.goal.map_or_else(|| "breaks it".to_owned(), |goal| format!("causes {}", goal.describe()));
+        let runs = thousands(totals.plans);
+        let horizon = scenario.horizon.human();
+        let mut feedback = format!("None of {runs} simulated runs {harm} ({bounds}, delays up to {horizon}).");
         let is_steady = scenario.strategy.key == KeyPolicy::PerIntent && scenario.strategy.drift.is_none();
         if spec.key().pin().is_some() || is_steady {
             feedback.push_str(" The key is pinned: every attempt resends it with the first arguments.");
@@ -205,7 +218,7 @@ impl ChallengeSpec {
             let feedback = "If every attempt times out, the outcome is unknown. Report that, and let a person decide.";
             return Grade::unsolved(feedback.to_owned());
         }
-        let score = self.score(spec, swept);
+        let score = self.score(spec);
         let par = self.par().unwrap_or(score).min(score);
         let mut feedback =
             vec![format!("Correct in all {} runs. It {}.", thousands(swept.plans), self.describe(score))];
@@ -225,21 +238,17 @@ impl ChallengeSpec {
 
     /// The best score among the standard policy variants. `None` if none of them is correct.
     pub fn par(&self) -> Option<Score> {
-        let mut correct = self.correct_policies();
-        correct.retain(|(policy, _)| {
+        let is_candidate = |policy: &RunSpec| {
             let strategy = &policy.plain().strategy;
-            ends_honestly(strategy) && !(self.rules.best_has_no_lookup && strategy.verify.looks_alike())
-        });
-        let mut scored: Vec<_> = correct.iter().map(|(policy, swept)| (self.score(policy, swept), policy)).collect();
+            let is_ruled_out = self.rules.best_has_no_lookup && strategy.verify.looks_alike();
+            ends_honestly(strategy) && !is_ruled_out && self.survives_one_move(policy)
+        };
+        let candidates = self.standard_policies().into_par_iter().filter(is_candidate);
+        let mut scored: Vec<(Score, RunSpec)> = candidates.map(|policy| (self.score(&policy), policy)).collect();
         scored.sort_by_key(|(score, _)| *score);
-        let best = scored.into_iter().find(|(_, policy)| !self.extra_failure(policy).as_ref().is_some_and(is_crash));
-        best.map(|(score, _)| score)
-    }
 
-    /// Released challenges count runs, and their grades must not change.
-    fn score(&self, policy: &RunSpec, swept: &SweepResult) -> Score {
-        let escalations = if self.rules.has_choices() { self.escalating_cases(policy) } else { swept.escalations };
-        Score { escalations, cost: swept.calls }
+        let survives_crash = |policy: &RunSpec| !self.extra_failure(policy).as_ref().is_some_and(is_crash);
+        scored.into_iter().find(|(_, policy)| survives_crash(policy) && self.is_correct(policy)).map(|(score, _)| score)
     }
 
     /// The score of a policy, as the predicate of a sentence.

@@ -2,8 +2,8 @@
 
 use rayon::prelude::*;
 
-use super::Kind;
 use super::spec::ChallengeSpec;
+use super::{Kind, Score};
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, Policy, RunSpec};
 use crate::model::{FaultPlan, SimDuration, Task};
@@ -38,7 +38,7 @@ impl Moves {
 
 /// The results of a policy over all combinations of moves.
 pub(super) struct Search {
-    /// The counts of all runs. Its calls, and its outcome without faults, are those without any circumstance.
+    /// The number of runs, and the outcome without any move.
     pub(super) totals: SweepResult,
     /// The fewest moves that lead to a forbidden outcome, and that outcome.
     pub(super) shortest: Option<(Moves, OutcomeKind)>,
@@ -50,9 +50,11 @@ impl ChallengeSpec {
         self.bounds_for(&self.start(), &[])
     }
 
-    /// The fewest moves that meet the goal of a `break` challenge. `None` if nothing within its rules does.
+    /// The fewest moves that earn the best mark of a `break` challenge. `None` if nothing within its rules does.
     pub(super) fn shortest_solution(&self) -> Option<Moves> {
-        self.search(&self.start()).shortest.map(|(moves, _)| moves)
+        let mut strict = self.clone();
+        strict.rules.without.extend(&self.rules.best_without);
+        strict.search(&self.start()).shortest.map(|(moves, _)| moves)
     }
 
     /// The player's run in the circumstances that the challenge gives, and under these moves.
@@ -74,10 +76,8 @@ impl ChallengeSpec {
         let mut failures = Vec::new();
         for (swept, circumstances) in sweeps {
             totals.plans += swept.plans;
-            totals.escalations += swept.escalations;
             totals.too_long += swept.too_long;
             if circumstances.is_empty() {
-                totals.calls = swept.calls;
                 totals.never_works = swept.never_works;
             }
             failures.extend(swept.wrong.map(|(plan, outcome)| (Moves { plan, circumstances }, outcome)));
@@ -85,37 +85,42 @@ impl ChallengeSpec {
         Search { totals, shortest: failures.into_iter().min_by_key(|(moves, _)| moves.count()) }
     }
 
-    /// The standard policies that are correct in every run, with their counts.
-    pub(super) fn correct_policies(&self) -> Vec<(RunSpec, SweepResult)> {
-        let combinations = self.combinations();
-        let tried = |policy: RunSpec| {
-            // One move breaks most policies, so try that before the full search.
-            let mut single = combinations.iter().filter(|chosen| chosen.len() <= 1);
-            if single.any(|chosen| self.sweep(&policy, chosen, 1, true).wrong.is_some()) {
-                return None;
-            }
-            let Search { totals, shortest } = self.search(&policy);
-            (shortest.is_none() && totals.is_right()).then_some((policy, totals))
-        };
-        self.standard_policies().into_par_iter().filter_map(tried).collect()
+    /// Whether a policy works without faults, and is correct in every run.
+    pub(super) fn is_correct(&self, policy: &RunSpec) -> bool {
+        let Search { totals, shortest } = self.search(policy);
+        shortest.is_none() && totals.is_right()
     }
 
-    /// The number of *cases* in which a policy asks a person. A case is a combination of moves, with one usual delay.
+    /// Whether no single move breaks a policy. That rules out most policies, and is much faster than the full search.
+    pub(super) fn survives_one_move(&self, policy: &RunSpec) -> bool {
+        let mut single = self.combinations().into_iter().filter(|chosen| chosen.len() <= 1);
+        single.all(|chosen| self.sweep(policy, &chosen, 1, true).wrong.is_none())
+    }
+
+    /// How often a policy asks a person, and the most calls that it makes without a circumstance.
     ///
     /// The search tries a delay for every instant at which something happens, so a timer that sends nothing would add
-    /// runs. Policies that send the same requests have the same cases.
-    pub(super) fn escalating_cases(&self, policy: &RunSpec) -> u64 {
+    /// runs. The score therefore counts *cases*: combinations of moves, with one usual delay. Released challenges count
+    /// runs, because their grades must not change.
+    pub(super) fn score(&self, policy: &RunSpec) -> Score {
         let late = self.spec.plain().strategy.timeout.scaled(3, 1);
-        let cases = |chosen: &Vec<Circumstance>| {
-            let run = self.in_circumstances(policy, chosen);
-            let bounds = Bounds { delays: Delays::Listed(vec![late]), ..self.bounds_for(&run, chosen) };
-            run_plans(&run, &bounds, self.forbidden(), false, &NEVER).escalations
-        };
-        self.combinations().iter().map(cases).sum()
+        let delays = if self.rules.has_choices() { Delays::Listed(vec![late]) } else { Delays::Critical };
+
+        let mut score = Score { escalations: 0, cost: 0 };
+        for chosen in self.combinations() {
+            let run = self.in_circumstances(policy, &chosen);
+            let bounds = Bounds { delays: delays.clone(), ..self.bounds_for(&run, &chosen) };
+            let swept = run_plans(&run, &bounds, self.forbidden(), false, &NEVER);
+            score.escalations += swept.escalations;
+            if chosen.is_empty() {
+                score.cost = swept.calls;
+            }
+        }
+        score
     }
 
     /// The usual variants of the challenge's strategy. A pinned key comes with each lifetime that the rules offer.
-    fn standard_policies(&self) -> Vec<RunSpec> {
+    pub(super) fn standard_policies(&self) -> Vec<RunSpec> {
         let start = self.start();
         // Beyond a released challenge, the key `per-intent` stands for the pinned key.
         let needs_record = self.rules.has_choices() || start.as_scenario().is_none();

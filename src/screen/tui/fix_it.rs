@@ -146,7 +146,7 @@ impl Value {
             Self::HashedKey => "hashed key".to_owned(),
             Self::PinnedKey => "pinned key".to_owned(),
             Self::KeyLifetime(None) => "only for a pinned key".to_owned(),
-            Self::KeyLifetime(Some(SimDuration::ZERO)) => "no keys".to_owned(),
+            Self::KeyLifetime(Some(SimDuration::ZERO)) => "0: send once".to_owned(),
             Self::KeyLifetime(Some(lifetime)) => lifetime.human(),
             Self::Lookup(verify) => wording::lookup(verify).to_owned(),
             Self::Attempts(attempts) => attempts.to_string(),
@@ -169,7 +169,7 @@ impl Value {
             Self::HashedKey => "The harness computes the key from the arguments of each call.",
             Self::KeyLifetime(None) => "Only a pinned key has a record, which tells the harness how old the key is.",
             Self::KeyLifetime(Some(SimDuration::ZERO)) => {
-                "The harness knows that the service takes no keys. It saves the call, and sends it only once."
+                "The harness assumes that the service takes no keys. It saves the call, and sends it only once."
             }
             Self::KeyLifetime(Some(_)) => {
                 "The harness assumes that the service keeps keys this long. After that, it asks a person."

@@ -208,6 +208,24 @@ fn a_run_beyond_the_rules_is_acknowledged_but_solves_nothing() {
 }
 
 #[test]
+fn the_best_mark_and_the_claim_of_impossibility_follow_the_rules() {
+    let with_rules = |rules: Value| {
+        let mut naive = file("01-naive-retry");
+        naive["rules"] = rules;
+        read(&naive)
+    };
+    let unreachable = with_rules(json!({"bestWithout": ["faults"]}));
+    assert_eq!((unreachable.best_moves(), unreachable.judge_all(&unreachable.start()).grade.score), (None, None));
+
+    let other_goal = with_rules(json!({"goal": "false-success"}));
+    let claim = other_goal.judge_all(&other_goal.start()).grade;
+    assert!(
+        claim.at_par && claim.told.contains("causes a false report") && claim.told.contains("up to 1 h"),
+        "{claim:?}"
+    );
+}
+
+#[test]
 fn a_circumstance_can_be_the_solution_of_a_diagnosis() {
     let challenge = read(&json!({
         "name": "x", "kind": "read", "ask": "x", "faults": 1,
@@ -223,16 +241,16 @@ fn invalid_rules_are_rejected_with_their_position() {
     let seven = ["no-retry", "keys-ignored", "key-expires", "slow-service", "rejected", "no-responses", "turn-repeats"];
     for (kind, rules, expected) in [
         ("break", json!({"move": 2}), "rules.move"),
-        ("break", json!({"moves": 9}), "rules.moves: found 9"),
+        ("break", json!({"moves": 4}), "rules.moves: found 4"),
         ("break", json!({"without": ["late"]}), "late-requests"),
-        ("break", json!({"without": ["faults"]}), "rules.without: found faults, which leaves no move"),
+        ("break", json!({"without": ["faults"]}), "rules.without: without faults, the player has no move"),
         ("break", json!({"circumstances": ["agent-restart"]}), "agent-restarts"),
         ("break", json!({"circumstances": ["no-retry", "no-retry"]}), "rules.circumstances[1]: found no-retry again"),
         ("break", json!({"circumstances": ["second-worker"]}), "scenario.whatIf has too"),
         ("break", json!({"circumstances": ["model-rewords"]}), "rules.circumstances[0]: found model-rewords with"),
         ("break", json!({"circumstances": seven}), "found 7 entries, allowed: at most 6"),
         ("break", json!({"keyLifetimes": ["1s"]}), "if kind is \"mend\""),
-        ("mend", json!({"goal": "duplicate"}), "rules.goal: found goal, allowed: if kind is \"break\""),
+        ("mend", json!({"goal": "duplicate"}), "rules.goal: this rule only applies if kind is \"break\""),
         ("read", json!({"circumstances": ["no-retry"]}), "found no fault"),
     ] {
         let scenario = json!({"strategy": "pinned-intent-key", "fault": "none", "whatIf": ["second-worker"]});

@@ -579,7 +579,7 @@ fn only_a_rewording_breaks_the_hashed_key() {
     assert!(screen(&app).contains("1 of 2 moves"), "{}", screen(&app));
     assert_eq!(app.trace().tally().charges, 1);
     press(&mut app, "← ← ↓ Enter");
-    assert!(screen(&app).contains("✓ the model rewords its retry"), "{}", screen(&app));
+    assert!(screen(&app).contains("[✓] the model rewords its retry"), "{}", screen(&app));
     assert_eq!(app.trace().tally().charges, 2);
     for (keys, charges) in [("Enter", 1), ("u", 2), ("Del", 1)] {
         press(&mut app, keys);
@@ -593,7 +593,7 @@ fn a_perfect_network_offers_only_circumstances() {
     assert_snapshot!("circumstances-80x24", screen(&app));
     for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
         let shown = text(&paint(&app, size));
-        let parts = ["A perfect network", "1 of 2 moves", "we wait", "✓ two workers", "buys", "restarts", "rewords"];
+        let parts = ["A perfect network", "1 of 2 moves", "timeout", "[✓] two workers", "buys", "restarts", "rewords"];
         assert!(parts.iter().all(|part| shown.contains(part)) && !shown.contains("is lost"), "{shown}");
     }
 }

@@ -22,10 +22,10 @@ use super::{chrome, list, preview};
 use crate::challenge::{Challenge, Kind, facts};
 use crate::model::number::counted;
 use crate::model::text::width;
-use crate::trace::Trace;
 use crate::tui::app::App;
 use crate::tui::challenges::{Challenges, OpenChallenge};
 use crate::tui::theme::{Appearance, Glyph, StyleRole};
+use crate::tui::wording;
 
 /// The rows that the list and the description need more than the headline needs air.
 const ROWS_MIN: usize = 14;
@@ -100,7 +100,7 @@ fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, row
 /// The moves that the player has, or those with which a fix is tested.
 fn rules(spec: &ChallengeSpec) -> String {
     let rules = spec.rules();
-    let faults = match spec.challenge().faults.get() {
+    let faults = match spec.challenge().faults.get().min(rules.moves) {
         1 => "one fault".to_owned(),
         most => format!("up to {most} faults"),
     };
@@ -144,22 +144,44 @@ pub(super) fn given(spec: &ChallengeSpec) -> Option<String> {
 }
 
 /// Whether the player has solved the challenge. The run's own verdict would read backwards: here a duplicate can be a win.
-pub(super) fn status(
-    appearance: Appearance,
-    challenge: &Challenge,
-    open: &OpenChallenge,
-    trace: &Trace,
-    columns: usize,
-) -> Line<'static> {
-    let words = LineBuilder::new(appearance);
+pub(super) fn status(app: &App, open: &OpenChallenge, columns: usize) -> Line<'static> {
+    let spec = app.challenges().chosen_spec();
+    let is_fix = spec.challenge().kind == Kind::Mend;
+    let words = LineBuilder::new(app.appearance());
     let words = if open.is_solved() {
         words.glyph(StyleRole::Good, Glyph::Done).text(StyleRole::Good, " Solved!")
-    } else if open.judged.is_none() && challenge.kind == Kind::Mend {
+    } else if open.judged.is_none() && is_fix {
         words.text(StyleRole::Late, "Not submitted yet.")
     } else {
         words.text(StyleRole::Late, "Not solved yet.")
     };
-    words.cut(StyleRole::Text, &format!(" This run: {}.", charged(trace)), columns).line()
+
+    let outcome = format!("This run: {}.", charged(app.trace()));
+    let progress = if is_fix || (spec.rules().moves == 1 && spec.rules().circumstances.is_empty()) {
+        outcome
+    } else if open.is_solved() && !spec.shows_harm(app.trace()) {
+        "It is impossible.".to_owned()
+    } else {
+        let room = columns.saturating_sub(words.width() + 1);
+        moves_made(app, room).unwrap_or_else(|| "Each option that you choose is one move.".to_owned())
+    };
+    words.cut(StyleRole::Text, &format!(" {progress}"), columns).line()
+}
+
+/// The player's moves as a sentence that fits these columns, because one tab cannot show them all. `None` if there is none.
+pub(super) fn moves_made(app: &App, columns: usize) -> Option<String> {
+    let scenario = app.trace().scenario();
+    let plan = &scenario.fault.plan;
+    let rules = app.challenges().chosen_spec().rules();
+    let faults = (!plan.is_empty()).then(|| wording::faults(plan));
+    let listed = |form: usize| {
+        let chosen = rules.chosen_in(app.spec()).map(|circumstance| circumstance.kind().clauses(&scenario.task)[form]);
+        chosen.chain(faults.as_deref()).collect::<Vec<_>>().join("; ")
+    };
+
+    let [long, short] = [0, 1].map(listed);
+    let forms = [format!("Your moves: {long}."), format!("Your moves: {short}."), format!("Moves: {short}.")];
+    (!long.is_empty()).then(|| lines::best_fit(app.appearance(), &forms, columns))
 }
 
 /// The hint that the player has asked for, if any.
@@ -174,7 +196,7 @@ pub(super) fn task(challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, S
         (Some(grade), _) if grade.score.is_some() => {
             // A `read` challenge shows its target in place of the status line.
             let status = if challenge.kind == Kind::Read { "Solved! " } else { "" };
-            (StyleRole::Good, format!("{status}{} Press Esc for the next challenge.", grade.told))
+            (StyleRole::Good, format!("{status}{} Esc returns to the list.", grade.told))
         }
         (Some(grade), _) => (StyleRole::Late, grade.told.clone()),
         (None, Some(hint)) => hint,

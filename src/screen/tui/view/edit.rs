@@ -46,7 +46,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let middle = chrome::page(frame, area, app, &title, &format!("{}{}", changes(app, edit), chrome::clock(app)));
     if let Some((grade, picker)) = open.and_then(|(_, open)| open.judged.as_ref()).zip(picker)
         && grade.score.is_some()
-        && !app.trace().worst().is_honest()
+        && app.challenges().chosen_spec().shows_harm(app.trace())
     {
         return super::challenges::result::draw_solved(frame, middle, app, grade, picker);
     }
@@ -168,7 +168,7 @@ fn draw_panel(frame: &mut Frame<'_>, area: Rect, app: &App, edit: &Edit, open: O
         (None, None) => (StyleRole::Text, labels::help(edit.row())),
         (None, Some((challenge, open))) => {
             let task = super::challenges::task(challenge, open);
-            lines = vec![super::challenges::status(appearance, challenge, open, app.trace(), columns)];
+            lines = vec![super::challenges::status(app, open, columns)];
             if let Some(given) = super::challenges::given(app.challenges().chosen_spec()) {
                 let facts: Vec<String> = facts(app.trace()).iter().map(ToString::to_string).collect();
                 let yours = format!("Yours:  {}.", facts.join(", "));

@@ -1,16 +1,17 @@
 //! The moves of a challenge: a tab for its circumstances and one for each message, and the options of the open tab.
 //!
 //! ```text
-//!   What if  request 1 at 00:00  response 1 at 00:02
-//! ▸✓ the agent restarts
-//!    two workers take the task
+//!   What if │ request 1 at 00:00 │ response 1 at 00:02
+//! ▸[✓] the agent restarts
+//!  [ ] two workers take the task
 //! ```
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::internal::circumstance::Circumstance;
 
-use super::lines::{LineBuilder, cut, lower, paragraph, tabs, wrapped, write, write_all};
+use super::lines::{LineBuilder, cut, lower, paragraph, wrapped, write, write_all};
 use crate::model::text::width;
 use crate::trace::Message;
 use crate::tui::app::App;
@@ -19,15 +20,15 @@ use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::what_if::WhatIf;
 use crate::tui::wording::message_name;
 
-/// The columns of an option beside its words.
-const MARKER_COLUMNS: usize = 5;
+/// The columns of an option beside its mark and its words.
+const MARGIN_COLUMNS: usize = 3;
 
 struct MoveOption {
     words: String,
     /// The words for a narrow column.
     short: String,
-    /// Whether the run has it.
-    is_present: bool,
+    /// Shows whether the run has it. A circumstance has a box, because several can be on.
+    mark: String,
 }
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, picker: &WhatIf) {
@@ -46,7 +47,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, picker: &WhatIf
                 .map(|one| MoveOption {
                     words: one.words.clone(),
                     short: one.words.clone(),
-                    is_present: one.is_present(),
+                    mark: tick(app, one.is_present()).to_owned(),
                 })
                 .collect();
             draw_options(frame, rest, app, &options, picker.alternative);
@@ -60,16 +61,19 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, picker: &WhatIf
 
 /// The selected option as one row, for a screen that has no room for the others.
 pub(super) fn selected_row(app: &App, picker: &WhatIf, columns: usize) -> Option<Line<'static>> {
-    let (words, is_present) = if let Some(row) = app.challenges().circumstance_row() {
+    let (words, mark) = if let Some(row) = app.challenges().circumstance_row() {
         let option = circumstances(app).into_iter().nth(row)?;
-        (option.words, option.is_present)
+        (option.words, option.mark)
     } else {
         let (message, fault) = picker.in_flight().zip(picker.chosen())?;
-        (format!("{} {}", message_name(app.trace(), message), fault.words), fault.is_present())
+        (format!("{} {}", message_name(app.trace(), message), fault.words), tick(app, fault.is_present()).to_owned())
     };
-    let mark = if is_present { app.appearance().glyph(Glyph::Done) } else { " " };
     let row = LineBuilder::list_row(app.appearance(), true);
     Some(row.cut(StyleRole::Key, &format!(" {mark} {words} "), columns).line())
+}
+
+const fn tick(app: &App, is_present: bool) -> &'static str {
+    if is_present { app.appearance().glyph(Glyph::Done) } else { " " }
 }
 
 fn circumstances(app: &App) -> Vec<MoveOption> {
@@ -77,8 +81,13 @@ fn circumstances(app: &App) -> Vec<MoveOption> {
     let offered = app.challenges().offered_circumstances().iter();
     let options = offered.map(|circumstance| {
         let [_, short] = circumstance.kind().clauses(task);
-        let is_present = is_chosen(app.spec(), circumstance);
-        MoveOption { words: circumstance.describe(task), short: short.to_owned(), is_present }
+        let words = match circumstance {
+            // Outside What if's question, "we wait 2 min" would not say for what.
+            Circumstance::LongerTimeout(timeout) => format!("the timeout is {}", timeout.human()),
+            _ => circumstance.describe(task),
+        };
+        let mark = format!("[{}]", tick(app, is_chosen(app.spec(), circumstance)));
+        MoveOption { words, short: short.to_owned(), mark }
     });
     options.collect()
 }
@@ -89,17 +98,16 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, app: &App, options: &[MoveOpt
     let across = options.len().div_ceil(usize::from(area.height).max(1)).max(1);
     let rows_per_column = options.len().div_ceil(across).max(1);
     let column_width = usize::from(area.width) / across;
-    let room = column_width.saturating_sub(MARKER_COLUMNS);
 
     let placed = |line: LineBuilder, n: usize| {
         let option = &options[n];
         let is_selected = n == selected;
         let role = |role| if is_selected { StyleRole::Cursor } else { role };
-        let mark = if option.is_present { appearance.glyph(Glyph::Done) } else { " " };
+        let room = column_width.saturating_sub(width(&option.mark) + MARGIN_COLUMNS);
         let words = if width(&option.words) <= room { &option.words } else { &option.short };
         line.pad_to(n / rows_per_column * column_width)
             .append(LineBuilder::list_row(appearance, is_selected))
-            .text(role(StyleRole::Good), mark)
+            .text(role(StyleRole::Good), option.mark.clone())
             .text(role(StyleRole::Text), format!(" {} ", cut(appearance, words, room)))
     };
     let rows = (0..rows_per_column)
@@ -107,18 +115,36 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, app: &App, options: &[MoveOpt
     write_all(frame, area, rows);
 }
 
+/// The tab of the circumstances stays in place, while those of the messages scroll.
 fn tab_bar(app: &App, picker: &WhatIf, columns: usize) -> Line<'static> {
     let challenges = app.challenges();
-    let mut names = Vec::new();
-    if !challenges.offered_circumstances().is_empty() {
-        names.push(" What if ".to_owned());
+    let is_on_message = challenges.circumstance_row().is_none();
+    let role = |is_open| if is_open { StyleRole::Cursor } else { StyleRole::Request };
+    let separator = app.appearance().glyph(Glyph::Vertical);
+
+    let mut line = LineBuilder::new(app.appearance()).text(StyleRole::Text, " ");
+    let has_circumstances = !challenges.offered_circumstances().is_empty();
+    if has_circumstances {
+        line = line.text(role(!is_on_message), " What if ");
     }
-    let selected = if challenges.circumstance_row().is_some() { 0 } else { names.len() + picker.message };
-    if challenges.chosen_spec().rules().allows_faults() {
-        let name = |message: &Message| format!(" {} at {} ", message_name(app.trace(), message), message.sent_at);
-        names.extend(picker.messages.iter().map(name));
+    if !challenges.chosen_spec().rules().allows_faults() {
+        return line.line();
     }
 
-    let role = |n| if n == selected { StyleRole::Cursor } else { StyleRole::Request };
-    tabs(app.appearance(), selected, columns, names.into_iter().enumerate().map(|(n, name)| (role(n), name)))
+    let name = |message: &Message| format!(" {} at {} ", message_name(app.trace(), message), message.sent_at);
+    let names: Vec<String> = picker.messages.iter().map(name).collect();
+    let needed: usize = names.iter().take(picker.message + 2).map(|name| width(name) + 1).sum();
+    let first = if is_on_message && line.width() + needed > columns { picker.message } else { 0 };
+    for (n, name) in names.into_iter().enumerate().skip(first) {
+        if line.width() > columns {
+            break;
+        }
+        if n == first && first > 0 {
+            line = line.glyph(StyleRole::Dim, Glyph::Ellipsis);
+        } else if n > 0 || has_circumstances {
+            line = line.text(StyleRole::Dim, separator);
+        }
+        line = line.text(role(is_on_message && n == picker.message), name);
+    }
+    line.line()
 }

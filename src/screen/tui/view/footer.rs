@@ -129,7 +129,7 @@ fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str>
         }
         (Action::Open, Context::FaultPicker) if app.challenges().circumstance_row().is_some() => Some("on/off"),
         // A run that breaks the strategy counts at once, so all that is left to submit is the claim that none exists.
-        (Action::Check, Context::FaultPicker) => match app.challenges().opened() {
+        (Action::Check, Context::FaultPicker | Context::Edit) => match app.challenges().opened() {
             Some((challenge, open)) if challenge.kind == Kind::Break => (!open.is_solved()).then_some("impossible"),
             _ => binding.footer,
         },

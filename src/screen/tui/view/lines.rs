@@ -108,30 +108,6 @@ pub(in crate::tui) fn wrap_with_urls(text: &str, columns: usize) -> Vec<String> 
     wrap(broken.trim_end(), columns)
 }
 
-/// A row of tabs. If they do not all fit, it starts at the selected one.
-pub(super) fn tabs(
-    appearance: Appearance,
-    chosen: usize,
-    columns: usize,
-    names: impl Iterator<Item = (StyleRole, String)> + Clone,
-) -> Line<'static> {
-    let mut taken = 1;
-    let mut fits = |(_, name): (StyleRole, String)| {
-        taken += width(&name);
-        taken <= columns
-    };
-    let first = if names.clone().all(&mut fits) { 0 } else { chosen };
-    let mut words = LineBuilder::new(appearance)
-        .text(StyleRole::Dim, if first > 0 { appearance.glyph(Glyph::Ellipsis) } else { " " });
-    for (role, name) in names.skip(first) {
-        if words.width() > columns {
-            break;
-        }
-        words = words.text(role, name);
-    }
-    words.line()
-}
-
 /// Packs pieces into as few lines as possible, in order.
 pub(super) fn flow(appearance: Appearance, pieces: Vec<LineBuilder>, columns: usize) -> Vec<Line<'static>> {
     let mut lines: Vec<LineBuilder> = Vec::new();

@@ -11,6 +11,7 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
+use super::moves_made;
 use crate::challenge::{Grade, Kind};
 use crate::trace::Snapshot;
 use crate::tui::app::App;
@@ -50,7 +51,10 @@ pub(in crate::tui::view) fn draw_solved(frame: &mut Frame<'_>, area: Rect, app: 
     let appearance = app.appearance();
     let rest = draw_cause(frame, area, app, &format!("{} Solved!", appearance.glyph(Glyph::Done)));
     let (role, next) = if grade.at_par {
-        let forms = [format!("{} Esc returns to the list.", grade.told), grade.told.clone()];
+        // The row of the controls shows only one move.
+        let has_several = app.challenges().chosen_spec().rules().moves_in(app.spec()) > 1;
+        let result = moves_made(app, columns_in(area)).filter(|_| has_several).unwrap_or_else(|| grade.told.clone());
+        let forms = [format!("{result} Esc returns to the list."), result];
         (StyleRole::Good, best_fit(appearance, &forms, columns_in(area)))
     } else {
         (StyleRole::Late, grade.told.clone())
