@@ -40,7 +40,7 @@ impl Setting {
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Key => "Idempotency key",
-            Self::KeyLifetime => "Key lifetime",
+            Self::KeyLifetime => "Assumed lifetime",
             Self::Lookup => "Lookup",
             Self::Attempts => "Attempts",
             Self::Exhausted => "If all fail",

@@ -56,9 +56,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let [list, stage] = if area.width >= WIDE {
         Layout::horizontal([Constraint::Length(FIELDS), Constraint::Fill(1)]).spacing(1).areas(middle)
     } else {
+        let has_target = open.is_some_and(|(challenge, _)| challenge.kind == Kind::Read);
         let share = match picker {
-            Some(_) if middle.height < 15 => 35,
-            Some(_) if middle.height < 19 => 45,
+            Some(_) if has_target && middle.height < 15 => 35,
+            Some(_) if middle.height < 19 => 47,
             Some(_) => 58,
             None => 50,
         };

@@ -26,7 +26,7 @@ use crate::tui::fix_it::{Setting, Value};
 use crate::tui::theme::{Glyph, StyleRole};
 use crate::tui::wording;
 
-const VALUE_COLUMN: usize = 17;
+const VALUE_COLUMN: usize = 18;
 /// The width from which the code is beside the settings.
 const WIDE: u16 = 116;
 /// The rows that the settings, the status and the code need more than the headline needs air.
