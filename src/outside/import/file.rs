@@ -8,10 +8,10 @@ use serde_json::{Map, Value};
 
 use super::error::ImportError;
 use super::format::Format;
-use super::input::decode::decode;
+use super::input::decode::{DecodeError, open_text};
 use super::input::kind::RecordKind;
 use super::input::time::LATEST_NS;
-use super::input::unsupported;
+use super::input::unsupported::{self, Unsupported};
 use super::input::walk::{Leftovers, Place, Sink, walk};
 use super::memory::Usage;
 use super::options::Options;
@@ -68,7 +68,9 @@ pub(super) fn read(
         expects_records: false,
     };
     let mut head = Vec::new();
-    let result = decode(reader).and_then(|mut text| {
+    let text = open_text(reader);
+    let may_hide_calls = matches!(&text, Err(DecodeError::Unsupported(format)) if format.may_hide_calls());
+    let result = text.map_err(ImportError::from).and_then(|mut text| {
         text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
         let leftovers = walk(head.as_slice().chain(text), &mut sink)?;
         sink.check(leftovers)
@@ -81,12 +83,12 @@ pub(super) fn read(
         }
         let has_calls = unsupported::mentions_calls(&head) || sink.contents.transcripts.unread_calls() > 0;
         if has_calls && matches!(error, ImportError::Empty) {
-            error = unsupported::unread_calls();
+            error = Unsupported::UNREAD_CALLS.into();
         }
         let is_log = match error {
             ImportError::Empty => false,
             ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
-                has_calls || sink.expects_records || sink.contents.has_records() || unsupported::may_hide_calls(&error)
+                has_calls || sink.expects_records || sink.contents.has_records() || may_hide_calls
             }
             _ => true,
         };
@@ -116,12 +118,12 @@ impl FileSink<'_> {
             return Err(ImportError::UnreadToolCalls(unread_calls));
         }
         if !self.contents.has_records() {
-            self.expects_records |= hint.as_ref().is_some_and(unsupported::names_log);
+            self.expects_records |= hint.is_some_and(Unsupported::is_log);
             let unknown = self.has_typed_object.then_some(ImportError::Unsupported {
                 found: "JSON objects with a `type` in no known format",
                 advice: "retryscope import --help lists the formats",
             });
-            return Err(hint.or(unrecognised).or(unknown).unwrap_or(ImportError::Empty));
+            return Err(hint.map(ImportError::from).or(unrecognised).or(unknown).unwrap_or(ImportError::Empty));
         }
         // Transcripts have many lines that are not messages. Anywhere else, a skipped line could hide an effect.
         match unrecognised {

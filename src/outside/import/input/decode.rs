@@ -6,7 +6,7 @@ use flate2::read::MultiGzDecoder;
 use retryscope_platform::encoding::{InvalidUtf16, is_utf16, to_utf8};
 use ruzstd::decoding::{FrameDecoder, StreamingDecoder};
 
-use super::unsupported;
+use super::unsupported::{self, Unsupported};
 use crate::import::ImportError;
 
 /// How many bytes are inspected to recognise a format.
@@ -17,8 +17,33 @@ const UTF8_BOM: &[u8] = b"\xEF\xBB\xBF";
 
 type Reader<'a> = Box<dyn Read + 'a>;
 
+pub(in crate::import) enum DecodeError {
+    Io(io::Error),
+    Unsupported(Unsupported),
+}
+
+impl From<io::Error> for DecodeError {
+    fn from(error: io::Error) -> Self {
+        Self::Io(error)
+    }
+}
+
+impl From<DecodeError> for ImportError {
+    fn from(error: DecodeError) -> Self {
+        match error {
+            DecodeError::Io(error) => error.into(),
+            DecodeError::Unsupported(format) => format.into(),
+        }
+    }
+}
+
 /// Returns a reader of the file's UTF-8 text. Decompresses gzip and zstd, converts UTF-16 and drops a byte order mark.
 pub fn decode<'a>(reader: impl Read + 'a) -> Result<Box<dyn Read + 'a>, ImportError> {
+    Ok(open_text(reader)?)
+}
+
+/// Like [`decode`], with an error that says what an unsupported file may hold.
+pub(in crate::import) fn open_text<'a>(reader: impl Read + 'a) -> Result<Reader<'a>, DecodeError> {
     let mut reader: Reader<'a> = Box::new(reader);
     for _ in 0..=LAYERS_MAX {
         let mut head = Vec::new();
@@ -34,21 +59,21 @@ pub fn decode<'a>(reader: impl Read + 'a) -> Result<Box<dyn Read + 'a>, ImportEr
             }
         };
     }
-    Err(ImportError::Unsupported { found: "data that is compressed several times", advice: unsupported::DECOMPRESS })
+    Err(DecodeError::Unsupported(Unsupported::COMPRESSED_REPEATEDLY))
 }
 
 /// Refuses text that does not start like JSON, unless it is a log behind a banner or a damaged line.
-fn json_text(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, ImportError> {
-    if let Some(error) = unsupported::by_first_bytes(&head) {
-        if !unsupported::may_be_preamble(&error) {
-            return Err(error);
+fn json_text(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, DecodeError> {
+    if let Some(format) = unsupported::by_first_bytes(&head) {
+        if !format.may_be_preamble() {
+            return Err(DecodeError::Unsupported(format));
         }
         rest.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
         if !unsupported::mentions_calls(&head) {
-            return Err(error);
+            return Err(DecodeError::Unsupported(format));
         }
         if memchr::memmem::find(&head, b"\n{").or(memchr::memmem::find(&head, b"\n[")).is_none() {
-            return Err(unsupported::unread_calls());
+            return Err(DecodeError::Unsupported(Unsupported::UNREAD_CALLS));
         }
     }
     Ok(Box::new(Cursor::new(head).chain(rest)))

@@ -2,6 +2,8 @@
 //!
 //! Objects that only hold records are streamed, never held.
 
+mod documents;
+
 use std::fmt::Write as _;
 use std::io::Read;
 use std::ops::Range;
@@ -10,7 +12,7 @@ use serde_json::{Map, Value};
 
 use super::kind::{Expected, RecordKind, record_kind};
 use super::stream::{JsonStream, Position, StreamError, error_at};
-use super::unsupported;
+use super::unsupported::{self, Unsupported};
 use crate::import::ImportError;
 use crate::import::transcript::unread;
 use crate::model::json;
@@ -59,8 +61,8 @@ pub(in crate::import) trait Sink {
 pub(in crate::import) struct Leftovers {
     /// The error for the first top-level object that holds no record.
     pub unrecognised: Option<ImportError>,
-    /// The error to report if the file has nothing else.
-    pub hint: Option<ImportError>,
+    /// The format to report if the file has nothing else.
+    pub hint: Option<Unsupported>,
 }
 
 /// Reads a file of one or more JSON values and passes its records to `sink`.
@@ -88,10 +90,23 @@ struct Container {
     path_length: usize,
 }
 
+/// What holds a value.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Slot {
+    /// Nothing: it is a top-level value.
+    Document,
+    /// An array.
+    Element,
+    /// The member `log`, in which a HAR file keeps its `entries`.
+    Log,
+    /// Any other member of an object.
+    Member,
+}
+
 struct Walker<'a, R, S> {
     stream: JsonStream<R>,
     sink: &'a mut S,
-    /// The path of the current value. It is left in place on an error.
+    /// The path of the current value, for errors and names. It is left in place on an error.
     path: String,
     depth: usize,
     container: Container,
@@ -101,58 +116,7 @@ struct Walker<'a, R, S> {
 }
 
 impl<R: Read, S: Sink> Walker<'_, R, S> {
-    fn documents(&mut self) -> Result<(), StreamError> {
-        let mut is_first = true;
-        // Whether the value before took one line, as in JSON Lines.
-        let mut has_lines = false;
-        while let Some(first_byte) = self.stream.peek()? {
-            let first_span = self.sink.span_count();
-            let first_line = self.stream.position().line;
-            let result = if has_lines && (!b"{[".contains(&first_byte) || self.stream.is_cut_before_value()) {
-                Err(self.stream.invalid("expected a record"))
-            } else {
-                self.value(Expected::Document)
-            };
-            match result {
-                Ok(()) => has_lines = self.stream.position().line == first_line,
-                // A process that writes JSON Lines may be stopped in the middle of a line, and be started again.
-                Err(error @ (StreamError::Truncated | StreamError::Syntax(_))) => {
-                    let is_truncated = matches!(error, StreamError::Truncated);
-                    if is_truncated {
-                        self.sink.expect_records();
-                    }
-                    let error = self.locate(error);
-                    if !self.skip_damaged(first_line, first_span, has_lines || (is_truncated && !is_first))? {
-                        return Err(error.into());
-                    }
-                    has_lines = true;
-                }
-                Err(error) => return Err(self.locate(error).into()),
-            }
-            is_first = false;
-        }
-        Ok(())
-    }
-
-    /// Moves to the line after a damaged value. Returns false if the file does not turn out to be JSON Lines.
-    fn skip_damaged(&mut self, first_line: usize, first_span: usize, has_lines: bool) -> Result<bool, StreamError> {
-        let stopped = self.stream.position();
-        let is_at_next_line = stopped.line > first_line && stopped.column == 1;
-        if !is_at_next_line {
-            self.stream.skip_line()?;
-        }
-        let end_line = stopped.line + usize::from(!is_at_next_line);
-        if !(has_lines || (end_line == first_line + 1 && self.stream.is_at_object_line()?)) {
-            return Ok(false);
-        }
-        self.sink.skip_damaged(first_line..end_line, first_span);
-        self.path.clear();
-        self.depth = 0;
-        self.container = Container::default();
-        Ok(true)
-    }
-
-    fn value(&mut self, expected: Expected) -> Result<(), StreamError> {
+    fn value(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         let first_byte = self.stream.peek_required()?;
         if self.depth > DEPTH_MAX {
             return Err(error_at(self.stream.position(), format!("found more than {DEPTH_MAX} levels of nesting")));
@@ -162,10 +126,10 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         }
         self.depth += 1;
         match (first_byte, expected) {
-            (b'[', _) => self.array(expected)?,
-            (b'{', Expected::Groups) => self.container(expected)?,
+            (b'[', _) => self.array(expected, slot)?,
+            (b'{', Expected::Groups) => self.container(expected, slot)?,
             (b'{', Expected::Records(kind)) => self.record(kind)?,
-            (b'{', _) => self.object(expected)?,
+            (b'{', _) => self.object(expected, slot)?,
             (_, Expected::Anything) | (b'n', Expected::Groups | Expected::Records(_)) => self.stream.skip()?,
             _ => {
                 let position = self.stream.position();
@@ -177,10 +141,10 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
-    fn array(&mut self, expected: Expected) -> Result<(), StreamError> {
+    fn array(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         let outer = self.container;
         // The members of one object share a conversation, as `input` and `output` do. Other arrays start their own.
-        if self.path.is_empty() || self.path.ends_with(']') {
+        if matches!(slot, Slot::Document | Slot::Element) {
             self.enter_container();
         }
         let path_length = self.path.len();
@@ -188,7 +152,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         let mut index = 0_u64;
         while self.stream.has_next(b']', index == 0)? {
             _ = write!(self.path, "[{index}]");
-            self.value(expected)?;
+            self.value(expected, Slot::Element)?;
             self.path.truncate(path_length);
             index += 1;
         }
@@ -196,14 +160,14 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
-    fn object(&mut self, expected: Expected) -> Result<(), StreamError> {
+    fn object(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         let keys = self.stream.peek_keys(|key| Expected::under(key).is_some())?;
         if let Some(kind) = record_kind(&keys, expected) {
             return self.record(kind);
         }
         let position = self.stream.position();
         let records_before = self.record_count;
-        self.container(expected)?;
+        self.container(expected, slot)?;
         if self.leftovers.hint.is_none() {
             self.leftovers.hint = unsupported::by_keys(&keys);
         }
@@ -215,7 +179,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
     fn note_unrecognised(&mut self, keys: &[String], position: Position, expected: Expected) {
         if keys.iter().any(|key| OTHER_SIGNALS.contains(&key.as_str())) {
-            self.leftovers.hint.get_or_insert_with(unsupported::only_other_signals);
+            self.leftovers.hint.get_or_insert(Unsupported::OTHER_SIGNALS);
             return;
         }
 
@@ -236,36 +200,45 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         self.container = Container { id: self.container_count, path_length: self.path.len() };
     }
 
-    fn container(&mut self, expected: Expected) -> Result<(), StreamError> {
+    fn container(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         let outer = self.container;
         self.enter_container();
         let first_span = self.sink.span_count();
         let path_length = self.path.len();
+        let joint = if slot == Slot::Document { "" } else { "." };
+
         let mut metadata = Map::new();
         self.stream.advance(1);
-        let mut is_first = true;
-        while self.stream.has_next(b'}', is_first)? {
-            is_first = false;
+        let mut has_member = self.stream.has_next(b'}', true)?;
+        while has_member {
             let key = self.stream.key()?;
-            let is_foreign = key == "entries" && !self.path.ends_with("log");
-            let joint = if self.path.is_empty() { "" } else { "." };
             _ = write!(self.path, "{joint}{}", fit(&Text::new(&key), 60, "..."));
-            // A program may keep its messages under any name.
-            let may_hold_messages = expected == Expected::Document
-                && !OTHER_SIGNALS.contains(&key.as_str())
-                && self.stream.peek_required()? == b'[';
-            match Expected::under(&key) {
-                Some(_) if is_foreign => self.skip_member(key)?,
-                Some(expected) => self.value(expected)?,
-                None if may_hold_messages => self.value(Expected::Anything)?,
+            match self.expected_under(&key, expected, slot)? {
+                Some(inner) => self.value(inner, if key == "log" { Slot::Log } else { Slot::Member })?,
                 None if METADATA.contains(&key.as_str()) => _ = metadata.insert(key, self.stream.value()?),
                 None => self.skip_member(key)?,
             }
             self.path.truncate(path_length);
+            has_member = self.stream.has_next(b'}', false)?;
         }
+
         self.sink.end_container(self.container.id, first_span, metadata)?;
         self.container = outer;
         Ok(())
+    }
+
+    /// What the next member of a container may hold. `None` if it holds no records.
+    fn expected_under(&mut self, key: &str, container: Expected, slot: Slot) -> Result<Option<Expected>, StreamError> {
+        if key == "entries" && slot != Slot::Log {
+            return Ok(None);
+        }
+        if let Some(expected) = Expected::under(key) {
+            return Ok(Some(expected));
+        }
+        // A program may keep its messages under any name.
+        let may_hold_messages =
+            container == Expected::Document && !OTHER_SIGNALS.contains(&key) && self.stream.peek_required()? == b'[';
+        Ok(may_hold_messages.then_some(Expected::Anything))
     }
 
     fn skip_member(&mut self, key: String) -> Result<(), StreamError> {
