@@ -86,7 +86,8 @@ pub(crate) enum Kind {
     AmbiguousError,
 }
 
-/// Within a kind, a later rule is more specific or more doubtful, and wins.
+/// The order matters if the parts of a response disagree, such as two members of its JSON: within a kind, a later rule
+/// is more specific or more doubtful, and wins. The precedence within one error message is stated in [`error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rule {
     NoError,
@@ -165,6 +166,10 @@ impl From<Rule> for Reading {
 }
 
 impl Rule {
+    const fn is_ambiguous(self) -> bool {
+        matches!(self.kind(), Kind::AmbiguousError)
+    }
+
     pub(crate) const fn kind(self) -> Kind {
         match self {
             Self::NoError | Self::Confirmed | Self::UnfinishedObject => Kind::Success,

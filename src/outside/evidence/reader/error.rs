@@ -2,6 +2,23 @@
 //!
 //! Any mention of a timeout, a broken connection, a 5xx status or an unknown outcome makes the error ambiguous. Only
 //! evidence of a rejection, or a name from the call's own arguments, removes that doubt.
+//!
+//! An error often fits several rules. The first row that fits decides:
+//!
+//! | The error | Example | Rule |
+//! |---|---|---|
+//! | quotes an HTML page with a 5xx status | `<title>502 Bad Gateway</title>` | `ServerError` |
+//! | is an SDK's check of the arguments, in a log | "Invalid arguments for tool pay" | `InvalidRequest` |
+//! | is an SDK's check of the result | "Invalid tools/call result" | `InvalidOutput` |
+//! | names a lost outcome | "Request timed out" | see [`read_named`] |
+//! | names no failure, and is a harness's refusal in a log | a denied permission | `NotRun` |
+//! | hints at a lost outcome | "Error 502 from upstream" | see [`Message::hinted_loss`] |
+//! | is too long to be read whole | | `OverLimit` |
+//! | follows finished work | "refund issued, but the address is invalid" | `PartialFailure` |
+//! | names any other failure | "HTTP 404" | see [`read_named`] |
+//! | is anything else | "no such table" | see [`Message::unnamed_failure`] |
+//!
+//! If a wrapper has replaced the real error, `HiddenCause` takes the place of a rule that is not ambiguous.
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -22,7 +39,8 @@ pub(super) fn read(text: &str, content: Content<'_>) -> Rule {
     }
     // The wrapper itself is not read, because it names the tool, which may be called `set_timeout`.
     if let Some(prefix) = before_bare_wrapper(text) {
-        return read_cause(prefix, content).max(Rule::HiddenCause);
+        let rule = read_cause(prefix, content);
+        return if rule.is_ambiguous() { rule } else { Rule::HiddenCause };
     }
     let rule = read_cause(text, content);
     let is_known = rule.kind() != Kind::OrdinaryError || matches!(rule, Rule::RelayedStatus(_));
@@ -62,49 +80,66 @@ fn read_cause(text: &str, content: Content<'_>) -> Rule {
     if opening.has(List::InvalidOutput) || rpc::is_output_error(&first_line) {
         return Rule::InvalidOutput;
     }
+
     let lines = Lines::new(text, content.arguments, LINE_BYTES_MAX / 2);
     let message = Message::new(&lines, content.arguments);
-    let found = &message.found;
     let named = read_named(message.mentions()).or_else(|| phrases::error_status(text).map(http::read_relayed_status));
+    if let Some(loss) = named.filter(|rule| rule.is_ambiguous()) {
+        return loss;
+    }
     // Claude Code also wraps an exception from a running tool in `<tool_use_error>`.
     let was_not_run = is_logged && opening.has(List::NotRun) && !first_line.contains("Error calling tool");
-    let lost_outcome = match named {
-        Some(rule) if rule.kind() == Kind::AmbiguousError => return rule,
-        None if was_not_run => return Rule::NotRun,
-        None => message.mentioned_loss(),
-        // A client that retried may have timed out before it was refused.
-        Some(Rule::RelayedNotSent) => message.mentions_timeout().then_some(Rule::Timeout),
-        // A 4xx status is evidence of a rejection.
-        Some(_) => None,
-    };
-    match lost_outcome.or(named) {
-        Some(rule) if rule.kind() == Kind::AmbiguousError => rule,
-        _ if lines.is_cut => Rule::OverLimit,
-        _ if follows_work(found) => Rule::PartialFailure,
-        Some(_) if names_other_step(found, content.tool) => Rule::WordedRefusal,
-        Some(rule) => rule,
-        None if found.has(List::NotStarted) => Rule::NotStarted,
-        None if found.has(List::RateLimit) => Rule::RateLimit,
-        None if message.is_refusal => Rule::WordedRefusal,
-        None => Rule::OtherError,
+    if was_not_run && named.is_none() {
+        return Rule::NotRun;
     }
+    if let Some(loss) = message.hinted_loss(named) {
+        return loss;
+    }
+
+    if lines.is_cut {
+        return Rule::OverLimit;
+    }
+    if follows_work(&message.found) {
+        return Rule::PartialFailure;
+    }
+    let Some(named) = named else { return message.unnamed_failure() };
+    if names_other_step(&message.found, content.tool) { Rule::WordedRefusal } else { named }
 }
 
-/// The failure that a text names outright. An ambiguous one wins, because a client that retried may list several.
+/// The failure that a text names outright. A client that retried may list several, so they are tried in this order:
+///
+/// 1. a status that leaves the outcome open, such as 503 or 408;
+/// 2. a phrase for a lost outcome;
+/// 3. a status that refuses the request, such as 404;
+/// 4. a phrase for a connection that was never made;
+/// 5. any other error status.
+///
+/// Among the statuses of one step, the highest wins.
 pub(super) fn read_named(found: &Matches) -> Option<Rule> {
-    let by_status = found.statuses().map(http::read_relayed_status).max();
-    let by_phrase = [
+    let by_status = |is_wanted: fn(Rule) -> bool| {
+        let statuses = found.statuses().filter(|status| is_wanted(http::read_relayed_status(*status)));
+        statuses.max().map(http::read_relayed_status)
+    };
+    let is_not_sent = || found.has(List::ConnectTimeout) || found.has(List::NotConnected);
+
+    by_status(Rule::is_ambiguous)
+        .or_else(|| named_loss(found))
+        .or_else(|| by_status(|rule| matches!(rule, Rule::RelayedStatus(_))))
+        .or_else(|| is_not_sent().then_some(Rule::RelayedNotSent))
+        .or_else(|| by_status(|_| true))
+}
+
+/// The lost outcome that a phrase names. The first list with a match decides.
+fn named_loss(found: &Matches) -> Option<Rule> {
+    let rules = [
         (List::GatewayTimeout, Rule::ServerError(504)),
         (List::Timeout, Rule::Timeout),
         (List::Disconnect, Rule::Disconnect),
         (List::ServerError, Rule::ServerError(named_status(found))),
         (List::Killed, Rule::Killed),
         (List::UnknownOutcome, Rule::UnknownOutcome),
-        (List::ConnectTimeout, Rule::RelayedNotSent),
-        (List::NotConnected, Rule::RelayedNotSent),
     ];
-    let by_phrase = by_phrase.into_iter().find(|(list, _)| found.has(*list)).map(|(_, rule)| rule);
-    by_status.filter(|rule| rule.kind() == Kind::AmbiguousError).or(by_status.max(by_phrase))
+    rules.into_iter().find(|(list, _)| found.has(*list)).map(|(_, rule)| rule)
 }
 
 /// The number beside a reason phrase, as in `502 Bad Gateway`.
@@ -138,6 +173,30 @@ impl<'a> Message<'a> {
 
     fn mentions(&self) -> &Matches {
         self.found_with_names.as_ref().unwrap_or(&self.found)
+    }
+
+    /// A lost outcome that the error only hints at, unless the failure that it has `named` outweighs the hint.
+    fn hinted_loss(&self, named: Option<Rule>) -> Option<Rule> {
+        match named {
+            None => self.mentioned_loss(),
+            // A client that retried may have timed out before it was refused.
+            Some(Rule::RelayedNotSent) => self.mentions_timeout().then_some(Rule::Timeout),
+            // A 4xx status is evidence of a rejection.
+            Some(_) => None,
+        }
+    }
+
+    /// The rule for an error that neither names a failure nor hints at a lost outcome.
+    fn unnamed_failure(&self) -> Rule {
+        if self.found.has(List::NotStarted) {
+            Rule::NotStarted
+        } else if self.found.has(List::RateLimit) {
+            Rule::RateLimit
+        } else if self.is_refusal {
+            Rule::WordedRefusal
+        } else {
+            Rule::OtherError
+        }
     }
 
     /// A lost outcome, in words that would mean too little outside an error.
