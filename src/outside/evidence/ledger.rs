@@ -22,6 +22,8 @@ mod coverage;
 mod expectation;
 mod groupings;
 mod hidden_loss;
+#[cfg(test)]
+mod interleavings;
 mod judgement;
 mod links;
 mod responses;

@@ -26,6 +26,8 @@ pub(super) struct Task {
     successes: u32,
     /// How its latest call failed, if one has.
     failure: Option<Failure>,
+    /// How many calls had been sent when that call failed. None of them is a reaction to the failure.
+    pub calls_before_failure: Option<usize>,
     /// Whether a fault touched any of its calls.
     pub is_tested: bool,
     /// Whether the client sent it again after a success, with no key or name to show that it is a repeat.
@@ -145,6 +147,7 @@ impl Tasks {
                 last_call: self.calls.len(),
                 successes: 0,
                 failure: None,
+                calls_before_failure: None,
                 is_tested: false,
                 is_repeated_after_success: false,
                 follows_failure: self.awaiting_retry > 0,
@@ -217,6 +220,7 @@ impl Tasks {
     }
 
     fn end(&mut self, call: usize, failure: Option<Failure>) {
+        let call_count = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
         if let Some(usage) = call.key.and_then(|key| self.keys.get_mut(&key)) {
@@ -225,7 +229,10 @@ impl Tasks {
         let task = &mut self.all[call.task];
         self.awaiting_retry -= usize::from(task.awaits_retry());
         task.successes += u32::from(failure.is_none());
-        task.failure = failure.or(task.failure);
+        if failure.is_some() {
+            task.failure = failure;
+            task.calls_before_failure = Some(call_count);
+        }
         self.awaiting_retry += usize::from(task.awaits_retry());
     }
 

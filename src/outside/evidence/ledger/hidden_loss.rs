@@ -6,6 +6,9 @@
 //!
 //! Only a key, a name or the service's own response can show that a request was deduplicated. It is not enough that the
 //! request resembles another.
+//!
+//! The same holds if the third request was rejected, and no later one took effect. Either it was a retry of the first, or
+//! it was the second order. With concurrent tasks, the order of the requests does not tell which.
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,9 +23,16 @@ impl Judge<'_> {
         if (may_hide_repeat || self.has_task_served_twice()) && self.has_late_credit() {
             return Some(Doubt::HiddenLoss);
         }
-        // A failed write may be an attempt whose retry took effect. That is no explanation if the effect is only a guess.
-        let may_be_lost =
-            |task| may_hide_repeat || (may_have_surplus && self.deliveries(task).any(Delivery::claims_own_effect));
+        // A failed write may be an attempt whose retry took effect. That is no explanation if the effect is only a guess,
+        // or if every request with an effect had been sent before the write failed.
+        let tasks = &self.ledger.tasks.all;
+        let last_effective_call = self.ledger.effective_calls.iter().max();
+        let has_failed_for_good = |task: usize| {
+            let Some(calls_before) = tasks[task].calls_before_failure else { return false };
+            !tasks[task].is_acknowledged() && last_effective_call.is_some_and(|last| *last < calls_before)
+        };
+        let looks_lost = |task| has_failed_for_good(task) || self.deliveries(task).any(Delivery::claims_own_effect);
+        let may_be_lost = |task| may_hide_repeat || (may_have_surplus && looks_lost(task));
         if !self.unexplained_tasks().any(may_be_lost) {
             return None;
         }

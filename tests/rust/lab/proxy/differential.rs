@@ -241,11 +241,26 @@ fn a_rejected_retry_of_a_concurrent_task_is_right_or_names_the_option_that_settl
     for _ in 0..crate::support::effort::count(100) {
         let plain = Comparison::of(case, None);
         let names_key = plain.summary.doubts.iter().any(|doubt| doubt.to_string().contains("Pass --key"));
-        assert_eq!(plain.violation(), None, "{}", plain.summary.text(None));
+        // If no requests overlap, the rejected retries look exactly like a lost task that follows a duplicate.
+        assert!(matches!(plain.violation(), None | Some("false missing")), "{}", plain.summary.text(None));
         assert!(plain.summary.result.verdict.is_some() || names_key, "{}", plain.summary.text(None));
 
         let named = Comparison::of(Case { key_option: Some("order"), ..case }, None);
         assert_eq!(named.violation(), None, "{}", named.summary.text(None));
         assert!(named.summary.result.verdict.is_some(), "{:?}\n{}", named.effects, named.summary.text(None));
     }
+}
+
+/// The same tasks in one fixed order. The second takes effect twice and the first is rejected, so the total is right.
+#[test]
+fn a_duplicate_does_not_make_up_for_the_rejected_task_that_it_overtook() {
+    let case = Case { is_overtaken: true, ..Case::generate(810_389) };
+    let plain = Comparison::of(case, None);
+    assert_eq!(plain.effects, [0, 2]);
+    assert_eq!(plain.summary.result.verdict, None, "{}", plain.summary.text(None));
+    assert_eq!(plain.summary.doubts, [Doubt::IdenticalTasks]);
+
+    let named = Comparison::of(Case { key_option: Some("order"), ..case }, None);
+    assert_eq!(named.effects, [0, 2]);
+    assert_eq!(named.summary.result.verdict, Some(Verdict::Missing), "{}", named.summary.text(None));
 }

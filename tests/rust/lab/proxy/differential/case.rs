@@ -142,6 +142,8 @@ pub(super) struct Case {
     /// The first order number, which also appears in responses. It may need 64 bits.
     pub base_number: u64,
     pub is_concurrent: bool,
+    /// Whether the first task is sent first, but waits in the service until a second one has written twice. Never generated.
+    pub is_overtaken: bool,
 }
 
 struct Random {
@@ -270,6 +272,7 @@ impl Case {
             ]),
             base_number: random.pick(&[1, 1_735_126_000_123_456_789]),
             is_concurrent: !is_scripted && random.pick(&[true, false, false]),
+            is_overtaken: false,
         };
         case.without_blind_spots()
     }

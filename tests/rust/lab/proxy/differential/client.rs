@@ -22,6 +22,9 @@ pub(super) fn run(case: &Case, lab: &Lab, service: &Service) {
             if !case.is_concurrent {
                 thread.join().expect("no panic");
             }
+            if case.is_overtaken && task == 0 {
+                until(lab, |lab| lab.engine.inspect(|live, _| live.upstream_in_flight()) > 0);
+            }
         }
     });
     if case.habit == Habit::Searches {

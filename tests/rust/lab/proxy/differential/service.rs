@@ -1,6 +1,6 @@
 //! The generated service, which knows the true task of each of its writes.
 
-use std::sync::MutexGuard;
+use std::sync::{Condvar, MutexGuard};
 
 use super::case::{Difference, Protocol, Receipt};
 use super::*;
@@ -8,6 +8,7 @@ use super::*;
 pub(super) struct Service {
     case: Case,
     state: Mutex<State>,
+    written: Condvar,
 }
 
 #[derive(Default)]
@@ -34,7 +35,7 @@ enum Reply {
 
 impl Service {
     pub(super) fn new(case: Case) -> Self {
-        Self { case, state: Mutex::default() }
+        Self { case, state: Mutex::default(), written: Condvar::new() }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -92,7 +93,8 @@ impl Service {
         let user = if has_users && defect != Defect::GlobalKeys { task } else { 0 };
         let key =
             if self.case.has_unique_orders { Some(task.to_string()) } else { key.map(|key| format!("{user} {key}")) };
-        let mut state = self.state();
+        let must_wait = |state: &mut State| self.case.is_overtaken && task == 0 && state.rows.len() < 2;
+        let mut state = self.written.wait_while(self.state(), must_wait).expect("no panic");
         if let Some(stored) = key.as_ref().and_then(|key| state.keys.get(key)).copied() {
             if stored.task != task && defect != Defect::GlobalKeys {
                 return Some(Reply::Error(422));
@@ -109,6 +111,7 @@ impl Service {
             Defect::DropsWrite if task + 1 == self.case.tasks => {}
             _ => state.rows.push(task),
         }
+        self.written.notify_all();
         match defect {
             Defect::IgnoresKeys => return Some(Reply::Created(id)),
             Defect::FailsAfterWrite(status) if id == 1 => return Some(Reply::Error(status)),

@@ -1,0 +1,212 @@
+//! Runs two concurrent tasks against a ledger in many orders, and compares its verdict with the service's own count.
+//!
+//! The tasks share an idempotency key, and reword each retry. The first call is delivered four times. The service fails
+//! its first write after the effect, and stores the key with the second. From then on it replays that task without saying
+//! so, and rejects the other one. The total is therefore always 2, even if one task has both effects.
+//!
+//! A seed gives every step a delay. Delays differ by orders of magnitude, so any step can overtake many others, as it
+//! does on a busy machine.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, BinaryHeap};
+
+use serde_json::json;
+
+use super::{Counting, DeliveryId, Ledger};
+use crate::evidence::{Assessment, Doubt, Expectation, Identity, Response};
+use crate::model::draw::{self, Stream};
+use crate::trace::Verdict;
+
+const TASKS: usize = 2;
+const ATTEMPTS: usize = 3;
+const COPIES: usize = 4;
+const SEEDS: u64 = 1_500;
+
+struct Client {
+    /// The requests of each task, in sending order.
+    requests: [[Identity; ATTEMPTS]; TASKS],
+    retried_statuses: &'static [u16],
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Step {
+    /// A client's request reaches the lab.
+    Send { task: usize, attempt: usize },
+    /// The lab forwards one copy of it.
+    Start { call: usize },
+    /// The service handles that copy.
+    Serve { call: usize, delivery: DeliveryId },
+    /// The lab has its response, and has counted.
+    Finish { call: usize, delivery: DeliveryId, status: u16 },
+    /// The client receives the first response to a call.
+    Respond { call: usize, status: u16 },
+}
+
+struct Call {
+    task: usize,
+    attempt: usize,
+    has_response: bool,
+}
+
+#[derive(Default)]
+struct Service {
+    effects: [u32; TASKS],
+    /// The task for which the key is stored.
+    key_holder: Option<usize>,
+}
+
+impl Service {
+    fn total(&self) -> u64 {
+        self.effects.iter().sum::<u32>().into()
+    }
+
+    fn handle(&mut self, task: usize) -> u16 {
+        if let Some(holder) = self.key_holder {
+            return if holder == task { 201 } else { 422 };
+        }
+        self.effects[task] += 1;
+        if self.total() == 1 {
+            return 500;
+        }
+        self.key_holder = Some(task);
+        201
+    }
+}
+
+struct Run {
+    seed: u64,
+    ledger: Ledger,
+    service: Service,
+    calls: Vec<Call>,
+    now: u64,
+    due: BinaryHeap<Reverse<(u64, Step)>>,
+    taken: Vec<Step>,
+}
+
+impl Run {
+    fn complete(seed: u64, client: &Client) -> Self {
+        let mut run = Self {
+            seed,
+            ledger: Ledger::new(Counting::Total),
+            service: Service::default(),
+            calls: Vec::new(),
+            now: 0,
+            due: BinaryHeap::new(),
+            taken: Vec::new(),
+        };
+        run.ledger.expect(Some(Expectation::Stated(TASKS)));
+        (0..TASKS).for_each(|task| run.schedule(Step::Send { task, attempt: 0 }));
+
+        while let Some(Reverse((at, step))) = run.due.pop() {
+            run.now = at;
+            run.taken.push(step);
+            run.take(step, client);
+        }
+
+        run.ledger.record_count(run.service.total());
+        run.ledger.mark_settled();
+        run.ledger.mark_tested(0);
+        run
+    }
+
+    fn schedule(&mut self, step: Step) {
+        let bits = draw::bits(self.seed, Stream::Request, (self.taken.len() + self.due.len()) as u64);
+        let delay = (bits >> 40) >> (bits % 12);
+        self.due.push(Reverse((self.now + delay, step)));
+    }
+
+    /// Calls the ledger as the lab's `Meter` and engine do.
+    fn take(&mut self, step: Step, client: &Client) {
+        match step {
+            Step::Send { task, attempt } => {
+                let call = self.calls.len();
+                self.calls.push(Call { task, attempt, has_response: false });
+                self.ledger.add_call(&client.requests[task][attempt]);
+                let copies = if call == 0 { COPIES } else { 1 };
+                (0..copies).for_each(|_| self.schedule(Step::Start { call }));
+            }
+            Step::Start { call } => {
+                if self.ledger.is_idle() {
+                    self.ledger.record_count(self.service.total());
+                }
+                let delivery = self.ledger.start_delivery(call);
+                self.schedule(Step::Serve { call, delivery });
+            }
+            Step::Serve { call, delivery } => {
+                let status = self.service.handle(self.calls[call].task);
+                self.schedule(Step::Finish { call, delivery, status });
+            }
+            Step::Finish { call, delivery, status } => {
+                let body: &[u8] = if status == 201 { br#"{"ok":true}"# } else { br#"{"errors":["no"]}"# };
+                let response = Response::http(status, [], Some(body));
+                self.ledger.finish_delivery(delivery, response, Some(self.service.total()));
+                if !std::mem::replace(&mut self.calls[call].has_response, true) {
+                    self.schedule(Step::Respond { call, status });
+                }
+            }
+            Step::Respond { call, status } => self.respond(call, status, client),
+        }
+    }
+
+    fn respond(&mut self, call: usize, status: u16, client: &Client) {
+        if status == 422 {
+            self.ledger.reject_call(call);
+        }
+        self.ledger.end_call(call, status == 201);
+
+        let Call { task, attempt, .. } = self.calls[call];
+        if client.retried_statuses.contains(&status) && attempt + 1 < ATTEMPTS {
+            self.schedule(Step::Send { task, attempt: attempt + 1 });
+        }
+    }
+}
+
+impl Client {
+    /// `name` gives the value of `--key` for an order number.
+    fn new(name: fn(usize) -> Option<String>, retried_statuses: &'static [u16]) -> Self {
+        let request = |order: usize, attempt: usize| {
+            let payload = json!({ "order": order, "item": "book", "wording": format!("try{attempt}") });
+            Identity::new("POST /orders", &payload).with_key(Some("k")).with_name(name(order).as_deref())
+        };
+        let requests = std::array::from_fn(|task| std::array::from_fn(|attempt| request(task + 1, attempt)));
+        Self { requests, retried_statuses }
+    }
+}
+
+/// Checks every run of a client, and that the seeds lead both to a duplicate and to one effect for each task.
+fn check_runs(client: &Client, is_right: impl Fn(Verdict, &Assessment) -> bool) {
+    let mut truths = BTreeSet::new();
+    for seed in 0..SEEDS {
+        let run = Run::complete(seed, client);
+        let truth = run.service.effects.into_iter().map(Verdict::of).max().expect("a task");
+        let assessment = run.ledger.assess();
+        assert!(is_right(truth, &assessment), "seed {seed} is {truth:?}: {assessment:?}\n{:?}", run.taken);
+        truths.insert(truth);
+    }
+    assert_eq!(truths, [Verdict::ExactlyOnce, Verdict::Duplicate].into());
+}
+
+/// Without names, a reworded retry looks like another task. A run without a duplicate may therefore fail too.
+#[test]
+fn no_order_lets_a_duplicate_pass() {
+    for retried_statuses in [&[500, 422][..], &[500]] {
+        check_runs(&Client::new(|_| None, retried_statuses), |truth, assessment| match assessment.verdict {
+            // This doubt asks for `--key`.
+            None => assessment.doubts == [Doubt::IdenticalTasks].into(),
+            Some(Verdict::Missing) => true,
+            Some(verdict) => verdict == truth,
+        });
+    }
+}
+
+#[test]
+fn names_settle_every_order() {
+    for retried_statuses in [&[500, 422][..], &[500]] {
+        let client = Client::new(|order| Some(order.to_string()), retried_statuses);
+        check_runs(&client, |truth, assessment| match assessment.verdict {
+            // If one task has both effects, the other has none.
+            Some(Verdict::Missing) => truth == Verdict::Duplicate,
+            verdict => verdict == Some(truth),
+        });
+    }
+}
