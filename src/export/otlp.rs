@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use strum::VariantArray as _;
 
-use super::spans::{Actor, Span, spans};
+use super::spans::{Actor, IDEMPOTENCY_KEY, REPLAYED, Span, spans};
 use crate::model::key::hex;
 use crate::report::json::pretty;
 use crate::trace::Trace;
@@ -93,8 +93,8 @@ fn attribute(key: &str, value: &str) -> Value {
 
 fn span_attribute(key: &str, value: &str) -> Value {
     let header = match key {
-        "idempotency.key" => "http.request.header.idempotency-key",
-        "replayed" => "http.response.header.idempotent-replayed",
+        IDEMPOTENCY_KEY => "http.request.header.idempotency-key",
+        REPLAYED => "http.response.header.idempotent-replayed",
         _ => return attribute(&format!("retryscope.{key}"), value),
     };
     // HTTP's semantic conventions: a header is a list of strings.

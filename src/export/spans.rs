@@ -10,6 +10,10 @@ use crate::trace::story::key_words;
 use crate::trace::world::{Attempt, AttemptEnd, Lookup, LookupEnd};
 use crate::trace::{Delivery, Event, EventKind, Key, Message, MessageId, Notice, Payload, Response, Snapshot, Trace};
 
+/// The names of the attributes that are HTTP headers in OTLP. The released [`Span::facts`] holds only names.
+pub(super) const IDEMPOTENCY_KEY: &str = "idempotency.key";
+pub(super) const REPLAYED: &str = "replayed";
+
 /// The components that a request passes through, in order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "lowercase", const_into_str)]
@@ -137,7 +141,7 @@ impl SpanBuilder<'_> {
             EventKind::Replayed { charge, request } => {
                 let what = charge.map_or_else(|| "without effect".to_owned(), |charge| charge.to_string());
                 if let Some(service) = self.serving(request) {
-                    self.spans[service].facts.push(("replayed", "true".to_owned()));
+                    self.spans[service].facts.push((REPLAYED, "true".to_owned()));
                 }
                 let span = self.store(format!("replay {what}"), at, request);
                 self.spans[span].links.extend(charge.map(|charge| self.index.commits[charge.index()]));
@@ -269,7 +273,7 @@ impl SpanBuilder<'_> {
 
     fn describe_key(&mut self, span: usize, key: Option<Key>) {
         if key.is_some() {
-            self.spans[span].facts.push(("idempotency.key", key_words(self.trace, key)));
+            self.spans[span].facts.push((IDEMPOTENCY_KEY, key_words(self.trace, key)));
         }
     }
 }

@@ -72,20 +72,24 @@ impl Explanation {
         let logged = &self.run.task_trace;
         let has_report = logged.tally().reports.iter().any(Option::is_some);
         let effects = |trace: &Trace| trace.scenario().task.effect().counted(effect_count(trace));
-        let result = |trace: &Trace| {
-            let attempts = trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));
-            let counts = format!("{} in {}", effects(trace), counted(attempts.count(), "attempt"));
-            if has_report { format!("{counts}, {}", trace.worst()) } else { counts }
+        let attempts = |trace: &Trace| {
+            trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. })).count()
         };
+        let requests = |trace: &Trace| {
+            trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. })).count()
+        };
+
         // To the simulator, a redelivered job is one attempt with the same number of requests.
-        let traffic = |trace: &Trace| {
-            let requests = trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
-            (effect_count(trace), requests.count(), has_report.then(|| trace.worst()))
-        };
-        let mut text = if result(logged) == result(simulated) || traffic(logged) == traffic(simulated) {
-            format!("A simulation reproduces the log: {}.\n", result(simulated))
+        let is_reproduced = effect_count(logged) == effect_count(simulated)
+            && (attempts(logged) == attempts(simulated) || requests(logged) == requests(simulated))
+            && (!has_report || logged.worst() == simulated.worst());
+
+        let counts = format!("{} in {}", effects(simulated), counted(attempts(simulated), "attempt"));
+        let result = if has_report { format!("{counts}, {}", simulated.worst()) } else { counts };
+        let mut text = if is_reproduced {
+            format!("A simulation reproduces the log: {result}.\n")
         } else {
-            format!("A simulation differs from the log: {}. The scenario lacks some cause.\n", result(simulated))
+            format!("A simulation differs from the log: {result}. The scenario lacks some cause.\n")
         };
         if self.run.proposal.scenario.expect.is_some() {
             _ = writeln!(

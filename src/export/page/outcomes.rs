@@ -52,9 +52,8 @@ fn outcome(content: Element, grid: &Grid, cell: Cell, has_report: bool) -> Eleme
     };
     let counts = tally.charged_each(&grid.base);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
-    let counted = grid.base.task.effect().counted_each(&counts);
-    let noun = counted.trim_start_matches(|symbol: char| symbol.is_ascii_digit() || " /".contains(symbol));
-    let noun = noun.strip_prefix("no ").unwrap_or(noun);
+    let effect = grid.base.task.effect();
+    let noun = if matches!(counts[..], [0 | 1]) { &effect.noun } else { &effect.plural };
     let describe = |report: Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
     let reports: Vec<String> = tally.said(&grid.base).into_iter().map(describe).collect();
     content

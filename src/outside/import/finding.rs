@@ -188,8 +188,7 @@ impl Finding {
 
 impl FindingCall {
     fn new(call: &Call, task: &Task) -> Self {
-        // A tool has no HTTP status, though it is given one internally.
-        let has_status = !task.is_tool || task.operation.contains(" /");
+        let has_status = task.has_logged_statuses();
         let outcome = match call.outcome() {
             None if call.has_client => "no result logged".to_owned(),
             None => "seen only at the service".to_owned(),

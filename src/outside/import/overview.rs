@@ -42,9 +42,16 @@ impl Finding {
 
     /// The evidence, the calls, and what the client did about them.
     pub fn details(&self) -> Vec<Detail> {
+        [self.location_detail()].into_iter().chain(self.other_details()).collect()
+    }
+
+    fn location_detail(&self) -> Detail {
+        Detail { label: "Where".to_owned(), text: self.location() }
+    }
+
+    fn other_details(&self) -> Vec<Detail> {
         let mut details = Vec::new();
         let mut add = |label: &str, text: String| details.push(Detail { label: label.to_owned(), text });
-        add("Where", self.location());
         add("Evidence", self.evidence.to_string());
         if let Some(first) = self.calls.first().filter(|call| !call.arguments.is_null()) {
             add("Arguments", arguments(&first.arguments));
@@ -187,10 +194,10 @@ impl Display for Analysis {
                 continue;
             }
             write_wrapped(f, &number, &headline, columns)?;
-            for Detail { label, text } in finding.details() {
-                // In a file or a pipe, a path stays whole for other programs.
-                let columns = if label == "Where" { f.width().unwrap_or(usize::MAX) } else { columns };
-                write_wrapped(f, &format!("   {label:<9} "), &text, columns)?;
+            // In a file or a pipe, a path stays whole for other programs.
+            write_detail(f, &finding.location_detail(), f.width().unwrap_or(usize::MAX))?;
+            for detail in finding.other_details() {
+                write_detail(f, &detail, columns)?;
             }
         }
         if self.is_masked && !self.findings.is_empty() {
@@ -213,6 +220,10 @@ impl Analysis {
         paragraphs.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
         paragraphs
     }
+}
+
+fn write_detail(f: &mut fmt::Formatter<'_>, Detail { label, text }: &Detail, columns: usize) -> fmt::Result {
+    write_wrapped(f, &format!("   {label:<9} "), text, columns)
 }
 
 /// Writes `text` beside `label`. A word that is wider than a line, as JSON often is, is broken.

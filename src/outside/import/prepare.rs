@@ -179,7 +179,7 @@ fn note_gaps(task: &mut Task) {
     for (calls, gap) in gaps.into_iter().filter(|(calls, _)| *calls > 0) {
         task.note(format!("{gap} {}.", counted(calls, "call")));
     }
-    if task.is_tool && !task.operation.contains(" /") && task.calls.iter().any(|call| call.status() >= Some(400)) {
+    if !task.has_logged_statuses() && task.calls.iter().any(|call| call.status() >= Some(400)) {
         task.note("A tool's error is shown as the nearest HTTP status.");
     }
     let lookups = task.lookups.iter().filter(|lookup| lookup.found == Found::Unknown).count();

@@ -38,6 +38,8 @@ pub(super) struct Task {
     /// If false, the times only give the order.
     pub is_timed: bool,
     pub is_tool: bool,
+    /// Whether the log shows its calls as HTTP requests, also if a tool sent them.
+    pub is_http: bool,
     pub tool_kind: ToolKind,
     /// Assumptions and gaps, one sentence each.
     pub notes: Vec<String>,
@@ -109,9 +111,15 @@ impl Task {
             uncertain_effects: 0,
             is_timed: true,
             is_tool: false,
+            is_http: false,
             tool_kind: ToolKind::Other,
             notes: Vec::new(),
         }
+    }
+
+    /// Whether the statuses of its calls come from the log. A tool has none, and is given the nearest one internally.
+    pub(super) const fn has_logged_statuses(&self) -> bool {
+        !self.is_tool || self.is_http
     }
 
     pub(super) fn note(&mut self, note: impl Into<String>) {

@@ -26,6 +26,31 @@ const _: () = assert!(EFFECTS_MAX as usize == CALLS_MAX);
 const PREFIX: &str = "/retryscope/";
 const ROUTES: &str = "the routes are POST /retryscope/reset, POST /retryscope/fault and GET /retryscope/result";
 
+#[derive(Clone, Copy)]
+enum Route {
+    Reset,
+    Fault,
+    Result,
+}
+
+impl Route {
+    fn of(path: &str) -> Option<Self> {
+        match path.strip_prefix(PREFIX)? {
+            "reset" => Some(Self::Reset),
+            "fault" => Some(Self::Fault),
+            "result" => Some(Self::Result),
+            _ => None,
+        }
+    }
+
+    const fn method(self) -> &'static str {
+        match self {
+            Self::Reset | Self::Fault => "POST",
+            Self::Result => "GET",
+        }
+    }
+}
+
 enum Command {
     Reset { fault: Option<Fault>, expect: Option<NonZeroU32> },
     Arm(Fault),
@@ -73,22 +98,14 @@ pub(super) fn handles(path: &str) -> bool {
 pub(super) async fn respond(request: Request<Incoming>, peer: IpAddr, engine: &Engine) -> Reply {
     let mut response =
         Response::builder().header("content-type", "application/json").header("cache-control", "no-store");
-    if let Some(method) = method_of(request.uri().path()) {
-        response = response.header("allow", method);
+    if let Some(route) = Route::of(request.uri().path()) {
+        response = response.header("allow", route.method());
     }
     let (status, body) = match execute(request, peer, engine.clone()).await {
         Ok(body) => (StatusCode::OK, body),
         Err(error) => (error.status, json!({ "error": error.message, "field": error.field })),
     };
     into_reply(response.status(status).body(crate::report::json::line(&body).into()).expect("valid headers"))
-}
-
-fn method_of(path: &str) -> Option<&'static str> {
-    match path.strip_prefix(PREFIX)? {
-        "reset" | "fault" => Some("POST"),
-        "result" => Some("GET"),
-        _ => None,
-    }
 }
 
 async fn execute(request: Request<Incoming>, peer: IpAddr, engine: Engine) -> Result<Value, ControlError> {
@@ -107,8 +124,8 @@ async fn execute(request: Request<Incoming>, peer: IpAddr, engine: Engine) -> Re
 async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
     let (head, body) = request.into_parts();
     let body = read_body(body, BODY_BYTES_MAX).await.map_err(|error| ControlError::new(error.status, error.message))?;
-    let method = method_of(head.uri.path()).ok_or_else(|| ControlError::new(StatusCode::NOT_FOUND, ROUTES))?;
-    if head.method != method {
+    let route = Route::of(head.uri.path()).ok_or_else(|| ControlError::new(StatusCode::NOT_FOUND, ROUTES))?;
+    if head.method != route.method() {
         return Err(ControlError::new(StatusCode::METHOD_NOT_ALLOWED, ROUTES));
     }
     // Ignoring `?fault=lost-ack` would let a test pass without its fault.
@@ -118,21 +135,21 @@ async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
             format!("{name}: query parameters are not supported; use the JSON body"),
         ));
     }
-    match &head.uri.path()[PREFIX.len()..] {
-        "result" => Ok(Command::Result),
-        route => match parse_body::<Value>(&body)?["fault"].as_str().and_then(faults::named) {
-            Some(named) => parse_command(route, &body, |_: String| named),
-            None => parse_command(route, &body, |fault: Fault| fault),
-        },
+    if matches!(route, Route::Result) {
+        return Ok(Command::Result);
+    }
+    match parse_body::<Value>(&body)?["fault"].as_str().and_then(faults::named) {
+        Some(named) => parse_command(route, &body, |_: String| named),
+        None => parse_command(route, &body, |fault: Fault| fault),
     }
 }
 
 fn parse_command<F: DeserializeOwned>(
-    route: &str,
+    route: Route,
     body: &[u8],
     into_fault: impl FnOnce(F) -> Fault,
 ) -> Result<Command, ControlError> {
-    if route == "fault" {
+    if matches!(route, Route::Fault) {
         return Ok(Command::Arm(into_fault(parse_body::<FaultBody<F>>(body)?.fault)));
     }
     let ResetBody { fault, expect } = parse_body(body)?;

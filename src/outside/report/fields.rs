@@ -80,7 +80,7 @@ impl FieldCollector {
             let within = if place.is_empty() { name.clone() } else { format!("{place}.{name}") };
             let required = required.is_some_and(|names| names.iter().any(|one| one == name));
             let mut values = Vec::new();
-            list(property, &mut values);
+            list(property, Objects::Listed, &mut values);
             let values = values.join(" | ");
             self.fields.push(Field {
                 place: within.clone(),
@@ -104,8 +104,15 @@ fn description(property: &'static Value, required: bool, values: &str) -> String
     format!("{meaning}{stop} Values: {values}. {default}.").trim_start().to_owned()
 }
 
+/// Whether a list of allowed values includes objects with named fields.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Objects {
+    Listed,
+    Omitted,
+}
+
 /// Appends the allowed values, without repeats.
-fn list(schema: &'static Value, values: &mut Vec<String>) {
+fn list(schema: &'static Value, objects: Objects, values: &mut Vec<String>) {
     let schema = resolved(schema);
     let mut add = |value: String| {
         if !values.contains(&value) {
@@ -128,16 +135,16 @@ fn list(schema: &'static Value, values: &mut Vec<String>) {
         },
         Some("array") => {
             let mut items = Vec::new();
-            list(&schema["items"], &mut items);
             // The fields of objects get their own lines.
-            items.retain(|item| !item.starts_with('{'));
+            list(&schema["items"], Objects::Omitted, &mut items);
             if items.is_empty() { "a list".to_owned() } else { format!("a list of {}", items.join(", ")) }
         }
         Some("object") => match schema["properties"].as_object().map(Map::keys) {
+            Some(_) if objects == Objects::Omitted => return,
             Some(names) => format!("{{{}}}", names.cloned().collect::<Vec<_>>().join(", ")),
             None => "an object".to_owned(),
         },
-        _ => return choices(schema).for_each(|one| list(one, values)),
+        _ => return choices(schema).for_each(|one| list(one, objects, values)),
     };
     add(value);
 }

@@ -202,6 +202,7 @@ impl Builder<'_> {
             lookups: self.surroundings.lookups(&nodes, report),
             report,
             is_tool: first.is_from_tool,
+            is_http: span.request()?.protocol == Protocol::Http,
             tool_kind: span.request()?.tool_kind,
             notes: self.notes(&nodes),
             ..Task::new(span.format, span.request()?.operation.clone(), Vec::new())

@@ -46,6 +46,9 @@ pub struct RunSummary {
     pub(super) advice: Option<Advice>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(in crate::lab) suite: Option<SuiteResult>,
+    /// The client's report. The released [`LabResult`] has only its text.
+    #[serde(skip)]
+    report: Option<Report>,
     #[serde(skip)]
     is_strict: bool,
     #[serde(skip)]
@@ -117,8 +120,17 @@ impl Engine {
 
 impl From<LabResult> for RunSummary {
     fn from(result: LabResult) -> Self {
+        // Such a result comes from a user of the library, without the engine that has the report itself.
+        let report = result.report.as_deref().and_then(|text| Report::named(text.split(':').next()?));
+        Self::without_evidence(result, report)
+    }
+}
+
+impl RunSummary {
+    fn without_evidence(result: LabResult, report: Option<Report>) -> Self {
         Self {
             result,
+            report,
             evidence: None,
             doubts: Vec::new(),
             untested_tasks: Vec::new(),
@@ -138,12 +150,13 @@ impl From<LabResult> for RunSummary {
             unchecked_completion: None,
         }
     }
-}
 
-impl RunSummary {
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        let mut summary = Self { is_strict: engine.options().strict, ..result.into() };
+        // A report may have arrived since the result was taken.
+        let report =
+            result.report.as_ref().and(engine.inspect(|live, _| live.report_so_far())).map(|(_, report)| report);
+        let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, report) };
         if let Some(judgement) = engine.judgement() {
             let Judgement { assessment, shortfall, .. } = &judgement;
             summary.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
@@ -186,9 +199,9 @@ impl RunSummary {
     pub(crate) fn apply_fault_free_run(&mut self, fault_free: &Self) {
         let Some(usual_advice) = self.unchecked_completion.take() else { return };
         self.result.notes.retain(|note| note.as_str() != COMPLETION_UNCHECKED);
-        let LabResult { report, charges, verdict, cut_off, .. } = &fault_free.result;
+        let LabResult { charges, verdict, cut_off, .. } = &fault_free.result;
         let has_effect = *charges > 0 && *verdict != Some(Verdict::Missing);
-        if has_effect && !cut_off && *report == Some(Report::Completed.to_string()) {
+        if has_effect && !cut_off && fault_free.report == Some(Report::Completed) {
             return;
         }
         let shortfall = Shortfall::FailsWithoutFault;
@@ -238,6 +251,16 @@ impl RunSummary {
         };
         let has_no_loss = self.basis.loss().is_none();
         has_allowed_verdict && has_no_loss && !cut_off && self.shortfall.is_none() && self.violation.is_none()
+    }
+
+    /// The report in a table, without its reason.
+    pub(super) fn report_word(&self) -> &str {
+        match self.report {
+            Some(Report::Completed) => "completed",
+            Some(Report::Failed | Report::FailedBecause(_)) => "failed",
+            Some(Report::UnknownEscalate) => "unknown",
+            None => self.result.report_text(),
+        }
     }
 
     /// The outcome in a table.

@@ -34,7 +34,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
             "{} {name}{} {charges:>7}  {:<9}  {:<15} {attempts:>8}  {:<10} {:>6}",
             if run.failure(None).is_some() { "!" } else { " " },
             " ".repeat(name_width - width(&name)),
-            run.result.report_text().split(':').next().unwrap_or_default(),
+            run.report_word(),
             run.outcome_text(),
             format!("{keys} {}", key_use.short_label()),
             seconds(*wall_ms)

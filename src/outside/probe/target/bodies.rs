@@ -8,23 +8,30 @@ use crate::evidence::json_text;
 use crate::probe::template::{Template, fill_in_place};
 use crate::probe::{Error, Options};
 
-/// A body that the service is meant to reject. It may be malformed on purpose.
-const FAILING: &str = "--failing-data";
+/// What a body must be like.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Syntax {
+    WellFormed,
+    /// The service is meant to reject it, so it may be malformed on purpose.
+    Any,
+}
 
 /// Checks every body against the request that is built from `--data`.
 pub(super) fn validate(base: &Template, options: &Options) -> Result<(), Error> {
-    for (option, body) in
-        [("--data", &options.data), ("--other-data", &options.other_data), (FAILING, &options.failing_data)]
-    {
+    for (option, body, syntax) in [
+        ("--data", &options.data, Syntax::WellFormed),
+        ("--other-data", &options.other_data, Syntax::WellFormed),
+        ("--failing-data", &options.failing_data, Syntax::Any),
+    ] {
         let Some(body) = body.as_deref().map(fill_in_place) else { continue };
-        if let Some(problem) = problem(&body, option == FAILING, base, options) {
+        if let Some(problem) = problem(&body, syntax, base, options) {
             return Err(Error::invalid(option, problem));
         }
     }
     Ok(())
 }
 
-fn problem(body: &str, may_be_malformed: bool, base: &Template, options: &Options) -> Option<String> {
+fn problem(body: &str, syntax: Syntax, base: &Template, options: &Options) -> Option<String> {
     let syntax_error = serde_json::from_str::<IgnoredAny>(body).err();
     if options.tool.is_some() && json_text::members(body).is_none() {
         let (line, column) = syntax_error.map_or((1, 1), |error| (error.line(), error.column()));
@@ -35,7 +42,7 @@ fn problem(body: &str, may_be_malformed: bool, base: &Template, options: &Option
         if field.is_some() || mentions_key(body, options) {
             return Some(format!("invalid JSON: {error}. The probe must parse this body to put the key into it"));
         }
-        if !may_be_malformed && is_sent_as_json(base) && !is_json_lines(body) {
+        if syntax == Syntax::WellFormed && is_sent_as_json(base) && !is_json_lines(body) {
             return Some(format!(
                 "invalid JSON: {error}. If the body is not meant as JSON, pass its Content-Type with -H"
             ));
