@@ -206,7 +206,7 @@ def overtake(sandbox: Sandbox, write: int) -> bool:
     first = lab.start_agent(1, 0, wrapper, PAUSE_FILE=str(pause_file), PAUSE_AT_WRITE=str(write))
     wait_for_agent(lambda: pause_file.exists() or first.has_exited())
     has_sent = bool(lab.events("attemptStarted")) or first.has_exited()
-    second = lab.start_agent(1, 1)
+    second = lab.start_agent(1, 1, wrapper, PAUSE_FILE=str(pause_file), PAUSE_AT_WRITE="0")
     wait_until(second.has_exited, OVERTAKE_SECONDS)
     pause_file.unlink(missing_ok=True)
     reports = [wait_for_report(first), wait_for_report(second)]

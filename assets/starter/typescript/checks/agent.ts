@@ -216,11 +216,11 @@ async function equalTasks(sandbox: Sandbox): Promise<void> {
 async function overtake(sandbox: Sandbox, write: number): Promise<boolean> {
   const lab = await Lab.start(sandbox, []);
   const pauseFile = join(sandbox.root, "paused");
-  const variables = { PAUSE_FILE: pauseFile, PAUSE_AT_WRITE: String(write) };
-  const first = lab.startAgent(1, 0, ["--import", import.meta.resolve("./pause.ts")], variables);
+  const wrapper = ["--import", import.meta.resolve("./pause.ts")];
+  const first = lab.startAgent(1, 0, wrapper, { PAUSE_FILE: pauseFile, PAUSE_AT_WRITE: String(write) });
   await waitForAgent(() => existsSync(pauseFile) || first.hasExited);
   const hasSent = lab.events("attemptStarted").length > 0 || first.hasExited;
-  const second = lab.startAgent(1, 1);
+  const second = lab.startAgent(1, 1, wrapper, { PAUSE_FILE: pauseFile, PAUSE_AT_WRITE: "0" });
   await waitUntil(() => second.hasExited, OVERTAKE_MS);
   rmSync(pauseFile, { force: true });
   const reports = [await waitForReport(first), await waitForReport(second)];
