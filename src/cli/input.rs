@@ -8,6 +8,7 @@ use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::internal::json::explained;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_platform::encoding::{InvalidUtf16, to_utf8};
 use serde::Deserializer as _;
@@ -148,19 +149,10 @@ pub(super) fn spec(file: &Path) -> Result<RunSpec, String> {
 pub(super) fn spec_in(file: &Path, text: &str) -> Result<RunSpec, String> {
     RunSpec::from_json(text).map_err(|errors| {
         // Add the allowed values, or a misplaced field's correct position, from the schema.
-        let explain = |mut error: json::Error| {
-            if let Some(allowed) = fields::allowed(&error.path) {
-                if error.is_missing() {
-                    error.message = format!("{}, allowed: {allowed}", error.message);
-                } else if let Some(found) = error.message.strip_suffix("an array") {
-                    error.message = format!("{found}{allowed}");
-                }
-            } else if let Some(rest) = error.message.strip_prefix("unknown field;")
-                && let Some(home) = fields::home(&error.path)
-            {
-                error.message = format!("unknown field here, it belongs {home};{rest}");
-            }
-            error
+        let explain = |error: json::Error| {
+            let allowed = fields::allowed(&error.path);
+            let home = fields::home(&error.path);
+            explained(error, allowed.as_deref(), home.as_deref())
         };
         in_a(Kind::Scenario, file, errors.into_iter().map(explain).collect::<Vec<_>>().into())
     })
@@ -204,23 +196,50 @@ pub(super) fn record_or_run(file: &Path) -> Result<FileRun, String> {
 }
 
 /// Reads a recorded run from `lines`. `file` names it in errors.
-pub fn record_from(file: &Path, mut lines: impl BufRead) -> Result<Trace, String> {
-    let named = |problem: &dyn std::fmt::Display| format!("{}: {problem}", shown(file));
+pub fn record_from(file: &Path, lines: impl BufRead) -> Result<Trace, String> {
+    read_record(lines).map_err(|error| match error {
+        RecordError::Invalid(errors) => in_a(Kind::Record, file, errors),
+        other => format!("{}: {other}", shown(file)),
+    })
+}
+
+/// Why a recorded run could not be read. It displays as one line, without the file's name.
+#[derive(Debug)]
+pub(super) enum RecordError {
+    Io(io::Error),
+    NotUtf8,
+    Invalid(json::Errors),
+}
+
+impl std::fmt::Display for RecordError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Io(error) => f.write_str(&reason(error, "file", "read it")),
+            Self::NotUtf8 => f.write_str("found invalid UTF-8, allowed: UTF-8 text"),
+            Self::Invalid(errors) => {
+                let each: Vec<String> = errors.clone().into_iter().map(|error| error.to_string()).collect();
+                f.write_str(&each.join("; "))
+            }
+        }
+    }
+}
+
+pub(super) fn read_record(mut lines: impl BufRead) -> Result<Trace, RecordError> {
     let mut reader = Reader::default();
     let mut line = Vec::new();
     loop {
         line.clear();
         let read = lines.by_ref().take(BYTES_MAX as u64 + 1).read_until(b'\n', &mut line);
-        if read.map_err(|error| unreadable(file, &error))? == 0 {
-            return reader.finish().map_err(|errors| in_a(Kind::Record, file, errors));
+        if read.map_err(RecordError::Io)? == 0 {
+            return reader.finish().map_err(RecordError::Invalid);
         }
         let is_whole = line.ends_with(b"\n");
         // An interrupted write may end in the middle of a character.
         let text =
             if is_whole { str::from_utf8(&line).ok().map(Cow::from) } else { Some(String::from_utf8_lossy(&line)) };
-        let text = text.ok_or_else(|| named(&"found invalid UTF-8, allowed: UTF-8 text"))?;
+        let text = text.ok_or(RecordError::NotUtf8)?;
         let taken = if is_whole { reader.line(text.trim_end_matches('\n')) } else { reader.last_line(&text) };
-        taken.map_err(|errors| in_a(Kind::Record, file, errors))?;
+        taken.map_err(RecordError::Invalid)?;
     }
 }
 

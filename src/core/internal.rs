@@ -33,6 +33,10 @@ pub mod fault {
     pub use crate::model::fault::describe::in_prose;
 }
 
+pub mod json {
+    pub use crate::model::json::error::explained;
+}
+
 pub mod lesson {
     pub use crate::lesson::check::idle_marks;
     pub use crate::lesson::presentation::*;

@@ -47,3 +47,8 @@ pub fn write_check_json(checked: &CheckResult, file: &str, out: impl std::io::Wr
 pub fn check_advice(checked: &[CheckResult]) -> Option<String> {
     check::advice(checked)
 }
+
+/// The story of a run that has no timestamps. Its events are numbered instead.
+pub fn numbered_story(run: &crate::trace::Trace) -> String {
+    crate::report::story::text_with(run, crate::report::story::Order::Numbers)
+}

@@ -5,10 +5,10 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_outside::internal::numbered_story;
 
 use crate::cli::input;
 use crate::import::ImportedRun;
-use crate::model::Time;
 use crate::model::number::counted;
 use crate::model::scenario::{Charges, Expect};
 use crate::report;
@@ -33,23 +33,7 @@ impl Explanation {
 
     /// The run as text. Without timestamps, its events are numbered instead.
     pub(super) fn story(&self) -> String {
-        let story = report::story::text(&self.run.trace);
-        if self.run.is_timed {
-            return story;
-        }
-        let zero = Time::ZERO.to_string();
-        let mut step = 0;
-        let mut numbered = String::new();
-        for line in story.lines() {
-            _ = match line.strip_prefix(&zero) {
-                Some(event) => {
-                    step += 1;
-                    writeln!(numbered, "{step}.{event}")
-                }
-                None => writeln!(numbered, "{}", line.replace(&format!(" at {zero}:"), ":")),
-            };
-        }
-        numbered
+        if self.run.is_timed { report::story::text(&self.run.trace) } else { numbered_story(&self.run.trace) }
     }
 
     /// The inferred policy, how well it reproduces the log, and what to do next.

@@ -28,10 +28,7 @@ pub(super) struct FileError {
 
 impl FileError {
     fn new(path: &Path, problem: impl fmt::Display) -> Self {
-        let file = input::shown(path);
-        // The record reader names the file on each line.
-        let message = problem.to_string().replace(&format!("{file}: "), "").replace('\n', "; ");
-        Self { file, message }
+        Self { file: input::shown(path), message: problem.to_string() }
     }
 }
 
@@ -108,7 +105,7 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
     let text = Cursor::new(head).chain(text);
     let name = input::shown(path);
     if is_record {
-        let record = input::record_from(path, BufReader::new(text)).map_err(|problem| FileError::new(path, problem))?;
+        let record = input::read_record(BufReader::new(text)).map_err(|problem| FileError::new(path, problem))?;
         importer.add_record(&name, record);
         Ok(true)
     } else if listed.is_named {

@@ -32,7 +32,7 @@
 mod de;
 mod deprecated;
 mod document;
-mod error;
+pub(crate) mod error;
 mod helpers;
 mod order;
 mod path;

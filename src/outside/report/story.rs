@@ -8,6 +8,7 @@ use retryscope_core::internal::details::{Topic, by_topic};
 
 use super::gateway::narration_for_people;
 use super::{shown, written};
+use crate::model::Time;
 use crate::model::task::Name;
 use crate::model::text::capital;
 use crate::trace::judgement::AgentResult;
@@ -17,12 +18,30 @@ use crate::trace::{Event, OutcomeKind, Trace, Verdict};
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
 
+/// How a story shows the order of its events.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Order {
+    Times,
+    Numbers,
+}
+
+impl Order {
+    /// The words that give a time within a sentence: ` at 00:02`.
+    fn at(self, time: Time) -> String {
+        if self == Self::Times { format!(" at {time}") } else { String::new() }
+    }
+}
+
 /// The settings, the events and the result.
 pub fn text(run: &Trace) -> String {
+    text_with(run, Order::Times)
+}
+
+pub(crate) fn text_with(run: &Trace, order: Order) -> String {
     written(|out| {
         parameters(out, run)?;
-        events(out, run)?;
-        ending(out, run)
+        events(out, run, order)?;
+        ending(out, run, order)
     })
 }
 
@@ -36,37 +55,50 @@ fn parameters(out: &mut impl Write, run: &Trace) -> fmt::Result {
     writeln!(out)
 }
 
-fn events(out: &mut impl Write, run: &Trace) -> fmt::Result {
+fn events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
+    let mut number = 0;
+    let mut write = |at: Time, text: String| {
+        number += 1;
+        match order {
+            Order::Times => writeln!(out, "{at} {text}"),
+            Order::Numbers => writeln!(out, "{number}. {text}"),
+        }
+    };
+
     let mut steps = steps::all(run).iter().peekable();
     for (index, event) in run.events().iter().enumerate() {
         while let Some(step) = steps.next_if(|step| step.after_events as usize <= index) {
-            harness_step(out, run, step)?;
+            harness_step(run, step).map_or(Ok(()), |text| write(step.at, text))?;
         }
-        writeln!(out, "{}", line(run, event))?;
+        write(event.at, narration(run, event))?;
     }
     writeln!(out)
 }
 
-/// A line for a step that no event narrates.
-fn harness_step(out: &mut impl Write, run: &Trace, step: &HarnessStep) -> fmt::Result {
+/// The actor and the sentence of a step. `None` if an event narrates it.
+fn harness_step(run: &Trace, step: &HarnessStep) -> Option<String> {
     let is_narrated = matches!(step.what, StepKind::Answers(_));
-    let Some(clause) = step.clause(run).filter(|_| !is_narrated) else { return Ok(()) };
+    let clause = step.clause(run).filter(|_| !is_narrated)?;
     let sentence = if run.agents().len() > 1 { format!("For {}, {clause}", step.agent) } else { capital(&clause) };
-    writeln!(out, "{} agent: {sentence}.", step.at)
+    Some(format!("agent: {sentence}."))
 }
 
 /// One event: its time, actor and narration.
 pub fn line(trace: &Trace, event: &Event) -> String {
+    format!("{} {}", event.at, narration(trace, event))
+}
+
+fn narration(trace: &Trace, event: &Event) -> String {
     let (actor, sentence) = narration_for_people(trace, event);
     let actor = match actor {
         Actor::Wire => "network",
         Actor::World => "run",
         other => other.word(),
     };
-    format!("{} {actor}: {sentence}", event.at)
+    format!("{actor}: {sentence}")
 }
 
-fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
+fn ending(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
     let effect = run.scenario().task.effect();
     let agents = run.agent_results();
     let tasks = run.task_results();
@@ -80,12 +112,12 @@ fn ending(out: &mut impl Write, run: &Trace) -> fmt::Result {
         writeln!(out, "Ledger: at least {}.", counts.collect::<Vec<_>>().join(", "))?;
     }
     for charge in run.ledger() {
-        writeln!(out, "{}", entry(run, charge))?;
+        writeln!(out, "{}", entry(run, charge, order))?;
     }
     let name = |agent: &AgentResult<'_>| if agents.len() == 1 { "the agent".to_owned() } else { agent.whose() };
     for agent in &agents {
         match agent.report {
-            Some((at, report)) => writeln!(out, "{} reported at {at}: {report}.", capital(&name(agent)))?,
+            Some((at, report)) => writeln!(out, "{} reported{}: {report}.", capital(&name(agent)), order.at(at))?,
             None if run.misses_report() => writeln!(out, "The status that {} reported is not known.", name(agent))?,
             None => writeln!(out, "{} reported nothing.", capital(&name(agent)))?,
         }
@@ -137,7 +169,7 @@ fn whose(run: &Trace, of: &str, task: &Name) -> String {
     if run.scenario().tasks().len() == 1 { String::new() } else { format!(" {of} {}", shown(task)) }
 }
 
-fn entry(run: &Trace, charge: &Charge) -> String {
+fn entry(run: &Trace, charge: &Charge, order: Order) -> String {
     let effect = run.task_of(charge.agent).effect();
     let id = run.effect_id(charge.id);
     if charge.task.is_none() {
@@ -150,5 +182,5 @@ fn entry(run: &Trace, charge: &Charge) -> String {
     };
     let whose = whose(run, "for", &run.task_of(charge.agent).id);
     what.push(key);
-    format!("{id} at {}{whose}: {}.", charge.at, what.join(", "))
+    format!("{id}{}{whose}: {}.", order.at(charge.at), what.join(", "))
 }

@@ -11,6 +11,9 @@ const QUOTE_COLUMNS: usize = 60;
 /// How many characters are kept at each end of a long path.
 const PATH_COLUMNS: usize = 100;
 
+/// What serde says that it expects in place of a `Vec`.
+const SERDE_ARRAY: &str = "a sequence";
+
 /// One error in a JSON document. All its text is safe to print.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
@@ -23,11 +26,12 @@ pub struct Error {
     pub(super) kind: ErrorKind,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ErrorKind {
     WrongValue,
+    NotAnArray { found: String },
     MissingField,
-    UnknownField { suggestion: Option<&'static str> },
+    UnknownField { suggestion: Option<&'static str>, allowed: &'static [&'static str] },
 }
 
 /// The errors of a document, sorted by position. Displays one per line.
@@ -82,7 +86,7 @@ impl Error {
     /// Whether this error reports a misspelling of the field at `path`.
     pub(super) fn hints_at(&self, path: &str) -> bool {
         let name = path.rsplit('.').next().unwrap_or_default();
-        matches!(self.kind, ErrorKind::UnknownField { suggestion } if suggestion == Some(name))
+        matches!(self.kind, ErrorKind::UnknownField { suggestion, .. } if suggestion == Some(name))
             && self.path.rsplit_once('.').map(|(object, _)| object) == path.rsplit_once('.').map(|(object, _)| object)
     }
 
@@ -176,7 +180,10 @@ impl de::Error for Error {
     }
 
     fn invalid_type(found: Unexpected<'_>, allowed: &dyn Expected) -> Self {
-        Self::found(describe(&found), in_words(&allowed.to_string()))
+        let found = describe(&found);
+        let allowed = allowed.to_string();
+        let error = Self::found(&found, in_words(&allowed));
+        if allowed == SERDE_ARRAY { Self { kind: ErrorKind::NotAnArray { found }, ..error } } else { error }
     }
 
     fn invalid_value(found: Unexpected<'_>, allowed: &dyn Expected) -> Self {
@@ -192,15 +199,32 @@ impl de::Error for Error {
     }
 
     fn unknown_field(field: &str, allowed: &'static [&'static str]) -> Self {
-        let list = if allowed.is_empty() { "none".to_owned() } else { allowed.join(", ") };
         let suggestion = nearest(field, allowed);
-        let message = format!("unknown field{}; allowed: {list}", did_you_mean(suggestion));
-        Self { kind: ErrorKind::UnknownField { suggestion }, ..Self::at_path(step(field), message) }
+        let message = format!("unknown field{}; allowed: {}", did_you_mean(suggestion), listed(allowed));
+        Self { kind: ErrorKind::UnknownField { suggestion, allowed }, ..Self::at_path(step(field), message) }
     }
 
     fn missing_field(field: &'static str) -> Self {
         Self { kind: ErrorKind::MissingField, ..Self::at_path(field, "missing field") }
     }
+}
+
+/// Adds what a schema knows about the error's path: the `allowed` values of that field, or else the `home` in which a
+/// field of that name belongs.
+pub fn explained(mut error: Error, allowed: Option<&str>, home: Option<&str>) -> Error {
+    error.message = match (&error.kind, allowed, home) {
+        (ErrorKind::MissingField, Some(allowed), _) => format!("{}, allowed: {allowed}", error.message),
+        (ErrorKind::NotAnArray { found }, Some(allowed), _) => Error::found(found, allowed).message,
+        (ErrorKind::UnknownField { suggestion: None, allowed: fields }, None, Some(home)) => {
+            format!("unknown field here, it belongs {home}; allowed: {}", listed(fields))
+        }
+        _ => return error,
+    };
+    error
+}
+
+fn listed(fields: &[&str]) -> String {
+    if fields.is_empty() { "none".to_owned() } else { fields.join(", ") }
 }
 
 /// Quotes user text for an error message, sanitised and truncated to 60 columns.
@@ -244,7 +268,7 @@ fn nearest<'a>(name: &str, allowed: &[&'a str]) -> Option<&'a str> {
 fn in_words(allowed: &str) -> String {
     match allowed {
         "a boolean" => "true or false".to_owned(),
-        "a sequence" => "an array".to_owned(),
+        SERDE_ARRAY => "an array".to_owned(),
         "f32" | "f64" => "a number".to_owned(),
         "unit" => "a plain string".to_owned(),
         _ => match allowed.strip_prefix('u').and_then(|bits| bits.parse::<u32>().ok()) {
