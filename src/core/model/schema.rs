@@ -16,9 +16,12 @@ pub fn meaning(schema: &'static Value) -> String {
     own(schema).or_else(|| own(resolved(schema))).unwrap_or_default()
 }
 
+/// Marks a value that is another spelling of an earlier one. Strict validators would refuse a keyword of our own.
+pub(super) const ALIAS: &str = "alias";
+
 /// The alternatives of an `anyOf` or `oneOf`, excluding aliases.
 pub fn choices(schema: &'static Value) -> impl Iterator<Item = &'static Value> {
-    let is_second = |form: &&Value| form["description"].as_str().is_some_and(|text| text.starts_with("The same as"));
+    let is_second = |form: &&Value| form["$comment"] == ALIAS;
     ["anyOf", "oneOf"].iter().filter_map(|word| schema[word].as_array()).flatten().filter(move |form| !is_second(form))
 }
 

@@ -257,7 +257,10 @@ pub enum Survival {
 #[cfg(feature = "schema")]
 fn add_failed_alias(schema: &mut schemars::Schema) {
     if let Some(Value::Array(words)) = schema.get_mut("oneOf") {
-        words.push(serde_json::json!({ "type": "string", "const": "failed", "description": "The same as fail." }));
+        let alias = super::schema::ALIAS;
+        words.push(serde_json::json!({
+            "type": "string", "const": "failed", "description": "The same as fail.", "$comment": alias,
+        }));
     }
 }
 

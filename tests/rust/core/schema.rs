@@ -79,6 +79,7 @@ fn validates(root: &Value, schema: &Value, value: &Value) -> bool {
         (
             "$schema"
             | "$defs"
+            | "$comment"
             | "title"
             | "description"
             | "default"
