@@ -17,6 +17,7 @@ impl Judge<'_> {
         let intended = expectation.effects();
         let total = self.ledger.total_effects;
         let is_weak = matches!(expectation, Expectation::SameAs(_));
+        let is_stated = matches!(expectation, Expectation::Stated(_));
         if is_weak || self.may_count_reads() {
             if total != intended && assessment.verdict == Some(Verdict::ExactlyOnce) {
                 assessment.doubts.insert(if is_weak { Doubt::CountDiffers } else { Doubt::Uncounted });
@@ -36,10 +37,12 @@ impl Judge<'_> {
                 assessment.remarks.remove(&Remark::ForeignReplay);
                 assessment.doubts = [Doubt::Uncounted].into();
                 assessment.verdict = None;
+            } else if is_stated {
+                // The verdict stands, and these doubts would only ask for the number that the user has stated.
+                assessment.doubts.retain(|doubt| self.outlives_expectation(*doubt, total >= intended, true));
             }
             return;
         }
-        let is_stated = matches!(expectation, Expectation::Stated(_));
         if is_stated && assessment.doubts.contains(&Doubt::Attribution) && total == intended {
             assessment.remarks.insert(Remark::OnlyTotalChecked);
         }
