@@ -57,7 +57,7 @@ fn expand(parts: &[String], repeats: usize) -> String {
 /// Checks each seed, and then seeds in which a random part is repeated.
 fn check_seeds(parser: &Parser, seeds: &'static str) {
     let seeds: Vec<&str> = seeds.lines().collect();
-    for seed in &seeds {
+    for seed in effort::sampled(&seeds, 4) {
         // Shown only if the test fails.
         println!("{seed}");
         check_growth(parser, seed);

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::compat::json::differences;
 use crate::compat::{FIRST, RELEASES, SECOND, SINCE_SECOND, THIRD, program, read, read_lines, stdout_of};
+use crate::support::effort::sampled;
 
 #[derive(Deserialize)]
 struct Invocation {
@@ -60,14 +61,15 @@ fn commands_options_and_their_values_still_exist() {
     }
     let listings = RELEASES.map(|release| read(release, "options.txt"));
     let lines: BTreeSet<&str> = listings.iter().flat_map(|listing| listing.lines()).collect();
-    let rejected: Vec<&str> = lines.into_iter().filter(|line| !is_accepted(line)).collect();
+    let rejected: Vec<&str> = sampled(lines, 5).filter(|line| !is_accepted(line)).collect();
     assert_eq!(rejected, [""; 0]);
 }
 
 #[test]
 fn exit_codes_and_json_fields_are_unchanged() {
     let mut breaks = Vec::new();
-    for release in RELEASES {
+    // A quick run takes the latest release and the first.
+    for release in sampled(RELEASES.into_iter().rev(), RELEASES.len() - 1) {
         for released in read_lines::<Invocation>(release, "commands.jsonl") {
             let output = program(release).args(&released.args).output().unwrap();
             let mut changes = Vec::new();

@@ -708,7 +708,7 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
     let services = combinations(start(), &["keys", "kept", "repeat", "running", "lookup"]);
     let clients = combinations(start(), &["client-key", "looks", "tries", "waits", "above"]);
     assert!(services.len() > 300 && clients.len() > 1_000);
-    let step = if support::effort::is_thorough() { 5 } else { 17 };
+    let step = if support::effort::is_thorough() { 5 } else { 41 };
     for (index, service) in services.into_iter().enumerate().step_by(step) {
         let contract = service.contract;
         let scenario = Scenario { contract: contract.clone(), ..clients[index * 379 % clients.len()].clone() };
@@ -747,7 +747,7 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
     let judged = advise::judge(&all[0], &NEVER);
     let faults = ["none", "lost-ack", "late-commit", "lost-request", "error-after", "unavailable"];
     let faults = faults.map(|name| Fault::preset(name).expect("a fault"));
-    for scenario in all {
+    for scenario in support::effort::sampled(all, 7) {
         let meanwhile = Some(Fix { strategy: scenario.strategy.clone(), swept: judged.now.clone() });
         let advice = advise::Advice { scenario, now: judged.now.clone(), mend: Remedy::None, meanwhile };
         let steps = checklist::of(&advice);

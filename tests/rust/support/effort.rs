@@ -10,3 +10,8 @@ pub(crate) fn is_thorough() -> bool {
 pub(crate) fn count<N: Div<Output = N> + From<u8>>(all: N) -> N {
     if is_thorough() { all } else { all / N::from(10) }
 }
+
+/// Every item in a thorough run, otherwise every `step`-th.
+pub(crate) fn sampled<T>(items: impl IntoIterator<Item = T>, step: usize) -> impl Iterator<Item = T> {
+    items.into_iter().step_by(if is_thorough() { 1 } else { step })
+}

@@ -19,7 +19,7 @@ use retryscope::tui::theme::{Appearance, Theme};
 use retryscope::tui::{ControlFlow, view};
 use retryscope_core::internal::spec::RunSpec;
 
-use crate::support::effort;
+pub(crate) use crate::support::effort::sampled;
 
 /// Opens the run of a preset strategy and fault, as `--strategy` and `--fault` do.
 pub(crate) fn app(strategy: &str, fault: &str, appearance: Appearance) -> App {
@@ -61,11 +61,6 @@ pub(crate) fn built_in_lesson() -> LessonState {
 /// The 16 runs and the incidents.
 pub(crate) fn presets_and_cases() -> impl Iterator<Item = Scenario> {
     Scenario::presets().chain(gallery::cases().map(|(_, case)| case))
-}
-
-/// Every item in a thorough run, otherwise every `step`-th.
-pub(crate) fn sampled<T>(items: impl IntoIterator<Item = T>, step: usize) -> impl Iterator<Item = T> {
-    items.into_iter().step_by(if effort::is_thorough() { 1 } else { step })
 }
 
 pub(crate) fn case(number: &str) -> Scenario {
