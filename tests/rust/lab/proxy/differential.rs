@@ -241,8 +241,7 @@ fn a_rejected_retry_of_a_concurrent_task_is_right_or_names_the_option_that_settl
     for _ in 0..crate::support::effort::count(100) {
         let plain = Comparison::of(case, None);
         let names_key = plain.summary.doubts.iter().any(|doubt| doubt.to_string().contains("Pass --key"));
-        // If no requests overlap, the rejected retries look exactly like a lost task that follows a duplicate.
-        assert!(matches!(plain.violation(), None | Some("false missing")), "{}", plain.summary.text(None));
+        assert_eq!(plain.violation(), None, "{}", plain.summary.text(None));
         assert!(plain.summary.result.verdict.is_some() || names_key, "{}", plain.summary.text(None));
 
         let named = Comparison::of(Case { key_option: Some("order"), ..case }, None);
