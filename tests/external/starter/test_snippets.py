@@ -92,7 +92,8 @@ def test_a_call_with_a_pool_and_the_decision_of_a_person(exercise, cluster):
 
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
 def test_the_guide_to_operations(exercise, cluster):
-    alert, prune, test = snippets(DOCS / "guides/operate-once.md")
+    alert, prune = snippets(DOCS / "guides/operate-once.md")
+    _, test = snippets(DOCS / "guides/use-once.md")
     install_as_package(exercise)
     history = """
 from retryscope_once import Response, once
@@ -131,6 +132,6 @@ def test_a_fixed_operation_id_in_the_lab(exercise):
 
 def test_no_snippet_is_left_out(exercise):
     pages = [*sorted(exercise.folder.rglob("README.md")), *sorted(DOCS.glob("guides/*-once.md")), DOCS / "tutorial.md"]
-    assert [len(snippets(page)) for page in pages if snippets(page)] == [1, 4, 3, 1, 1]
+    assert [len(snippets(page)) for page in pages if snippets(page)] == [1, 4, 2, 2, 1]
     if exercise.language == "python":
         assert snippets(DOCS / "tutorial.md")[0] in exercise.file("solution/agent").read_text()
