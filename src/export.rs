@@ -31,6 +31,8 @@ pub mod stops;
 pub mod svg;
 pub mod table;
 
+pub(crate) use drawing::live;
+
 use crate::model::Scenario;
 use crate::model::text::width;
 

@@ -10,6 +10,7 @@ use retryscope_core::internal::spec::HasSpec as _;
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::challenge::{ChallengeCommand, ChallengeOptions, open};
 use super::output::{Failure, print, warn, with_lf};
+use super::room::{self, RoomOptions};
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
 use super::{challenge_progress, input};
@@ -26,6 +27,9 @@ const TEMPLATE: &str = include_str!("../../assets/level-starter.json");
 
 #[derive(Debug, Default, Args)]
 #[command(args_conflicts_with_subcommands = true)]
+#[command(mut_arg("room", |room| room.help("Give everyone in the room a seat in their browser")))]
+#[command(mut_arg("bind", |bind| bind.help("Address of the seats' page [default: 127.0.0.1]")))]
+#[command(mut_arg("port", |port| port.help("Port of the seats' page; 0 picks one")))]
 pub(super) struct ChallengeArgs {
     /// Without a subcommand, the list of challenges opens.
     #[command(subcommand)]
@@ -39,6 +43,8 @@ pub(super) struct ChallengeArgs {
     /// Do not load or save progress
     #[arg(long, conflicts_with = "reset")]
     pub(super) no_save: bool,
+    #[command(flatten)]
+    pub(super) room: Option<RoomOptions>,
     #[command(flatten)]
     pub(super) display: LookOptions,
 }
@@ -65,6 +71,9 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
         None => {}
     }
     let own = read_all(&options.files)?;
+    if options.room.is_some() && !on_a_terminal() {
+        return Err("--room needs a terminal to show its address in".to_owned().into());
+    }
     let path = if options.no_save { None } else { challenge_progress::path() };
     if options.reset {
         challenge_progress::delete(path.as_deref())?;
@@ -81,6 +90,9 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
     let first = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut app = around(&first, appearance(&options.display))?;
     app.show_challenges(challenges);
+    if let Some(room) = &options.room {
+        room::open_seats(room, &mut app)?;
+    }
     terminal::run(exporting(app), &options.display)
 }
 

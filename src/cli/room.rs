@@ -1,16 +1,20 @@
-//! `retryscope --room`: phone voting for a lesson or quiz.
+//! `--room`: phone voting for a lesson or quiz, and seats for the challenges.
 
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use clap::Args;
+use retryscope_screen::internal::{Audience, host};
 
 use super::terminal::on_a_terminal;
 use crate::model::text::cause;
 use crate::room::handout::offer_lesson;
+use crate::room::seats::SeatRoom;
 use crate::room::{Room, address_here};
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
+
+const ONLY_LOOPBACK: &str = "Only this machine can connect. Use --bind 0.0.0.0 to let phones join.";
 
 #[derive(Clone, Debug, Args)]
 pub struct RoomOptions {
@@ -33,20 +37,10 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     if !on_a_terminal() {
         return Err("--room needs a terminal to show the lesson in".to_owned());
     }
-    let bind = options.bind.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST));
-    let asked = SocketAddr::new(bind, options.port);
-    let room = Room::open(asked).map_err(|error| {
-        let hint = match error.kind() {
-            ErrorKind::AddrNotAvailable => "this machine has no such address; --bind 0.0.0.0 listens on all interfaces",
-            _ => "--port 0 picks a free port",
-        };
-        format!("--room: cannot listen on {asked} ({}); {hint}", cause(&error))
-    })?;
-    let found = room.address();
-    let shown = if found.ip().is_unspecified() { address_here().unwrap_or(found.ip()) } else { found.ip() };
-    let address = format!("http://{}", SocketAddr::new(shown, found.port()));
-    let reach = if found.ip().is_loopback() {
-        "Only this machine can connect. Use --bind 0.0.0.0 to let phones join."
+    let room = listen(options, Room::open)?;
+    let address = address_to_show(room.address());
+    let reach = if room.address().ip().is_loopback() {
+        ONLY_LOOPBACK
     } else {
         "Anyone on this network can join. Voting is anonymous."
     };
@@ -55,4 +49,30 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
         .map_err(|error| format!("--room: cannot prepare the lesson for download ({})", cause(&error)))?;
     app.open_room(phones);
     Ok(())
+}
+
+/// Starts the server for seats, which get the app's challenges.
+pub(super) fn open_seats(options: &RoomOptions, app: &mut App) -> Result<(), String> {
+    let room = listen(options, |address| SeatRoom::open(address, app.challenges()))?;
+    let address = address_to_show(room.address());
+    let reach =
+        if room.address().ip().is_loopback() { ONLY_LOOPBACK } else { "Join the same network as this computer." };
+    host(app, Audience::new(address, reach, move || room.standings()));
+    Ok(())
+}
+
+fn listen<T>(options: &RoomOptions, open: impl FnOnce(SocketAddr) -> io::Result<T>) -> Result<T, String> {
+    let address = SocketAddr::new(options.bind.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), options.port);
+    open(address).map_err(|error| {
+        let hint = match error.kind() {
+            ErrorKind::AddrNotAvailable => "this machine has no such address; --bind 0.0.0.0 listens on all interfaces",
+            _ => "--port 0 picks a free port",
+        };
+        format!("--room: cannot listen on {address} ({}); {hint}", cause(&error))
+    })
+}
+
+fn address_to_show(bound: SocketAddr) -> String {
+    let ip = if bound.ip().is_unspecified() { address_here().unwrap_or(bound.ip()) } else { bound.ip() };
+    format!("http://{}", SocketAddr::new(ip, bound.port()))
 }

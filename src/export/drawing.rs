@@ -4,6 +4,7 @@
 //! is stretched to the width of its cells.
 
 mod figures;
+pub(crate) mod live;
 mod palette;
 mod text;
 
@@ -88,6 +89,11 @@ impl Shape {
 
     /// Its classes in [`STYLE`] and in the palette.
     pub(super) fn classes(&self, palette: &Palette) -> String {
+        palette.class(self.colour()) + &self.style_classes()
+    }
+
+    /// Its classes in [`STYLE`], each with a leading space.
+    fn style_classes(&self) -> String {
         let own = match self {
             Self::Text(label) => &label.classes(),
             Self::Path { pen, .. } => match pen {
@@ -100,7 +106,7 @@ impl Shape {
                 Pen::Solid => " f",
             },
         };
-        palette.class(self.colour()) + own
+        own.to_owned()
     }
 }
 

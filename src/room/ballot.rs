@@ -1,13 +1,14 @@
-//! Vote storage, device IDs and rate limits.
+//! Vote storage, and the limits on voters.
 
 use std::collections::HashMap;
-use std::hash::{BuildHasher, RandomState};
 use std::net::IpAddr;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use hyper::StatusCode;
 
+use super::gate::{Device, Rate, TokenBucket};
 use super::handout::Handout;
+use super::server::{RATE_LIMITED, Rejection};
 use crate::tui::ballot::{Question, Reveal, Slide};
 
 /// The most devices that may vote.
@@ -15,17 +16,6 @@ const DEVICES_MAX: usize = 2_000;
 /// The limit per IP address. A whole audience may share one NAT, but one address must not fill the room.
 const DEVICES_OF_ADDRESS_MAX: usize = 1_000;
 
-/// The most addresses that the rate limiter tracks.
-const ADDRESSES_MAX: usize = 4_096;
-
-/// A device ID: 64 random bits followed by their 64-bit signature.
-pub(super) type Device = u128;
-
-/// The status and message of an error response.
-pub(super) type Rejection = (StatusCode, &'static str);
-
-pub(super) const UNKNOWN: Rejection = (StatusCode::FORBIDDEN, "this device has not joined: reload the page");
-pub(super) const RATE_LIMITED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "too many requests: wait a moment");
 const FULL: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "the room is full");
 const CROWDED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "too many new voters: wait a moment");
 const CLOSED: Rejection = (StatusCode::CONFLICT, "this question is not open");
@@ -33,34 +23,10 @@ const NO_OPTION: Rejection = (StatusCode::BAD_REQUEST, "there is no such answer"
 pub(super) const INVALID_VOTE: Rejection =
     (StatusCode::BAD_REQUEST, "allowed: {\"question\": n, \"option\": n} as application/json");
 
-/// A token bucket. Its rate is given as (burst size, tokens per second).
-#[derive(Clone, Copy, Debug)]
-struct TokenBucket {
-    tokens: u32,
-    since: Instant,
-}
-
-impl TokenBucket {
-    fn take(&mut self, (burst, per_second): (u32, u32), now: Instant) -> bool {
-        let gained = now.saturating_duration_since(self.since).as_millis() * u128::from(per_second) / 1_000;
-        if gained > 0 {
-            self.tokens = self.tokens.saturating_add(u32::try_from(gained).unwrap_or(u32::MAX)).min(burst);
-            self.since = now;
-        }
-        let allowed = self.tokens > 0;
-        self.tokens = self.tokens.saturating_sub(1);
-        allowed
-    }
-}
-
-/// Requests per address. A whole audience may poll once a second from behind one NAT.
-const REQUEST_RATE: (u32, u32) = (4_000, 2_500);
 /// First-time voters per address, as (burst size, additional voters per second).
 pub const NEW_OF_ADDRESS: (u32, u32) = (300, 2);
 /// Votes per device.
-const VOTE_RATE: (u32, u32) = (10, 2);
-/// The rate limiter may drop an address after this much idle time.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+const VOTE_RATE: Rate = (10, 2);
 
 /// The open question, the devices and their votes.
 #[derive(Debug, Default)]
@@ -72,13 +38,10 @@ pub(super) struct Ballot {
     pub(super) slide: Option<Slide>,
     pub(super) handout: Handout,
     voters: HashMap<Device, Voter>,
-    addresses: HashMap<IpAddr, TokenBucket>,
     /// The rate limit for first-time voters, by address.
     new_voters: HashMap<IpAddr, TokenBucket>,
     /// The devices that have opened the page. Only used for the "joined" counter.
     pub(super) visitors: HashMap<Device, IpAddr>,
-    /// The key that signs device IDs.
-    secret: RandomState,
 }
 
 /// A device that has voted.
@@ -100,11 +63,6 @@ impl Ballot {
         each.into_values().max().unwrap_or(0)
     }
 
-    /// Verifies the signature of a device ID.
-    pub(super) fn is_authentic(&self, device: Device) -> bool {
-        device & u128::from(u64::MAX) == u128::from(self.secret.hash_one(device >> 64))
-    }
-
     pub(super) fn vote_of(&self, question: u32, device: Device) -> Option<usize> {
         self.voters.get(&device)?.votes.get(&question).copied()
     }
@@ -119,26 +77,10 @@ impl Ballot {
         counts
     }
 
-    pub(super) fn admit_request(&mut self, from: IpAddr, now: Instant) -> bool {
-        if self.addresses.len() >= ADDRESSES_MAX && !self.addresses.contains_key(&from) {
-            self.addresses.retain(|_, of| now.saturating_duration_since(of.since) < IDLE_TIMEOUT);
-            if self.addresses.len() >= ADDRESSES_MAX {
-                return false;
-            }
-        }
-        self.addresses.entry(from).or_insert(TokenBucket { tokens: REQUEST_RATE.0, since: now }).take(REQUEST_RATE, now)
-    }
-
     /// Starts the talk again: clears all votes and withdraws the handout, but keeps the voters registered.
     pub(super) fn forget(&mut self) {
         self.voters.values_mut().for_each(|voter| voter.votes.clear());
         self.handout.withdraw();
-    }
-
-    /// Creates an unguessable device ID. `RandomState` is seeded by the operating system.
-    pub(super) fn join(&self) -> Device {
-        let random = u128::from(RandomState::new().hash_one("a device"));
-        random << 64 | u128::from(self.secret.hash_one(random))
     }
 
     /// Notes that a device has the page open.
@@ -165,7 +107,7 @@ impl Ballot {
         if !self.voters.contains_key(&device) {
             self.admit_voter(from, now)?;
         }
-        let limiter = TokenBucket { tokens: VOTE_RATE.0, since: now };
+        let limiter = TokenBucket::full(VOTE_RATE, now);
         let voter = self.voters.entry(device).or_insert(Voter { from, limiter, votes: HashMap::new() });
         if !voter.limiter.take(VOTE_RATE, now) {
             return Err(RATE_LIMITED);
@@ -181,14 +123,17 @@ impl Ballot {
             return Err(FULL);
         }
         // This map is bounded by the number of voters.
-        let crowd = self.new_voters.entry(from).or_insert(TokenBucket { tokens: NEW_OF_ADDRESS.0, since: now });
+        let crowd = self.new_voters.entry(from).or_insert(TokenBucket::full(NEW_OF_ADDRESS, now));
         crowd.take(NEW_OF_ADDRESS, now).then_some(()).ok_or(CROWDED)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
+    use crate::room::gate::Signer;
 
     /// An audience behind one NAT can vote at once. A laptop that discards its cookies gets no more than that.
     #[test]
@@ -201,7 +146,7 @@ mod tests {
         let begun = Instant::now();
         let mut counted_in = |from, second| {
             let now = begun + Duration::from_secs(second);
-            (0..310).filter(|_| ballot.vote(ballot.join(), from, 0, 1, now).is_ok()).count()
+            (0..310).filter(|_| ballot.vote(Signer::default().new_device(), from, 0, 1, now).is_ok()).count()
         };
         assert_eq!([0, 0, 10, 11].map(|second| counted_in(hall, second)), [300, 0, 20, 2]);
         assert_eq!(counted_in(other, 11), 300, "others are not made to wait");
@@ -210,16 +155,5 @@ mod tests {
         assert_eq!(322 + voted, DEVICES_OF_ADDRESS_MAX);
         assert_eq!(ballot.most_of_one_address(0), DEVICES_OF_ADDRESS_MAX);
         const { assert!(DEVICES_OF_ADDRESS_MAX < DEVICES_MAX) };
-    }
-
-    #[test]
-    fn requests_are_rate_limited_per_address() {
-        let mut ballot = Ballot::default();
-        let often = IpAddr::from([192, 0, 2, 1]);
-        let other = IpAddr::from([192, 0, 2, 2]);
-        let begun = Instant::now();
-        let asked = (0..2 * REQUEST_RATE.0).filter(|_| ballot.admit_request(often, begun)).count();
-        assert_eq!(asked, REQUEST_RATE.0 as usize);
-        assert!(ballot.admit_request(other, begun) && ballot.admit_request(often, begun + Duration::from_secs(1)));
     }
 }

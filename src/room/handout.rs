@@ -13,7 +13,7 @@ use retryscope_screen::internal::summary_signal;
 use serde::Serialize;
 
 use super::Room;
-use super::ballot::Rejection;
+use super::server::Rejection;
 use crate::export::page;
 use crate::lab::api::{BufferedResponse, set_header};
 use crate::tui::ballot::Phones;

@@ -16,8 +16,10 @@ mod observed;
 mod opening;
 mod refusal;
 mod replies;
+mod role;
 mod routes;
 mod screen_state;
+pub(crate) mod seat;
 mod switching;
 mod talk_summary;
 mod tasks;
@@ -32,6 +34,7 @@ use escape::Destination;
 use layer::Layer;
 use ratatui::layout::Size;
 use retryscope_core::internal::spec::RunSpec;
+use role::Role;
 use routes::{Modal, ScreenStates};
 use talk_summary::Table;
 use type_size::LineSizes;
@@ -86,6 +89,7 @@ pub struct App {
     /// The source of new events, if the run is live.
     live: Option<Live>,
     spawner: Spawner,
+    role: Role,
 }
 
 /// The way by which the user reached the current screen.
@@ -234,6 +238,7 @@ impl App {
             save: None,
             live: None,
             spawner,
+            role: Role::Alone,
         }
     }
 

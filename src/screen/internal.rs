@@ -17,8 +17,18 @@ use crate::screens::summary::view as summary;
 use crate::terminal::runtime::{FileReader, Runtime};
 use crate::terminal::{self, Extensions, Program};
 
+pub use crate::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
+pub use crate::runs::task::{Job, Spawner};
+pub use crate::screens::challenges::audience::{Audience, Standing};
 pub use crate::screens::game::buttons::Button;
-pub use crate::terminal::ThemeChoice;
+pub use crate::stage::annotations::Announcement;
+pub use crate::terminal::output::contain_panic;
+pub use crate::terminal::{ThemeChoice, inject_test_fault};
+
+/// Makes the list of challenges show how to join a room, and count its seats.
+pub fn host(app: &mut App, audience: Audience) {
+    app.host(audience);
+}
 
 /// Like [`terminal::run`], with a choice of what a light terminal does to the theme.
 pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, terminal::Error> {

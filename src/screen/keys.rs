@@ -1,6 +1,7 @@
 //! Key bindings. One table drives the dispatch, the footer, the help and `docs/reference/keys.md`.
 
 mod action;
+pub(crate) mod buttons;
 mod context;
 mod layouts;
 pub(crate) mod menu;
@@ -148,6 +149,31 @@ fn name(event: &KeyEvent) -> Option<String> {
         _ => return None,
     };
     Some(name.to_owned())
+}
+
+/// The key with this name, which is the reverse of [`name`]. It knows no function keys and no Ctrl keys, because those
+/// belong to a browser.
+pub(crate) fn with_name(name: &str) -> Option<KeyEvent> {
+    let code = match name {
+        "Shift-←" => return Some(KeyEvent::new(KeyCode::Left, KeyModifiers::SHIFT)),
+        "Shift-→" => return Some(KeyEvent::new(KeyCode::Right, KeyModifiers::SHIFT)),
+        "space" => KeyCode::Char(' '),
+        "←" => KeyCode::Left,
+        "→" => KeyCode::Right,
+        "↑" => KeyCode::Up,
+        "↓" => KeyCode::Down,
+        "Home" => KeyCode::Home,
+        "End" => KeyCode::End,
+        "PgUp" => KeyCode::PageUp,
+        "PgDn" => KeyCode::PageDown,
+        "Enter" => KeyCode::Enter,
+        "Esc" => KeyCode::Esc,
+        "Tab" => KeyCode::Tab,
+        "Del" => KeyCode::Delete,
+        "Backspace" => KeyCode::Backspace,
+        _ => KeyCode::Char(name.parse().ok().filter(|typed: &char| !typed.is_control())?),
+    };
+    Some(KeyEvent::from(code))
 }
 
 /// A key's display name.

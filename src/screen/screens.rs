@@ -22,6 +22,7 @@ pub(crate) mod audience_questions {
 /// The list of challenges, and an open one.
 pub(crate) mod challenges {
     pub(crate) mod actions;
+    pub(crate) mod audience;
     pub(crate) mod settings;
     pub(crate) mod state;
     pub(crate) mod view;
@@ -84,6 +85,7 @@ pub(crate) mod join {
 /// Leads to every other screen.
 pub(crate) mod menu {
     pub(crate) mod actions;
+    pub(crate) mod contents;
     pub(crate) mod view;
 }
 

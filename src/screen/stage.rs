@@ -1,5 +1,6 @@
 //! Draws a run, and the frame around every screen.
 
+pub(crate) mod annotations;
 pub(crate) mod caption;
 pub(crate) mod chrome;
 pub(crate) mod circumstances;

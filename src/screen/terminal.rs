@@ -35,7 +35,9 @@ const WAKE_MIN: Duration = Duration::from_millis(10);
 const LATE_MAX: Duration = Duration::from_millis(500);
 
 /// Gives each background task a thread of its own.
-pub(crate) const THREADS: Spawner = Spawner(|job| _ = thread::Builder::new().name("search".to_owned()).spawn(job));
+pub(crate) fn threads() -> Spawner {
+    Spawner::new(|job| _ = thread::Builder::new().name("search".to_owned()).spawn(|| job.run()))
+}
 
 /// Further methods of a program. [`Program`] is released, and cannot gain them.
 pub(crate) struct Extensions<P> {
@@ -206,7 +208,9 @@ fn handle<P: Program>(
 ) -> Result<Option<u8>, Error> {
     match message {
         Message::Input(InputEvent::Key(key)) => {
-            inject_test_fault(key);
+            if key.code == KeyCode::Char('!') {
+                inject_test_fault();
+            }
             return apply(program.key(key));
         }
         Message::Input(InputEvent::Click { column, row }) => return apply(program.click(Position::new(column, row))),
@@ -251,10 +255,10 @@ fn apply(flow: ControlFlow) -> Result<Option<u8>, Error> {
     Ok(None)
 }
 
-/// In debug builds, `!` panics or hangs if `RETRYSCOPE_FAULT` says so. `tests/rust/terminal` uses this to check that the
-/// terminal is still restored.
-fn inject_test_fault(key: KeyEvent) {
-    if !cfg!(debug_assertions) || key.code != KeyCode::Char('!') {
+/// With debug assertions, panics or hangs if `RETRYSCOPE_FAULT` says so. It is called for the key `!`, so that tests can
+/// check that the terminal is still restored, and that a seat's panic ends only that seat.
+pub fn inject_test_fault() {
+    if !cfg!(debug_assertions) {
         return;
     }
     match std::env::var("RETRYSCOPE_FAULT").as_deref() {

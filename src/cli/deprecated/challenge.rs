@@ -51,6 +51,7 @@ pub fn open(options: &ChallengeOptions) -> Result<u8, Failure> {
         ChallengeCommand::Check { files } => ChallengeSubcommand::Check { files: files.clone() },
     });
     run(&ChallengeArgs {
+        room: None,
         command,
         files: options.files.clone(),
         reset: options.reset,

@@ -14,6 +14,10 @@ impl Monitor {
         self.is_cancelled.store(true, Ordering::Relaxed);
     }
 
+    pub fn is_cancelled(&self) -> bool {
+        self.is_cancelled.load(Ordering::Relaxed)
+    }
+
     /// The number of runs that have been simulated so far.
     pub fn runs(&self) -> u64 {
         self.runs.load(Ordering::Relaxed)
@@ -22,7 +26,7 @@ impl Monitor {
     /// Counts runs, and returns whether the search may go on.
     pub(super) fn count(&self, runs: u64) -> bool {
         self.runs.fetch_add(runs, Ordering::Relaxed);
-        !self.is_cancelled.load(Ordering::Relaxed)
+        !self.is_cancelled()
     }
 }
 

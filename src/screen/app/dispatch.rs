@@ -32,7 +32,7 @@ impl App {
             Some(_) => return ControlFlow::Continue,
         }
 
-        let context = if matches!(self.layer(), Layer::Help { .. }) { Context::Help } else { self.context() };
+        let context = self.context_of_keys();
         let is_listening = self.overlay.is_none() && !self.is_kiosk();
         let action = keys::action(context, &key);
         let action = match self.way_back(key.code, action) {
@@ -46,7 +46,7 @@ impl App {
         };
 
         let flow = self.apply(action);
-        if action.is_none() && is_listening && !self.is_locked() {
+        if action.is_none() && is_listening && !self.is_locked() && !self.is_seat() {
             self.told = keys::unbound_key_hint(context, &key).map(StatusMessage::Elsewhere);
         }
         flow
@@ -67,12 +67,18 @@ impl App {
 
     /// Applies an action, or `None` for an unbound key, and tells the event loop how to continue.
     pub(crate) fn apply(&mut self, action: Option<Action>) -> ControlFlow {
-        self.told = None;
+        self.told =
+            action.and_then(|action| self.refusal_of_seat(action)).map(|why| StatusMessage::Elsewhere(why.to_owned()));
+        if self.told.is_some() {
+            return ControlFlow::Continue;
+        }
+
         self.analysis.edit.iter_mut().for_each(|edit| edit.refused = None);
         let stops_autoplay = self.talk.kiosk.take().is_some();
         let action = action.map(|action| self.as_page_turn(action));
         let action = action.filter(|action| !self.is_locked() || action.works_while_locked());
         self.pending_confirmation = self.pending_confirmation.filter(|asked| action == Some(*asked));
+        self.refresh_audience();
         if action == Some(Action::Quit) && !stops_autoplay && self.confirms_quit() {
             return ControlFlow::Continue;
         }

@@ -5,7 +5,9 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 
 use super::{App, Layer};
+use crate::stage::annotations::Annotations;
 use crate::stage::caption;
+use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
 use crate::stage::window::{SIZE_MIN, replace_non_ascii, too_small};
 use crate::theme::StyleRole;
@@ -13,13 +15,20 @@ use crate::widgets::headline::double;
 use crate::widgets::picture::Picture;
 
 pub fn draw(frame: &mut Frame<'_>, app: &App) {
-    draw_in_normal_size(frame, app);
+    draw_in_normal_size(frame, app, &app.view_input(frame.area()));
+}
+
+/// Like [`draw`], for a seat.
+pub(super) fn draw_annotated(frame: &mut Frame<'_>, app: &App) -> Annotations {
+    let view = app.view_input(frame.area());
+    draw_in_normal_size(frame, app, &view);
+    view.annotations.unwrap_or_default().into_inner()
 }
 
 /// Like [`draw`], with the headline in double size if the terminal, the user and its length allow that. Returns the upper
 /// one of the two rows that the terminal must then double.
 pub(crate) fn draw_with_double_headline(frame: &mut Frame<'_>, app: &App) -> Option<u16> {
-    let headline = draw_in_normal_size(frame, app)?;
+    let headline = draw_in_normal_size(frame, app, &app.view_input(frame.area()))?;
     if !app.allows_double_headline() {
         return None;
     }
@@ -27,7 +36,7 @@ pub(crate) fn draw_with_double_headline(frame: &mut Frame<'_>, app: &App) -> Opt
 }
 
 /// Returns the area of the headline, if there is one that could be enlarged.
-fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App) -> Option<Rect> {
+fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App, view: &ViewInput<'_>) -> Option<Rect> {
     let area = frame.area();
     let appearance = app.appearance();
     // Some themes keep the terminal's background.
@@ -38,7 +47,7 @@ fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App) -> Option<Rect> {
     if is_too_small && app.layer() != Layer::Blank {
         too_small(frame, area, appearance);
     } else {
-        app.draw_layer(frame, area, app.layer(), &app.view_input(area));
+        app.draw_layer(frame, area, app.layer(), view);
     }
     replace_non_ascii(frame, appearance);
     double::take_marked(frame.buffer_mut())

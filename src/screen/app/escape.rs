@@ -76,6 +76,8 @@ impl App {
 
         Some(match (self.screen, summary_entry) {
             (Screen::Run, _) => return self.exit_of_run(),
+            // One Esc too many must not take the address off the projector.
+            (Screen::Challenges, _) if self.audience().is_some() && last.is_none() => return None,
             (Screen::Edit, _) if self.is_challenged() => Destination::Challenges,
             (Screen::Edit, _) => Destination::Run,
             (Screen::Summary, Some(entry)) => Destination::Previous(entry.screen),

@@ -57,6 +57,7 @@ fn label(app: &App, context: Context, binding: &Binding) -> Option<&'static str>
             Some(Destination::GameResult) => binding.footer,
             Some(Destination::Findings) => Some("findings"),
             Some(Destination::SelectedRun) => None,
+            None if context == Context::Challenges => None,
             // A run needs the room for its own keys.
             _ if matches!(context, Context::Run | Context::Recorded | Context::Live) => None,
             _ => binding.footer,

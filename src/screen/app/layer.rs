@@ -86,4 +86,9 @@ impl App {
     pub(crate) fn context(&self) -> Context {
         self.context_of(self.layer())
     }
+
+    /// The context in which the next key is looked up. It differs from [`Self::context`] only in the help.
+    pub(super) fn context_of_keys(&self) -> Context {
+        if matches!(self.layer(), Layer::Help { .. }) { Context::Help } else { self.context() }
+    }
 }

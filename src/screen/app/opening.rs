@@ -101,7 +101,7 @@ impl App {
         self.set_clock(self.trace().end());
         self.analysis.edit = Some(Edit::of(&start, open_part));
         self.screen = Screen::Edit;
-        self.analysis.challenges.start(self.spawner);
+        self.analysis.challenges.start(&self.spawner);
         if draft.is_some() {
             self.analysis.edit = draft;
             self.show_edited();

@@ -23,6 +23,9 @@ impl App {
     }
 
     pub(crate) fn refusal(&self, action: Action) -> Option<&'static str> {
+        if let Some(reason) = self.refusal_of_seat(action) {
+            return Some(reason);
+        }
         if matches!(self.context(), Context::Game | Context::GameOver)
             && let Some(reason) = challenges::refusal(self.challenges(), action)
         {

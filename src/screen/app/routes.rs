@@ -149,7 +149,7 @@ impl App {
             }
             Layer::Modal(mut modal) => {
                 let reply = match &mut modal {
-                    Modal::Menu { selected } => menu::actions::act(selected, action, self.main_lesson()),
+                    Modal::Menu { selected } => menu::actions::act(selected, action, &self.menu_contents()),
                     Modal::Questions { selected } => {
                         audience_questions::actions::act(selected, action, &self.talk.lesson)
                     }
@@ -174,7 +174,7 @@ impl App {
             Layer::SearchAndMap => Some(search_map::actions::act(&mut self.evidence, action, self.grid.open_spec())),
             Layer::Editor => edit.as_mut().map(|edit| editor::actions::act(edit, action)),
             Layer::OpenChallenge => {
-                edit.as_mut().map(|edit| challenges::actions::act(challenges, edit, action, self.spawner))
+                edit.as_mut().map(|edit| challenges::actions::act(challenges, edit, action, &self.spawner))
             }
             Layer::Challenges => Some(challenges::actions::act_in_list(challenges, action)),
             Layer::Advice => advising.as_mut().map(|advising| advice::actions::act(advising, action)),
@@ -200,7 +200,12 @@ impl App {
             }
             Layer::Modal(Modal::Menu { selected }) => {
                 let is_available = &|action| self.refusal(action).is_none();
-                menu::view::draw(frame, area, selected, &MenuInput { view, lesson: self.main_lesson(), is_available });
+                menu::view::draw(
+                    frame,
+                    area,
+                    selected,
+                    &MenuInput { view, contents: self.menu_contents(), is_available },
+                );
             }
             Layer::Modal(Modal::Questions { selected }) => {
                 audience_questions::view::draw(frame, area, &self.talk.lesson, selected, view);
@@ -217,7 +222,10 @@ impl App {
             Layer::SearchAndMap => search_map::view::draw(frame, area, &self.evidence, view),
             Layer::Editor => editor::view::draw(frame, area, edit.as_ref()?, view),
             Layer::OpenChallenge => open::draw(frame, area, &ChallengeInput { view, challenges, edit: edit.as_ref()? }),
-            Layer::Challenges => challenges::view::draw(frame, area, challenges, view),
+            Layer::Challenges => match self.audience() {
+                Some(audience) => challenges::view::board::draw(frame, area, challenges, audience, view),
+                None => challenges::view::draw(frame, area, challenges, view),
+            },
             Layer::Advice => advice::view::draw(frame, area, advising.as_ref()?, view),
         }
         Some(())

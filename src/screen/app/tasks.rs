@@ -12,10 +12,14 @@ impl App {
             self.analysis.why = None;
         }
         if let Some(advising) = &mut self.analysis.advising {
-            if self.screen == Screen::Advice { advising.start_search_with(self.spawner) } else { advising.told.leave() }
+            if self.screen == Screen::Advice {
+                advising.start_search_with(&self.spawner)
+            } else {
+                advising.told.leave()
+            }
         }
         if self.screen == Screen::Evidence && self.lesson().is_none() {
-            self.evidence.show(self.grid.open_spec(), &mut self.screens.mapped, self.look, self.spawner);
+            self.evidence.show(self.grid.open_spec(), &mut self.screens.mapped, self.look, &self.spawner);
         } else {
             self.evidence.leave();
         }

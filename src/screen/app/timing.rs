@@ -53,6 +53,7 @@ impl App {
         self.talk.time += if self.is_talk_timer_running() { elapsed } else { Duration::ZERO };
         self.follow();
         self.sync_phones();
+        self.refresh_audience();
         self.tasks().for_each(AnyTask::poll);
         self.collect_grades();
         if self.analysis.advising.as_mut().is_some_and(AdviceState::take_save) {
@@ -92,11 +93,12 @@ impl App {
         let tasks = is_working.then_some(POLL_EVERY);
         let live = self.live.as_ref().map(|_| live_feed::POLL_INTERVAL);
         let votes = self.context() == Context::Question || self.overlay == Some(Overlay::Join);
-        let votes = (votes && self.analysis.phones.is_some()).then_some(voting::POLL_INTERVAL);
+        let seats = self.screen == Screen::Challenges && self.audience().is_some();
+        let room = (seats || (votes && self.analysis.phones.is_some())).then_some(voting::POLL_INTERVAL);
         let step = if self.is_covered() { None } else { self.player.wait() };
         // The stage's arrows also move between ticks.
         let step = step.map(|step| if self.screen == Screen::Run { step.min(FRAME) } else { step });
-        [step, page, tasks, live, votes].into_iter().flatten().min()
+        [step, page, tasks, live, room].into_iter().flatten().min()
     }
 
     /// The runs on screen, which share one clock.

@@ -1,5 +1,7 @@
 //! Gathers the inputs of the views from the app's state.
 
+use std::cell::RefCell;
+
 use ratatui::layout::Rect;
 use retryscope_core::internal::challenge::Game;
 
@@ -38,8 +40,9 @@ impl App {
             has_caption: self.screen == Screen::Run && !self.is_covered(),
             is_file_stale: self.file_is_wrong && self.lesson().is_none(),
             key_hints: Vec::new(),
+            annotations: self.is_seat().then(RefCell::default),
         };
-        if self.medium == Medium::Terminal {
+        if self.medium == Medium::Terminal && !self.is_seat() {
             input.key_hints = key_hints::of(self, area, &input);
         }
         input
@@ -98,6 +101,7 @@ impl App {
 
     pub(super) fn help_input(&self) -> HelpInput<'_> {
         let is_available = |binding: &&Binding| match binding.action {
+            action if self.is_seat() && !action.works_in_seat() => false,
             Action::Lesson => self.lesson().is_none(),
             // The ends of the lesson should not change its list of keys.
             Action::PageForward | Action::PageBack | Action::Chapter(_) => true,

@@ -26,6 +26,13 @@ pub(crate) enum Action {
     Tab(StepDirection),
     Open,
     Close,
+    /// Gives the setting or question in this row its value with this index. Only a tap does that.
+    Value {
+        row: usize,
+        index: usize,
+    },
+    /// Gives the setting in this row its next valid value, or its first after the last.
+    NextValue(usize),
 
     // The run.
     Fault(StepDirection),
@@ -188,6 +195,61 @@ impl Action {
                 | Self::Lock
                 | Self::Interrupt
         )
+    }
+
+    /// Whether a seat may do it. Every action is listed, so that a new one needs a decision.
+    pub(crate) const fn works_in_seat(self) -> bool {
+        use Action::{
+            Advise, Big, Blank, Cases, Challenges, Chapter, Check, Close, Code, Compare, Contract, Count, Details,
+            Edit, End, Event, EveryFault, EveryStrategy, Explore, ExploreTab, Export, Fault, Finer, FirstPage, Future,
+            Hand, Help, Hint, Interrupt, Join, Kiosk, Lesson, Lock, Menu, Move, NextValue, Notes, Nth, Open, PageBack,
+            PageForward, PickRun, Play, Quit, Quiz, Redo, Remove, ResetContract, ResetLedger, Room, Speed, Start,
+            Summary, Suspend, Tab, Theme, Tick, Undo, Value, WhatIf, Why, XAxis, YAxis,
+        };
+        match self {
+            Tick(_)
+            | Event(_)
+            | Start
+            | End
+            | Play
+            | Speed(_)
+            | Future
+            | Move(_)
+            | Nth(_)
+            | Tab(_)
+            | Open
+            | Close
+            | Value { .. }
+            | NextValue(_)
+            | Fault(_)
+            | Contract(_)
+            | ResetContract
+            | EveryStrategy
+            | EveryFault
+            | Code
+            | Menu
+            | PickRun
+            | Summary
+            | Why
+            | WhatIf
+            | Compare
+            | Details
+            | Challenges
+            | Advise
+            | Help
+            | PageForward
+            | PageBack
+            | Remove
+            | Undo
+            | Redo
+            | Hint
+            | Check
+            | Big
+            | Theme => true,
+            Lesson | Quiz | Chapter(_) | FirstPage | Lock | Kiosk | Room | Join | Hand(_) | Count | Notes | Blank
+            | Edit | Cases | Explore | ExploreTab(_) | XAxis(_) | YAxis(_) | Finer(_) | ResetLedger | Export | Quit
+            | Interrupt | Suspend => false,
+        }
     }
 
     /// Moves the selection in a list of length `len`. Returns whether the action is a movement.

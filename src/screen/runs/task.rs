@@ -2,6 +2,7 @@
 //!
 //! A worker publishes complete snapshots of its result, and only the latest is kept.
 
+use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -12,8 +13,37 @@ pub const POLL_EVERY: Duration = Duration::from_millis(20);
 
 /// Runs a job in the background, or drops it if it cannot. The host of the app supplies it, so that no screen starts
 /// a thread.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Spawner(pub(crate) fn(Box<dyn FnOnce() + Send>));
+#[derive(Clone)]
+pub struct Spawner(Arc<dyn Fn(Job) + Send + Sync>);
+
+impl Spawner {
+    pub fn new(spawn: impl Fn(Job) + Send + Sync + 'static) -> Self {
+        Self(Arc::new(spawn))
+    }
+}
+
+impl fmt::Debug for Spawner {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Spawner")
+    }
+}
+
+/// The work of a [`Task`]. Dropping it ends the task without a result.
+pub struct Job {
+    work: Box<dyn FnOnce() + Send>,
+    is_cancelled: Box<dyn Fn() -> bool + Send>,
+}
+
+impl Job {
+    pub fn run(self) {
+        (self.work)();
+    }
+
+    /// Whether nobody waits for its result any more.
+    pub fn is_cancelled(&self) -> bool {
+        (self.is_cancelled)()
+    }
+}
 
 /// A background computation and its latest result. Dropping it cancels the work.
 #[derive(Debug)]
@@ -87,7 +117,7 @@ impl<T: Send + 'static> Task<T> {
     /// Replaces any running job. If the spawner cannot run it, the task ends at once.
     pub(crate) fn start_with(
         &mut self,
-        spawner: Spawner,
+        spawner: &Spawner,
         initial: Option<T>,
         job: impl FnOnce(&Publisher<T>) + Send + 'static,
     ) {
@@ -97,19 +127,26 @@ impl<T: Send + 'static> Task<T> {
         let worker = Arc::new(Completion::default());
         let completes = CompleteOnDrop(Arc::clone(&worker));
         let before = self.worker.take();
-        (spawner.0)(Box::new(move || {
+        let watched = Arc::clone(&work);
+        let run = Box::new(move || {
             let _completes = completes;
             // Wait for the cancelled worker, so that two never run at once.
             before.inspect(|worker| worker.wait());
             if !publisher.is_stopped() {
                 job(&publisher);
             }
-        }));
+        });
+        (spawner.0)(Job { work: run, is_cancelled: Box::new(move || watched.is_stopped()) });
         *self = Self { latest: initial, progress: (0, 1), state: State::Running(work), polls: 0, worker: Some(worker) };
     }
 }
 
 impl<T> Task<T> {
+    /// A task whose result is already known.
+    pub(crate) const fn done(result: T) -> Self {
+        Self { latest: Some(result), progress: (1, 1), state: State::Done, polls: 0, worker: None }
+    }
+
     /// Whether the task should be started: it is unfinished and the user has not stopped it.
     pub const fn is_due(&self) -> bool {
         matches!(self.state, State::Due)
@@ -250,7 +287,7 @@ mod tests {
     #[test]
     fn a_job_that_cannot_be_spawned_ends_at_once() {
         let mut task = Task::default();
-        task.start_with(Spawner(drop), Some(1), |publisher| _ = publisher.publish(2, (1, 1)));
+        task.start_with(&Spawner::new(drop), Some(1), |publisher| _ = publisher.publish(2, (1, 1)));
         task.finish();
         assert_eq!((task.latest, task.is_over()), (Some(1), true));
     }

@@ -19,7 +19,9 @@ pub(crate) const SIDE_BY_SIDE: u16 = 76;
 /// The maximum width of that list.
 const LIST_MAX: u16 = 50;
 const HEADLINE_ROWS_MAX: usize = 3;
+/// The least height of a list above its description, and the height of the description from which the list grows.
 const LIST_ROWS: u16 = 5;
+const DESCRIPTION_ROWS: u16 = 12;
 /// The maximum height of a status message.
 const MESSAGE_ROWS: usize = 4;
 
@@ -127,7 +129,8 @@ pub(crate) fn list_and_description(frame: &mut Frame<'_>, area: Rect, appearance
         let list = Constraint::Length((area.width * 9 / 20).min(LIST_MAX));
         return Layout::horizontal([list, Constraint::Fill(1)]).spacing(1).areas(area);
     }
-    let rows = [LIST_ROWS, 1].map(Constraint::Length).into_iter().chain([Constraint::Fill(1)]);
+    let list_rows = area.height.saturating_sub(1 + DESCRIPTION_ROWS).max(LIST_ROWS);
+    let rows = [list_rows, 1].map(Constraint::Length).into_iter().chain([Constraint::Fill(1)]);
     let [list, line, words] = Layout::vertical(rows).areas(area);
     rule(frame, line, appearance, &[], Glyph::TeeUp);
     [list, words]

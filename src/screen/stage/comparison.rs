@@ -4,6 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
+use super::annotations::Topic;
 use super::scene::Scene;
 use super::{caption, circumstances};
 use crate::model::Time;
@@ -36,6 +37,7 @@ pub(crate) fn draw_text(
     sentences: &[String],
     remark: Option<Line<'static>>,
 ) -> Rect {
+    input.announce(Topic::Goal, headline);
     let columns = columns_in(area);
     let mut text = TextBlock::default();
     text.add_space();

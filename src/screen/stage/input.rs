@@ -1,10 +1,14 @@
 //! The input of every view, apart from the state of its own screen.
 
+use std::cell::RefCell;
 use std::time::Duration;
 
+use ratatui::layout::Rect;
+use ratatui::text::Line;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::{Pane, Staging};
 
+use super::annotations::{Annotations, Topic};
 use super::key_bar::KeyHint;
 use crate::keys::Action;
 use crate::model::{SimDuration, Time};
@@ -29,6 +33,8 @@ pub(crate) struct ViewInput<'a> {
     /// Whether the scenario file was saved with an error, so that the run is that of an earlier version.
     pub(crate) is_file_stale: bool,
     pub(crate) key_hints: Vec<KeyHint>,
+    /// `None`, unless the frame is for a seat.
+    pub(crate) annotations: Option<RefCell<Annotations>>,
 }
 
 impl<'a> ViewInput<'a> {
@@ -44,6 +50,32 @@ impl<'a> ViewInput<'a> {
     /// Whether the current run was observed rather than simulated.
     pub(crate) const fn is_observed(&self) -> bool {
         self.grid.shows_seen
+    }
+
+    /// Whether the frame is for a browser, which has its own buttons and saves no files.
+    pub(crate) const fn is_seat(&self) -> bool {
+        self.annotations.is_some()
+    }
+
+    /// Lets a seat tap an area.
+    pub(crate) fn add_target(&self, area: Rect, action: Action) {
+        if let Some(annotations) = self.annotations.as_ref().filter(|_| !area.is_empty()) {
+            annotations.borrow_mut().targets.push((area, action));
+        }
+    }
+
+    /// Gives a seat's screen reader a sentence, after any earlier ones on the topic.
+    pub(crate) fn announce(&self, topic: Topic, sentence: &str) {
+        if let Some(annotations) = &self.annotations {
+            annotations.borrow_mut().announce(topic, sentence);
+        }
+    }
+
+    /// Announces text that is already wrapped.
+    pub(crate) fn announce_lines<'l>(&self, topic: Topic, lines: impl IntoIterator<Item = &'l Line<'static>>) {
+        if self.is_seat() {
+            lines.into_iter().for_each(|line| self.announce(topic, line.to_string().trim()));
+        }
     }
 
     pub(crate) const fn is_lesson_page(&self) -> bool {

@@ -2,6 +2,7 @@
 //!
 //! Every exit path (the event loop, a panic, the signal thread) calls [`restore`]. A lock ensures that it runs once.
 
+use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::time::Duration;
@@ -85,6 +86,21 @@ pub(crate) fn restore_within(limit: Duration) {
     }
 }
 
+thread_local! {
+    /// Whether this thread is inside [`contain_panic`].
+    static CONTAINS_PANICS: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Runs `work`, and returns `None` if it panics. Such a panic leaves the terminal and the process alone.
+///
+/// The caller must discard whatever `work` was changing.
+pub fn contain_panic<T>(work: impl FnOnce() -> T) -> Option<T> {
+    let before = CONTAINS_PANICS.replace(true);
+    let result = panic::catch_unwind(panic::AssertUnwindSafe(work));
+    CONTAINS_PANICS.set(before);
+    result.ok()
+}
+
 /// Installs a panic hook that restores the terminal before the message is printed.
 ///
 /// The calling thread unwinds as usual. A panic in another thread exits the process, which could otherwise wait for
@@ -93,6 +109,9 @@ pub(crate) fn restore_on_panic() {
     let default_hook = panic::take_hook();
     let main = thread::current().id();
     panic::set_hook(Box::new(move |info| {
+        if CONTAINS_PANICS.get() {
+            return;
+        }
         restore();
         default_hook(info);
         if thread::current().id() != main {

@@ -13,7 +13,7 @@ use crate::screens::search_map::state::heat::HeatMap;
 use crate::screens::search_map::state::search::Search;
 use crate::screens::search_map::state::{Evidence, USUAL_SIZE, without_fault};
 use crate::sim::TooManyEvents;
-use crate::terminal::THREADS;
+use crate::terminal::threads;
 use crate::theme::Appearance;
 use crate::trace::Trace;
 
@@ -27,7 +27,7 @@ impl App {
 
     /// Opens a run paused at the start.
     pub fn showing(trace: Trace, lesson: LessonState, appearance: Appearance) -> Self {
-        Self::with_spawner(trace, lesson, appearance, THREADS)
+        Self::with_spawner(trace, lesson, appearance, threads())
     }
 
     /// Opens the lesson's current page.
@@ -41,7 +41,7 @@ impl App {
 impl<T: Send + 'static> Task<T> {
     /// Replaces any running job. If no thread can be spawned, the task ends at once.
     pub fn start(&mut self, initial: Option<T>, job: impl FnOnce(&Publisher<T>) + Send + 'static) {
-        self.start_with(THREADS, initial, job);
+        self.start_with(&threads(), initial, job);
     }
 }
 
@@ -51,7 +51,7 @@ impl Evidence {
     pub fn open(&mut self, scenario: &Scenario, appearance: Appearance) {
         let faultless = without_fault(&RunSpec::of(scenario.clone()));
         match self.tab {
-            Tab::Search => self.search.open_spec(&faultless, THREADS),
+            Tab::Search => self.search.open_spec(&faultless, &threads()),
             Tab::Map => self.heat.open(scenario, self.size.unwrap_or(USUAL_SIZE), appearance),
             Tab::Policies => self.policy.open(&faultless.to_released()),
             Tab::Odds => self.chance.open(&faultless.to_released()),
@@ -62,20 +62,20 @@ impl Evidence {
 impl Search {
     /// Starts a search, unless its result is cached.
     pub fn open(&mut self, scenario: &Scenario) {
-        self.open_spec(&RunSpec::of(scenario.clone()), THREADS);
+        self.open_spec(&RunSpec::of(scenario.clone()), &threads());
     }
 }
 
 impl HeatMap {
     /// Computes a map that fills the screen.
     pub fn open(&mut self, scenario: &Scenario, screen: Size, appearance: Appearance) {
-        self.open_spec(&RunSpec::of(scenario.clone()), screen, appearance, THREADS);
+        self.open_spec(&RunSpec::of(scenario.clone()), screen, appearance, &threads());
     }
 }
 
 impl AdviceState {
     /// Starts the search if one is due.
     pub fn start_search(&mut self) {
-        self.start_search_with(THREADS);
+        self.start_search_with(&threads());
     }
 }

@@ -112,13 +112,30 @@ pub(crate) fn wrap_with_urls(text: &str, columns: usize) -> Vec<String> {
 
 /// Packs pieces into as few lines as possible, in order.
 pub(crate) fn flow(appearance: Appearance, pieces: Vec<LineBuilder>, columns: usize) -> Vec<Line<'static>> {
+    let places = flow_places(&pieces, columns);
     let mut lines: Vec<LineBuilder> = Vec::new();
-    for piece in pieces {
-        let has_room = |line: &mut LineBuilder| line.width() + 3 + piece.width() <= columns;
-        let before = lines.pop_if(has_room).map(|line| line.text(StyleRole::Text, "   "));
-        lines.push(before.unwrap_or_else(|| LineBuilder::new(appearance)).append(piece));
+    for (piece, place) in pieces.into_iter().zip(places) {
+        let line = lines.pop_if(|_| place.x > 0).unwrap_or_else(|| LineBuilder::new(appearance));
+        lines.push(if place.x > 0 { line.pad_to(place.x.into()) } else { line }.append(piece));
     }
     lines.into_iter().map(LineBuilder::line).collect()
+}
+
+/// Where [`flow`] puts each piece, counted from the start of its first line.
+pub(crate) fn flow_places(pieces: &[LineBuilder], columns: usize) -> Vec<Rect> {
+    const GAP: u16 = 3;
+    let mut places: Vec<Rect> = Vec::new();
+    for piece in pieces {
+        let width = extent(piece.width());
+        places.push(match places.last() {
+            None => Rect::new(0, 0, width, 1),
+            Some(last) if usize::from(last.right() + GAP) + piece.width() <= columns => {
+                Rect::new(last.right() + GAP, last.y, width, 1)
+            }
+            Some(last) => Rect::new(0, last.bottom(), width, 1),
+        });
+    }
+    places
 }
 
 /// Formats a percentage, with a decimal near 0 and 100.

@@ -9,6 +9,9 @@ use ratatui::text::Line;
 use super::lines::{LineBuilder, extent, indented, write};
 use crate::theme::{Appearance, StyleRole};
 
+/// The area of each row on screen, with its index.
+pub(crate) type Rows = Vec<(Rect, usize)>;
+
 /// Draws the rows around the selection and a count of the hidden ones. `row` receives an index and a width.
 pub(crate) fn draw(
     frame: &mut Frame<'_>,
@@ -16,8 +19,8 @@ pub(crate) fn draw(
     appearance: Appearance,
     (selected, len): (usize, usize),
     row: impl Fn(usize, usize) -> LineBuilder,
-) {
-    draw_optional(frame, area, appearance, (Some(selected), len), row);
+) -> Rows {
+    draw_with_headings(frame, area, appearance, (Some(selected), len), |_| false, row)
 }
 
 /// Like [`draw`], for a list that may have no selection.
@@ -39,7 +42,7 @@ pub(crate) fn draw_with_headings(
     (selected, len): (Option<usize>, usize),
     is_heading: impl Fn(usize) -> bool,
     row: impl Fn(usize, usize) -> LineBuilder,
-) {
+) -> Rows {
     let cut = len > usize::from(area.height);
     let shown = window(selected.unwrap_or(0), len, area.height.saturating_sub(u16::from(cut)));
     let room = usize::from(area.width).saturating_sub(2);
@@ -55,6 +58,7 @@ pub(crate) fn draw_with_headings(
         let last = Rect { y: area.bottom() - 1, height: 1, ..area };
         write(frame, last, &Line::styled(text, appearance.style(StyleRole::Dim)));
     }
+    area.rows().zip(shown).collect()
 }
 
 /// Splits an area into a list, a separator and a description. The list keeps at least `least` rows.

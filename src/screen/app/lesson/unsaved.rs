@@ -39,6 +39,7 @@ impl App {
     pub(super) fn quit_warning_about_answers(&self) -> Option<&'static str> {
         let lesson = &self.talk.lesson;
         let has_phones = self.analysis.phones.as_ref().is_some_and(|phones| phones.ballot.joined() > 0);
+        let is_room_in_use = has_phones || self.audience().is_some_and(|audience| audience.seats() > 0);
         let is_asking = lesson.is_quiz() && lesson.page().kind == PageKind::Question;
         let answers_matter = lesson.room || is_asking || self.analysis.quiz_out.is_some();
         let has_answers = answers_matter && lesson.items().any(|(.., poll)| !poll.is_unanswered());
@@ -46,9 +47,9 @@ impl App {
             Some(saved) if has_answers && *saved != self.answers() => {
                 Some("The latest answers are not saved. Press q again to quit.")
             }
-            Some(_) => has_phones.then_some("The results are saved. Press q again to quit."),
+            Some(_) => is_room_in_use.then_some("The results are saved. Press q again to quit."),
             None if has_answers => Some("Press q again to quit and discard all answers."),
-            None => has_phones.then_some("Press q again to quit and close the room."),
+            None => is_room_in_use.then_some("Press q again to quit and close the room."),
         }
     }
 }

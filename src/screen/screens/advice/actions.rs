@@ -35,6 +35,7 @@ pub(crate) fn act(advising: &mut AdviceState, action: Action) -> Reply {
         Action::Move(Direction::Left | Direction::Up) if !is_asking => advising.go_back(),
         Action::Move(_) if !is_asking => advising.advance(),
         Action::Move(direction @ (Direction::Left | Direction::Right)) => advising.cycle_answer(direction.way()),
+        Action::Value { row, index } if is_asking && row == advising.cursor => advising.choose_answer(index),
         Action::Contract(way) => advising.cycle_contract(way),
         Action::Check if is_asking => advising.show_advice(),
         Action::Check => advising.apply_fix(),

@@ -108,7 +108,7 @@ impl AdviceState {
     }
 
     /// Starts the search if one is due.
-    pub(crate) fn start_search_with(&mut self, spawner: Spawner) {
+    pub(crate) fn start_search_with(&mut self, spawner: &Spawner) {
         if !self.search().is_due() {
             return;
         }
@@ -278,9 +278,20 @@ impl AdviceState {
         let question = self.question();
         let next = |index: usize| wrapping_step(index, question.answers.len(), way);
         let first = given_in(question, &self.answered).map_or(0, next);
+        let order: Vec<usize> =
+            std::iter::successors(Some(first), |index| Some(next(*index))).take(question.answers.len()).collect();
+        self.choose_first_valid(&order);
+    }
+
+    /// Selects an answer to the current question, unless it contradicts the others.
+    pub(crate) fn choose_answer(&mut self, index: usize) {
+        self.choose_first_valid(&[index]);
+    }
+
+    fn choose_first_valid(&mut self, indices: &[usize]) {
+        let question = self.question();
         let mut refused = None;
-        for index in std::iter::successors(Some(first), |index| Some(next(*index))).take(question.answers.len()) {
-            let answer = &question.answers[index];
+        for answer in indices.iter().filter_map(|index| question.answers.get(*index)) {
             let Ok(changed) = answered_spec(&self.answered, &[answer]) else {
                 let say = self.scenario().task.effect().reword(&answer.say);
                 refused.get_or_insert(format!("Skipped \"{say}\", because it contradicts your other answers."));

@@ -10,6 +10,7 @@ use ratatui::text::Line;
 use super::state::{AdviceState, Page};
 use crate::advise::TOO_LONG;
 use crate::explain::wording;
+use crate::runs::task::AnyTask as _;
 use crate::stage::chrome;
 use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, StyleRole};
@@ -30,8 +31,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, advising: &AdviceState, in
     let width = body.width.min(COLUMNS_MAX);
     let body = Rect { x: body.x + (body.width - width) / 2, width, ..body };
     match advising.page() {
-        Page::Questions => questions::draw(frame, body, appearance, advising),
-        Page::Advice => result::draw_advice(frame, body, appearance, advising),
+        Page::Questions => questions::draw(frame, body, input, advising),
+        Page::Advice => result::draw_advice(frame, body, input, advising),
         Page::Recipe => result::draw_recipe(frame, body, appearance, advising),
     }
 }
@@ -39,7 +40,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, advising: &AdviceState, in
 /// Why there is no result to show: the search is still running, or it would take too long.
 fn progress(appearance: Appearance, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let search = advising.search();
-    if search.is_over() {
+    if !search.is_running() && !search.is_due() {
         return lines::wrapped(appearance, StyleRole::Late, &format!("Not checked: {TOO_LONG}."), columns);
     }
     let then = if advising.saves { ", then saving" } else { "" };

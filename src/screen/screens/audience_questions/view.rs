@@ -39,7 +39,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     };
     let pitch = (body.height / extent(chapters.len())).min(3);
     if pitch < 2 {
-        return list::draw(frame, indented(body), appearance, (selected, chapters.len()), row);
+        list::draw(frame, indented(body), appearance, (selected, chapters.len()), row);
+        return;
     }
     // There is room to spread the list out, which makes it easier to read from a distance.
     for (index, area) in indented(body).rows().step_by(pitch.into()).enumerate().take(chapters.len()) {

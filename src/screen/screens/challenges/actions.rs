@@ -1,6 +1,7 @@
 //! Actions in the list of challenges and in an open challenge.
 
 use retryscope_core::internal::challenge::Submission;
+use retryscope_core::internal::spec::RunSpec;
 
 use super::settings::Setting;
 use super::state::Challenges;
@@ -24,7 +25,7 @@ pub(crate) fn act_in_list(challenges: &mut Challenges, action: Action) -> Reply 
 }
 
 /// Applies an action to the open challenge. `edit` holds the run of a fix, or that of the field editor.
-pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: Spawner) -> Reply {
+pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: &Spawner) -> Reply {
     match action {
         Action::Tab(StepDirection::Forward) => switch_view(challenges, edit),
         Action::Hint => {
@@ -113,17 +114,28 @@ fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
 }
 
 fn act_in_fix_it(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> Reply {
-    if let Action::Move(direction @ (Direction::Left | Direction::Right)) = action {
-        return change_setting(challenges, edit, direction.way());
-    }
     let rows = Setting::offered_by(challenges.chosen_spec()).len();
-    if action.move_selection(&mut challenges.fix_it_row, rows) { Reply::Handled } else { editor::act(edit, action) }
+    if let Action::Value { row, .. } | Action::NextValue(row) = action {
+        challenges.fix_it_row = row.min(rows - 1);
+    }
+
+    let setting = challenges.fix_it_setting();
+    let challenge = challenges.chosen_spec();
+    let changed = match action {
+        Action::Move(direction @ (Direction::Left | Direction::Right)) => {
+            setting.step(challenge, edit.spec(), direction.way())
+        }
+        Action::Value { index, .. } => setting.choose(challenge, edit.spec(), index),
+        Action::NextValue(_) => setting.cycle(challenge, edit.spec()),
+        _ => {
+            let has_moved = action.move_selection(&mut challenges.fix_it_row, rows);
+            return if has_moved { Reply::Handled } else { editor::act(edit, action) };
+        }
+    };
+    changed.map_or(Reply::Handled, |changed| change_setting(edit, changed))
 }
 
-fn change_setting(challenges: &Challenges, edit: &mut Edit, way: StepDirection) -> Reply {
-    let Some(changed) = challenges.fix_it_setting().step(challenges.chosen_spec(), edit.spec(), way) else {
-        return Reply::Handled;
-    };
+fn change_setting(edit: &mut Edit, changed: RunSpec) -> Reply {
     let Err(errors) = changed.check() else {
         edit.replace_spec(changed);
         return Reply::Edited;
@@ -136,11 +148,8 @@ fn change_setting(challenges: &Challenges, edit: &mut Edit, way: StepDirection) 
     Reply::Handled
 }
 
-/// Starts grading a fix, or the claim that nothing breaks the strategy.
-fn submit(challenges: &mut Challenges, edit: &Edit, spawner: Spawner) -> Reply {
-    let challenge = challenges.chosen_spec().clone();
-    let run = if challenges.game().is_some() { challenge.start() } else { edit.spec().clone() };
-    challenges.clear_feedback();
-    challenges.grading.submit(&challenge, run, spawner);
+fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner) -> Reply {
+    let run = if challenges.game().is_some() { challenges.chosen_spec().start() } else { edit.spec().clone() };
+    challenges.submit(run, spawner);
     Reply::Handled
 }

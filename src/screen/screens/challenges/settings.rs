@@ -90,11 +90,25 @@ impl Setting {
 
     /// The run with the neighbouring value of this setting, which may be invalid. `None` at the end of the list.
     pub(crate) fn step(self, challenge: &ChallengeSpec, run: &RunSpec, way: StepDirection) -> Option<RunSpec> {
-        let values = self.values(challenge, run);
-        let index = values.iter().position(|value| *value == self.value_in(challenge, run))?;
-        let next = if way == StepDirection::Forward { index + 1 } else { index.checked_sub(1)? };
-        let value = *values.get(next)?;
+        let index = self.index_in(challenge, run)?;
+        self.choose(challenge, run, if way == StepDirection::Forward { index + 1 } else { index.checked_sub(1)? })
+    }
 
+    /// The run with the next valid value of this setting. After the last one comes the first.
+    pub(crate) fn cycle(self, challenge: &ChallengeSpec, run: &RunSpec) -> Option<RunSpec> {
+        let index = self.index_in(challenge, run)?;
+        let others = (index + 1..self.values(challenge, run).len()).chain(0..index);
+        others.filter_map(|other| self.choose(challenge, run, other)).find(|changed| changed.check().is_ok())
+    }
+
+    fn index_in(self, challenge: &ChallengeSpec, run: &RunSpec) -> Option<usize> {
+        let current = self.value_in(challenge, run);
+        self.values(challenge, run).iter().position(|value| *value == current)
+    }
+
+    /// The run with the value that has this index, which may be invalid.
+    pub(crate) fn choose(self, challenge: &ChallengeSpec, run: &RunSpec, index: usize) -> Option<RunSpec> {
+        let value = *self.values(challenge, run).get(index)?;
         Some(run.with(|parts| {
             if self == Self::Key {
                 // A file may state how the arguments change together with its key, so the choice starts from there.

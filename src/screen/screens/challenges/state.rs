@@ -1,11 +1,14 @@
 //! The list of challenges, the player's progress, and the open challenge.
 
 pub(crate) mod grading;
+mod results;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use grading::Grading;
+use grading::{Grades, Grading};
 use retryscope_core::internal::challenge::{ChallengeSpec, Game, HEADINGS, Trick};
+use retryscope_core::internal::spec::RunSpec;
 
 use super::settings::Setting;
 use crate::challenge::{Challenge, Grade, Kind};
@@ -45,10 +48,19 @@ pub struct Challenges {
     /// The game of the open challenge, and of each that was left unsolved, by its index.
     games: BTreeMap<usize, GameState>,
     pub(crate) grading: Grading,
+    grades: Arc<Grades>,
     /// The number of the hint that a move has removed from the screen. The next one follows it.
     hints_seen: usize,
     /// The edits to each challenge that was left unsolved, by its index.
     drafts: BTreeMap<usize, Edit>,
+}
+
+/// The challenges of a list, without any player's work on them. Lists that are made from it share their grades.
+#[derive(Clone, Debug)]
+pub(crate) struct Catalogue {
+    all: Vec<ChallengeSpec>,
+    is_own: bool,
+    grades: Arc<Grades>,
 }
 
 impl Default for Challenges {
@@ -81,6 +93,15 @@ impl Challenges {
     pub(crate) fn of_specs(own: Vec<ChallengeSpec>, progress: Progress) -> Self {
         let is_own = !own.is_empty();
         let all = if is_own { own } else { ChallengeSpec::built_in(&Task::default()) };
+        Self::of_catalogue(Catalogue { all, is_own, grades: Arc::default() }, progress)
+    }
+
+    pub(crate) fn catalogue(&self) -> Catalogue {
+        Catalogue { all: self.all.clone(), is_own: self.is_own, grades: Arc::clone(&self.grades) }
+    }
+
+    pub(crate) fn of_catalogue(catalogue: Catalogue, progress: Progress) -> Self {
+        let Catalogue { all, is_own, grades } = catalogue;
         let mut challenges = Self {
             progress_keys: all.iter().map(|spec| progress_key(spec.challenge(), is_own)).collect(),
             all,
@@ -93,6 +114,7 @@ impl Challenges {
             shows_all_fields: false,
             games: BTreeMap::new(),
             grading: Grading::default(),
+            grades,
             hints_seen: 0,
             drafts: BTreeMap::new(),
         };
@@ -173,11 +195,11 @@ impl Challenges {
     }
 
     /// Opens the selected challenge, with any unfinished game.
-    pub(crate) fn start(&mut self, spawner: Spawner) {
+    pub(crate) fn start(&mut self, spawner: &Spawner) {
         self.open = Some(OpenChallenge::default());
         self.fix_it_row = 0;
         self.hints_seen = 0;
-        self.grading = Grading::of(self.chosen_spec(), spawner);
+        self.grading = Grading::of(self.chosen_spec(), &self.grades, spawner);
         if self.chosen().kind != Kind::Mend
             && !self.games.contains_key(&self.choice)
             && let Ok(first) = Game::new(self.chosen_spec())
@@ -222,6 +244,13 @@ impl Challenges {
     pub(crate) fn grade_game(&mut self) -> bool {
         self.clear_feedback();
         self.record_grade(self.grade_of_game())
+    }
+
+    /// Starts grading a fix, or the claim that nothing breaks the strategy.
+    pub(super) fn submit(&mut self, run: RunSpec, spawner: &Spawner) {
+        self.clear_feedback();
+        let challenge = self.chosen_spec().clone();
+        self.grading.submit(&challenge, run, &self.grades, spawner);
     }
 
     /// Removes the hint and the grade, and stops any grading.

@@ -8,6 +8,7 @@
 //!     2 Break the lookup        This agent retries after …
 //! ```
 
+pub(crate) mod board;
 mod fix_it;
 pub(crate) mod open;
 mod result;
@@ -22,9 +23,11 @@ use retryscope_core::internal::spec::HasSpec as _;
 
 use super::state::{Challenges, OpenChallenge};
 use crate::challenge::{Challenge, Kind, facts};
+use crate::keys::Action;
 use crate::model::Text;
 use crate::model::number::{counted, thousands};
 use crate::model::text::width;
+use crate::stage::annotations::Topic;
 use crate::stage::input::ViewInput;
 use crate::stage::{chrome, preview};
 use crate::theme::{Appearance, Glyph, StyleRole};
@@ -53,7 +56,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
     let headline = lines::best_fit(appearance, &headlines, columns_in(body) - 2);
     let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
     let [left, right] = chrome::list_and_description(frame, body, appearance);
-    draw_list(frame, left, appearance, challenges);
+    draw_list(frame, left, input, challenges);
+    input.announce(Topic::Goal, &format!("{headline} {done} of {} solved.", all.len()));
+    input.announce(Topic::Prompt, &format!("{}. {}", title(challenges), challenges.chosen().ask));
     if is_ending && all.get(challenges.choice).is_some_and(|(_, mark)| *mark == Some(true)) {
         lines::paragraph(frame, right, &ending(appearance, columns_in(right)));
         return;
@@ -81,7 +86,8 @@ enum Row<'a> {
     Challenge { index: usize, challenge: &'a Challenge, done: Option<bool> },
 }
 
-fn draw_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challenges: &Challenges) {
+fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenges: &Challenges) {
+    let appearance = input.appearance;
     let mut rows = Vec::new();
     for (index, (challenge, done)) in challenges.each().enumerate() {
         rows.extend(challenges.heading_above(index).map(Row::Heading));
@@ -92,23 +98,29 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challeng
     let name_columns = challenges.each().map(|(challenge, _)| width(&challenge.name)).max().unwrap_or(0);
 
     let is_heading = |n: usize| matches!(rows[n], Row::Heading(_));
-    list::draw_with_headings(frame, area, appearance, (Some(selected), rows.len()), is_heading, |n, room| {
-        let words = LineBuilder::new(appearance);
-        let (index, challenge, done) = match rows[n] {
-            Row::Heading(heading) => return words.text(StyleRole::Title, heading),
-            Row::Challenge { index, challenge, done } => (index, challenge, done),
-        };
-        let words = match done {
-            Some(true) => words.glyph(StyleRole::Good, Glyph::Done),
-            Some(false) => words.glyph(StyleRole::Good, Glyph::Fresh),
-            None => words.text(StyleRole::Text, " "),
-        };
-        let words = words.text(StyleRole::Key, format!("{:>3} ", index + 1));
-        let has_kinds = words.width() + name_columns + 1 + KIND_COLUMNS <= room;
-        let words = words.cut(StyleRole::Text, &challenge.name, room);
-        let kind = challenge.kind.word();
-        if has_kinds { words.pad_to(room - kind.len()).text(StyleRole::Dim, kind) } else { words }
-    });
+    let drawn =
+        list::draw_with_headings(frame, area, appearance, (Some(selected), rows.len()), is_heading, |n, room| {
+            let words = LineBuilder::new(appearance);
+            let (index, challenge, done) = match rows[n] {
+                Row::Heading(heading) => return words.text(StyleRole::Title, heading),
+                Row::Challenge { index, challenge, done } => (index, challenge, done),
+            };
+            let words = match done {
+                Some(true) => words.glyph(StyleRole::Good, Glyph::Done),
+                Some(false) => words.glyph(StyleRole::Good, Glyph::Fresh),
+                None => words.text(StyleRole::Text, " "),
+            };
+            let words = words.text(StyleRole::Key, format!("{:>3} ", index + 1));
+            let has_kinds = words.width() + name_columns + 1 + KIND_COLUMNS <= room;
+            let words = words.cut(StyleRole::Text, &challenge.name, room);
+            let kind = challenge.kind.word();
+            if has_kinds { words.pad_to(room - kind.len()).text(StyleRole::Dim, kind) } else { words }
+        });
+    for (row, n) in drawn {
+        if let Row::Challenge { index, .. } = rows[n] {
+            input.add_target(row, if n == selected { Action::Open } else { Action::Nth(index) });
+        }
+    }
 }
 
 /// The task and its rules, with blank lines if there is room.

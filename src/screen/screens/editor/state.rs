@@ -183,6 +183,13 @@ impl Edit {
         self.go_to(Some(self.now + 1))
     }
 
+    /// Forgets the oldest changes, so that at most `steps` can be undone.
+    pub(crate) fn limit_undo(&mut self, steps: usize) {
+        let forgotten = self.now.saturating_sub(steps);
+        self.history.drain(..forgotten);
+        self.now -= forgotten;
+    }
+
     fn go_to(&mut self, index: Option<usize>) -> bool {
         let Some(index) = index.filter(|index| *index < self.history.len()) else {
             self.refused = Some("Nothing more to undo or redo.".to_owned());

@@ -35,7 +35,7 @@ pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
 pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str> {
     let is_idle = state.game().stop() == Stop::Idle;
     Some(match action {
-        Action::Open if state.phase() != Phase::Playing => "This game is over. Each button shows its key.",
+        Action::Open if state.phase() != Phase::Playing => "This game is over. Choose one of the buttons.",
         Action::Open | Action::Event(_) if is_idle => "Nothing else happens until you release a message.",
         Action::Undo | Action::Remove | Action::Start if !state.can_undo() => "You have not made a move yet.",
         Action::Redo if !state.can_redo() => "There is no move to redo.",

@@ -78,6 +78,13 @@ impl GameState {
         self.redo();
     }
 
+    /// Forgets the oldest positions except the first, so that at most `steps` can be undone.
+    pub(crate) fn limit_undo(&mut self, steps: usize) {
+        let forgotten = self.current.saturating_sub(steps);
+        self.positions.drain(1..=forgotten);
+        self.current -= forgotten;
+    }
+
     pub(super) fn undo(&mut self) {
         self.go_to(self.current.saturating_sub(1));
     }

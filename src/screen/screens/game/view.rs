@@ -25,6 +25,7 @@ use retryscope_core::internal::challenge::{Game, Move, Stop};
 use super::state::{GameState, Phase};
 use super::words;
 use crate::challenge::{Grade, Kind, facts};
+use crate::stage::annotations::Topic;
 use crate::stage::input::{Click, ViewInput};
 use crate::stage::scene::Scene;
 use crate::stage::{chrome, preview};
@@ -59,7 +60,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let body = content(chrome::page(frame, area, input.view, &input.title, &score(input, area)));
     let gap = usize::from(body.height >= ROOMY_FROM);
 
-    let buttons = ButtonRows::at_bottom_of(body, input.state, appearance);
+    input
+        .view
+        .announce(Topic::Goal, &format!("{}. Goal: {}", input.title, input.state.game().challenge().challenge().ask));
+    let buttons = ButtonRows::at_bottom_of(body, input.state, input.view);
     buttons.draw(frame, appearance);
     let rest = Rect { height: buttons.top().saturating_sub(body.y + extent(gap)), ..body };
     if input.state.is_solved() {
@@ -69,6 +73,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
 
     let rest = briefing::draw(frame, lower(rest, gap), input, gap);
     let prompt = prompt(input, columns_in(body));
+    let is_result = input.notice.is_none() && (input.grade.is_some() || input.state.phase() == Phase::Lost);
+    input.view.announce_lines(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
     let stage = Rect { height: rest.height.saturating_sub(extent(prompt.len().max(PROMPT_ROWS) + gap)), ..rest };
     draw_stage(frame, stage, input);
     paragraph(frame, lower(rest, usize::from(rest.height).saturating_sub(prompt.len())), &prompt);
@@ -76,7 +82,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
 
 pub(crate) fn click_at(area: Rect, view: &ViewInput<'_>, state: &GameState, position: Position) -> Option<Click> {
     let [_, body, _] = chrome::parts(area, view);
-    ButtonRows::at_bottom_of(content(body), state, view.appearance).action_at(position).map(Click::Action)
+    ButtonRows::at_bottom_of(content(body), state, view).action_at(position).map(Click::Action)
 }
 
 fn content(body: Rect) -> Rect {

@@ -1,21 +1,23 @@
 //! Actions in the menu. Its state is the selected row, which counts the screens first and then the lesson's chapters.
 
-use crate::keys::menu::ENTRIES;
+use super::contents::Contents;
 use crate::keys::{Action, Direction};
-use crate::lesson::state::LessonState;
 use crate::screens::reply::{Reply, Target};
 
-pub(crate) fn act(selected: &mut usize, action: Action, lesson: &LessonState) -> Reply {
-    let screens = ENTRIES.len();
+pub(crate) fn act(selected: &mut usize, action: Action, contents: &Contents<'_>) -> Reply {
+    let screens = contents.entries.len();
     match action {
         Action::Move(Direction::Left) => *selected = 0,
-        Action::Move(Direction::Right) => *selected = screens + lesson.beat().chapter,
+        Action::Move(Direction::Right) => {
+            *selected = contents.lesson.map_or(*selected, |lesson| screens + lesson.beat().chapter);
+        }
         Action::Open if *selected >= screens => return Reply::Go(Target::Chapter(*selected - screens)),
-        Action::Open => return Reply::Go(Target::Screen(ENTRIES[*selected].action)),
+        Action::Open => return Reply::Go(Target::Screen(contents.entries[*selected].action)),
         Action::Close | Action::Menu => return Reply::Close,
         Action::Help | Action::Theme | Action::Blank => return Reply::Ignored,
         _ => {
-            if !action.move_selection(selected, screens + lesson.lesson.chapters.len()) {
+            let chapters = contents.lesson.map_or(0, |lesson| lesson.lesson.chapters.len());
+            if !action.move_selection(selected, screens + chapters) {
                 return Reply::Go(Target::Screen(action));
             }
         }

@@ -13,7 +13,8 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use crate::keys::menu::{ENTRIES, Entry};
+use super::contents::Contents;
+use crate::keys::menu::Entry;
 use crate::keys::{self, Action, Tab};
 use crate::lesson::state::LessonState;
 use crate::stage::chrome;
@@ -34,8 +35,7 @@ const SUMMARY_ROWS: u16 = 3;
 
 pub(crate) struct MenuInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
-    /// The lesson whose chapters are listed.
-    pub(crate) lesson: &'a LessonState,
+    pub(crate) contents: Contents<'a>,
     /// Whether the current run can be opened in an entry's screen.
     pub(crate) is_available: &'a dyn Fn(Action) -> bool,
 }
@@ -43,7 +43,7 @@ pub(crate) struct MenuInput<'a> {
 /// A row of the list of screens.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Row {
-    /// An index into [`ENTRIES`].
+    /// An index into the entries.
     Entry(usize),
     Blank,
     /// Names the key that shows the chapters.
@@ -53,21 +53,33 @@ enum Row {
 /// `selected` counts the screens first, and then the chapters.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &MenuInput<'_>) {
     let body = chrome::page(frame, area, input.view, "Menu", "");
-    let chapter = selected.checked_sub(ENTRIES.len());
+    let screens = input.contents.entries.len();
+    let Some(lesson) = input.contents.lesson else {
+        let body = chrome::headline(frame, body, input.view.appearance, "Play, or explore the runs.", screens);
+        return draw_screens(frame, body, input, selected, &[]);
+    };
+
+    let chapter = selected.checked_sub(screens);
     let shows_both = body.width >= SCREEN_COLUMNS + CHAPTER_COLUMNS;
     let headline = if chapter.is_some() {
         "Jump to a chapter of the lesson."
     } else {
         "Follow the lesson, or explore on your own."
     };
-    let needed = ENTRIES.len() + 1;
-    let body = chrome::headline(frame, body, input.view.appearance, headline, needed);
+    let appearance = input.view.appearance;
+    let body = chrome::headline(frame, body, appearance, headline, screens + 1);
     if shows_both {
         let [screens, chapters] = split(body, SCREEN_COLUMNS);
         draw_screens(frame, screens, input, selected, &[]);
-        draw_chapters(frame, Rect { width: chapters.width.min(SCREEN_COLUMNS), ..chapters }, input, chapter);
+        draw_chapters(
+            frame,
+            Rect { width: chapters.width.min(SCREEN_COLUMNS), ..chapters },
+            appearance,
+            lesson,
+            chapter,
+        );
     } else if chapter.is_some() {
-        draw_chapters(frame, body, input, chapter);
+        draw_chapters(frame, body, appearance, lesson, chapter);
     } else {
         draw_screens(frame, body, input, selected, &[Row::Blank, Row::Chapters]);
     }
@@ -76,9 +88,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &M
 /// Draws the groups, followed by the `last` rows.
 fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, selected: usize, last: &[Row]) {
     let appearance = input.view.appearance;
-    let starts_group = |index: usize| index == 0 || ENTRIES[index - 1].group != ENTRIES[index].group;
+    let entries = &input.contents.entries;
+    let starts_group = |index: usize| index == 0 || entries[index - 1].group != entries[index].group;
     let mut rows = Vec::new();
-    for index in 0..ENTRIES.len() {
+    for index in 0..entries.len() {
         rows.extend((index > 0 && starts_group(index)).then_some(Row::Blank));
         rows.push(Row::Entry(index));
     }
@@ -95,8 +108,9 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
             Row::Blank => continue,
             Row::Chapters => ("Chapters", chapters_row(appearance)),
             Row::Entry(index) => {
-                let group = if starts_group(index) { ENTRIES[index].group } else { "" };
-                (group, entry_row(input, &ENTRIES[index], index == selected, columns))
+                input.view.add_target(row_area, entries[index].action);
+                let group = if starts_group(index) { entries[index].group } else { "" };
+                (group, entry_row(input, entries[index], index == selected, columns))
             }
         };
         write(frame, indented(margin), &LineBuilder::new(appearance).text(StyleRole::Dim, group).line());
@@ -128,9 +142,13 @@ fn chapters_row(appearance: Appearance) -> LineBuilder {
         .text(StyleRole::Text, "Jump to a part of the lesson")
 }
 
-fn draw_chapters(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, selected: Option<usize>) {
-    let appearance = input.view.appearance;
-    let lesson = input.lesson;
+fn draw_chapters(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    appearance: Appearance,
+    lesson: &LessonState,
+    selected: Option<usize>,
+) {
     let chapters = &lesson.lesson.chapters;
     let height = extent(chapters.len()).min(area.height.saturating_sub(SUMMARY_ROWS));
     let list_area = Rect { height, width: area.width.min(CHAPTER_COLUMNS + 2), ..area };

@@ -31,6 +31,7 @@ use crate::lesson::state::PageKind;
 use crate::lesson::{chat, page, slide, versus};
 use crate::model::text::width;
 use crate::runs::live_feed::Live;
+use crate::stage::annotations::Topic;
 use crate::stage::input::{Click, Medium, ViewInput};
 use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
@@ -141,6 +142,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &RunInput<'_>) {
     let Composition { layout, selectors, text_area, text, code, notes } = compose(area, input, &scene);
     selectors::draw(frame, selectors, input.view);
     write_all(frame, text_area, text.lines());
+    input.view.announce_lines(Topic::Prompt, text.lines());
     if let Some(code) = &code {
         code::draw(frame, layout.code, scene.appearance, code);
     }
@@ -157,6 +159,7 @@ fn draw_frame(frame: &mut Frame<'_>, area: Rect, input: &RunInput<'_>) {
     /// The rule and the spaces around a title.
     const TITLE_MARGINS: usize = 5;
     let title = title(input, area.width);
+    input.view.announce(Topic::Goal, &title);
     let room = usize::from(area.width).saturating_sub(width(&title) + TITLE_MARGINS);
     let has_trail = input.view.medium == Medium::Terminal && !input.page.is_kiosk;
     let Some(trail) = input.state.trail.line(input.page, room).filter(|_| has_trail) else {

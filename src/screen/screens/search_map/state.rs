@@ -46,7 +46,7 @@ impl Evidence {
         spec: &RunSpec,
         mapped: &mut Option<RunSpec>,
         appearance: Appearance,
-        spawner: Spawner,
+        spawner: &Spawner,
     ) {
         if self.tab != Tab::Map {
             // The field is public, and can name a removed tab.

@@ -24,6 +24,7 @@ use table::Table;
 use crate::explain::wording;
 use crate::lesson::input::PageInput;
 use crate::lesson::page;
+use crate::stage::annotations::Topic;
 use crate::stage::input::{Click, TypeSize};
 use crate::stage::{chrome, titles};
 use crate::widgets::geometry;
@@ -104,6 +105,7 @@ fn compose(screen: Rect, input: &PageInput<'_>) -> Composition {
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>) {
     let Composition { above, table, below } = compose(area, input);
     let grid = input.view.grid;
+    input.view.announce_lines(Topic::Goal, above.text.lines());
     for Placed { area, text } in [above, below] {
         write_all(frame, indented(area), text.lines());
     }

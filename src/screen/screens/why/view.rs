@@ -17,6 +17,7 @@ use retryscope_core::internal::recipe;
 
 use super::state::Why;
 use crate::explain::causes::Explanation;
+use crate::stage::annotations::Topic;
 use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
 use crate::stage::{chrome, circumstances, preview, titles};
@@ -52,6 +53,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     let circumstances = circumstances::line(input, "In this run,", columns_in(body));
     let mut text = text(&scene, why, &explanation, circumstances, columns_in(body));
     text.fit(body.height.saturating_sub(PICTURE_ROWS));
+    input.announce_lines(Topic::Result, text.lines());
     paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
     let picture = lower(body, text.rows().into());
     if picture.height >= PICTURE_ROWS_MIN {

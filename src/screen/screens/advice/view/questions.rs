@@ -16,8 +16,11 @@ use ratatui::text::Line;
 use retryscope_core::internal::advise::{RETENTION, answer_text_in, faultless, given_in};
 
 use crate::advise::Question;
+use crate::keys::Action;
 use crate::model::text::width;
 use crate::screens::advice::state::AdviceState;
+use crate::stage::annotations::Topic;
+use crate::stage::input::ViewInput;
 use crate::stage::{chrome, preview};
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{self, LineBuilder, columns_in, extent, lower, paragraph};
@@ -28,13 +31,14 @@ const LIST_ROWS_MIN: usize = 3;
 /// The rows that a verdict usually takes.
 const VERDICT_ROWS: usize = 4;
 
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
+    let appearance = input.appearance;
     let columns = columns_in(area);
     let scenario = advising.scenario();
     let questions = &advising.questions;
-    let choices_of = |question| choices(appearance, question, advising, columns);
+    let choices_of = |question| lines::flow(appearance, choices(appearance, question, advising, columns), columns);
     let current = choices_of(advising.question());
-    let verdict = verdict(appearance, advising, columns);
+    let verdict = verdict(input, advising, columns);
     // The tallest set of choices keeps the list in place from one question to the next.
     let tallest = questions.iter().map(|question| choices_of(question).len()).max().unwrap_or(0);
     let needed = tallest + questions.len() + VERDICT_ROWS + 2;
@@ -42,15 +46,25 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ad
     let rest = chrome::headline(frame, area, appearance, &ask, needed);
     let fits = tallest + LIST_ROWS_MIN + verdict.len() + 2 <= rest.height.into();
     paragraph(frame, rest, &current);
+    if input.is_seat() {
+        add_answer_targets(rest, input, advising);
+        input.announce(Topic::Goal, &ask);
+        input.announce(
+            Topic::Prompt,
+            &format!("Your answer: {}.", answer_text_in(advising.question(), advising.spec())),
+        );
+        input.announce_lines(Topic::Result, &verdict);
+    }
     let rest = lower(rest, if fits { tallest } else { current.len() } + 1);
 
     let list_rows = usize::from(rest.height).saturating_sub(verdict.len() + 1).clamp(LIST_ROWS_MIN, questions.len());
     let list_area = Rect { height: extent(list_rows).min(rest.height), ..rest };
     let label_width = questions.iter().map(|question| width(&question.label)).max().unwrap_or(0);
-    list::draw(frame, list_area, appearance, (advising.cursor, questions.len()), |n, room| {
+    let rows = list::draw(frame, list_area, appearance, (advising.cursor, questions.len()), |n, room| {
         let label = LineBuilder::new(appearance).text(StyleRole::Dim, questions[n].label.to_string());
         label.pad_to(label_width + 2).cut(StyleRole::Text, &answer_text_in(&questions[n], advising.spec()), room)
     });
+    rows.into_iter().for_each(|(row, index)| input.add_target(row, Action::Nth(index)));
     let rest = lower(rest, list_rows);
     let rest = lower(rest, usize::from(verdict.len() < rest.height.into()));
     if advising.knows_client() {
@@ -62,7 +76,19 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ad
     }
 }
 
-fn choices(appearance: Appearance, question: &Question, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
+/// `area` starts with the choices of the current question.
+fn add_answer_targets(area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
+    let question = advising.question();
+    let columns = columns_in(area);
+    let places = lines::flow_places(&choices(input.appearance, question, advising, columns), columns);
+    let start = lines::indented(area);
+    for (place, index) in places.into_iter().zip(0..question.answers.len()) {
+        let place = Rect { x: start.x + place.x, y: start.y + place.y, ..place }.intersection(area);
+        input.add_target(place, Action::Value { row: advising.cursor, index });
+    }
+}
+
+fn choices(appearance: Appearance, question: &Question, advising: &AdviceState, columns: usize) -> Vec<LineBuilder> {
     let current = answer_text_in(question, advising.spec());
     let choice = |text: &str, is_chosen| {
         let (role, mark) = if is_chosen { (StyleRole::Key, "(x)") } else { (StyleRole::Text, "( )") };
@@ -79,11 +105,12 @@ fn choices(appearance: Appearance, question: &Question, advising: &AdviceState, 
             (None, Some(_)) => choice("another time: press Tab", false),
         });
     }
-    lines::flow(appearance, choices, columns)
+    choices
 }
 
 /// The verdict with its example or its limits, unless there is something more urgent to say.
-fn verdict(appearance: Appearance, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
+fn verdict(input: &ViewInput<'_>, advising: &AdviceState, columns: usize) -> Vec<Line<'static>> {
+    let appearance = input.appearance;
     let wrapped = |role, text: &str| lines::wrapped(appearance, role, text, columns);
     if let Some(problem) = &advising.refused {
         return wrapped(StyleRole::Late, problem);
@@ -105,7 +132,8 @@ fn verdict(appearance: Appearance, advising: &AdviceState, columns: usize) -> Ve
     let lines = [first, StyleRole::Text].into_iter().zip(advising.about_answers(&assessment.advice).verdict_lines());
     let mut text: Vec<_> = lines.flat_map(|(role, line)| wrapped(role, &line)).collect();
     if advising.is_preview() {
-        text.extend(wrapped(StyleRole::Text, "These answers include the fix. Ctrl-S saves its steps."));
+        let saving = if input.is_seat() { "" } else { " Ctrl-S saves its steps." };
+        text.extend(wrapped(StyleRole::Text, &format!("These answers include the fix.{saving}")));
     }
     text
 }

@@ -20,7 +20,9 @@ use retryscope_core::lesson::Code;
 
 use crate::explain::code::CodeView;
 use crate::screens::advice::state::AdviceState;
+use crate::stage::annotations::Topic;
 use crate::stage::chrome;
+use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::code;
 use crate::widgets::lines::{self, LineBuilder, columns_in, extent, lower, paragraph};
@@ -29,7 +31,8 @@ use crate::widgets::text_block::prose;
 
 const RECIPE_HEADLINE: &str = "Pin the key. If the outcome stays unknown, ask a person.";
 
-pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {
+pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
+    let appearance = input.appearance;
     let columns = columns_in(area);
     let Some(advice) = advising.completed_advice().map(|results| advising.about_answers(results)) else {
         paragraph(frame, lower(area, 1), &super::progress(appearance, advising, columns));
@@ -37,7 +40,10 @@ pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
     };
     let (headline, sentences) = sentences(&advice);
     let paragraphs: Vec<_> = sentences.iter().map(|sentence| styled(appearance, sentence, columns)).collect();
-    let next = prose(appearance, StyleRole::Text, "Enter shows the recipe. Ctrl-S saves the whole checklist.", columns);
+    input.announce(Topic::Goal, &headline);
+    input.announce_lines(Topic::Result, paragraphs.iter().flatten());
+    let saving = if input.is_seat() { "" } else { " Ctrl-S saves the whole checklist." };
+    let next = prose(appearance, StyleRole::Text, &format!("Enter shows the recipe.{saving}"), columns);
     let (outline, steps) = outline();
     let listing = Listing::new(appearance, &outline, &steps, area.width);
     let text_rows = paragraphs.iter().map(Vec::len).sum::<usize>() + 1;

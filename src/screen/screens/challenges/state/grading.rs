@@ -5,8 +5,16 @@ use std::sync::Arc;
 use retryscope_core::internal::challenge::{ChallengeSpec, Monitor, Submission};
 use retryscope_core::internal::spec::RunSpec;
 
+use super::results::{Results, Slot};
 use crate::challenge::Kind;
 use crate::runs::task::{AnyTask as _, Spawner, Task};
+
+/// The results of the searches so far.
+#[derive(Debug, Default)]
+pub(crate) struct Grades {
+    pars: Results<ChallengeSpec, Option<usize>>,
+    submissions: Results<(ChallengeSpec, RunSpec), Submission>,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Grading {
@@ -24,15 +32,18 @@ pub(crate) enum Finished {
 
 impl Grading {
     /// Starts the search for the par, unless the file states it.
-    pub(super) fn of(challenge: &ChallengeSpec, spawner: Spawner) -> Self {
+    pub(super) fn of(challenge: &ChallengeSpec, grades: &Grades, spawner: &Spawner) -> Self {
         let par = challenge.rules().par;
         let needs_search = par.is_none() && challenge.challenge().kind != Kind::Mend;
-        let par_search = needs_search.then(|| Search::start(challenge, spawner, ChallengeSpec::fewest_tricks));
+        let par_search = needs_search.then(|| {
+            Search::start(challenge, grades.pars.slot(challenge.clone()), spawner, ChallengeSpec::fewest_tricks)
+        });
         Self { par, par_search, submission: None }
     }
 
-    pub(crate) fn submit(&mut self, challenge: &ChallengeSpec, run: RunSpec, spawner: Spawner) {
-        self.submission = Some(Search::start(challenge, spawner, move |challenge| challenge.judge_all(&run)));
+    pub(super) fn submit(&mut self, challenge: &ChallengeSpec, run: RunSpec, grades: &Grades, spawner: &Spawner) {
+        let slot = grades.submissions.slot((challenge.clone(), run.clone()));
+        self.submission = Some(Search::start(challenge, slot, spawner, move |challenge| challenge.judge_all(&run)));
     }
 
     pub(crate) fn cancel_submission(&mut self) {
@@ -75,16 +86,31 @@ struct Search<T> {
     monitor: Arc<Monitor>,
 }
 
-impl<T: Send + 'static> Search<T> {
+impl<T: Clone + Send + 'static> Search<T> {
+    /// Takes the result from `slot`, or else searches for it and leaves it there.
     fn start(
         challenge: &ChallengeSpec,
-        spawner: Spawner,
+        slot: Slot<T>,
+        spawner: &Spawner,
         search: impl FnOnce(&ChallengeSpec) -> T + Send + 'static,
     ) -> Self {
         let monitor = Arc::new(Monitor::default());
+        if let Some(known) = slot.try_lock().and_then(|known| known.clone()) {
+            return Self { task: Task::done(known), monitor };
+        }
+
         let watched = challenge.watched_by(Arc::clone(&monitor));
+        let own_monitor = Arc::clone(&monitor);
         let mut task = Task::default();
-        task.start_with(spawner, None, move |publisher| _ = publisher.publish(search(&watched), (1, 1)));
+        task.start_with(spawner, None, move |publisher| {
+            let mut known = slot.lock();
+            let result = known.clone().unwrap_or_else(|| search(&watched));
+            // A cancelled search has an incomplete result, which could pass a wrong fix.
+            if !own_monitor.is_cancelled() {
+                *known = Some(result.clone());
+                publisher.publish(result, (1, 1));
+            }
+        });
         Self { task, monitor }
     }
 

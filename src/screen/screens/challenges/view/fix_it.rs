@@ -12,7 +12,6 @@
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
-use ratatui::text::Line;
 use retryscope_core::internal::recipe;
 
 use super::open::ChallengeInput;
@@ -20,15 +19,18 @@ use super::result;
 use crate::challenge::Challenge;
 use crate::explain::code::CodeView;
 use crate::explain::wording;
+use crate::keys::Action;
 use crate::screens::challenges::settings::{Setting, Value};
 use crate::screens::challenges::state::OpenChallenge;
 use crate::screens::challenges::view as challenges;
+use crate::stage::annotations::Topic;
 use crate::stage::scene::Scene;
 use crate::stage::{chrome, titles};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::code;
+use crate::widgets::geometry::split;
 use crate::widgets::lines::{
-    LineBuilder, columns_in, extent, indented, lower, paragraph, styled, wrap, wrap_to_rows, write_all,
+    LineBuilder, columns_in, extent, indented, lower, paragraph, styled, wrap, wrap_to_rows, write,
 };
 
 const VALUE_COLUMN: usize = 18;
@@ -48,6 +50,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     let title = challenges::title(input.challenges);
     let body = chrome::page(frame, area, input.view, &title, &titles::status(input.view, area.width));
     let body = chrome::headline(frame, body, input.view.appearance, &challenge.ask, ROWS_MIN);
+    input.view.announce(Topic::Goal, &format!("{title}. {}", challenge.ask));
     if open.judged.as_ref().is_some_and(|grade| grade.counterexample.is_some()) {
         return draw_counterexample(frame, body, input);
     }
@@ -89,13 +92,14 @@ fn moves(input: &ChallengeInput<'_>) -> String {
 fn draw_counterexample(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
     let appearance = input.view.appearance;
     let verdict = format!("Not solved. {} Try another setting.", result::cause(input));
+    input.view.announce(Topic::Result, &verdict);
     let verdict = wrap_to_rows(appearance, &verdict, columns_in(area), CAUSE_ROWS);
     let rest = paragraph(frame, area, &styled(appearance, StyleRole::Bad, verdict).collect::<Vec<_>>());
     let mut settings = Setting::offered_by(input.challenges.chosen_spec());
     if usize::from(rest.height) < settings.len() + COUNTEREXAMPLE_ROWS {
         settings = vec![input.challenges.fix_it_setting()];
     }
-    write_all(frame, rest, settings.iter().map(|setting| row(input, *setting, usize::from(area.width))));
+    draw_settings(frame, rest, input, &settings);
     result::draw_run(frame, lower(rest, settings.len()), input);
 }
 
@@ -113,7 +117,7 @@ fn draw_form(
     let text = |role, text: &str, rows| styled(appearance, role, wrap_to_rows(appearance, text, columns, rows));
 
     let settings = Setting::offered_by(input.challenges.chosen_spec());
-    write_all(frame, area, settings.iter().map(|setting| row(input, *setting, usize::from(area.width))));
+    draw_settings(frame, area, input, &settings);
     let mut rest = lower(area, settings.len());
     if !is_low {
         let scenario = input.view.trace().scenario();
@@ -124,6 +128,7 @@ fn draw_form(
         rest = lower(rest, 3);
     }
     let (role, status) = status(input, challenge, open);
+    input.view.announce(if open.judged.is_some() { Topic::Result } else { Topic::Prompt }, &status);
     // A result is never cut. On a low screen, a short status leaves its rows to the code.
     let usual_rows = if is_low { 1 } else { 3 + usize::from(area.height >= 26) * 2 };
     let status_rows = wrap(&status, columns).len().max(usual_rows);
@@ -132,8 +137,16 @@ fn draw_form(
     lower(rest, status_rows)
 }
 
-/// A setting with all its values, or with only the current one if they do not fit.
-fn row(input: &ChallengeInput<'_>, setting: Setting, columns: usize) -> Line<'static> {
+fn draw_settings(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, shown: &[Setting]) {
+    let offered = Setting::offered_by(input.challenges.chosen_spec()).into_iter().enumerate();
+    for ((row, setting), area) in offered.filter(|(_, setting)| shown.contains(setting)).zip(area.rows()) {
+        draw_setting(frame, area, input, row, setting);
+    }
+}
+
+/// Draws a setting with all its values, or with only the current one if they do not fit.
+fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, row: usize, setting: Setting) {
+    let columns = usize::from(area.width);
     let appearance = input.view.appearance;
     let is_selected = setting == input.challenges.fix_it_setting();
     let current = setting.value_in(input.challenges.chosen_spec(), input.view.spec());
@@ -146,6 +159,11 @@ fn row(input: &ChallengeInput<'_>, setting: Setting, columns: usize) -> Line<'st
     let mut line =
         LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, setting.name()).pad_to(VALUE_COLUMN);
     for (index, value) in values.iter().enumerate() {
+        let [_, start] = split(area, extent(line.width()));
+        if fits {
+            let [place, _] = split(start, extent(label(*value).len() + 2));
+            input.view.add_target(place, Action::Value { row, index });
+        }
         if *value == current {
             let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Key) };
             let position = if fits { String::new() } else { format!(" {} of {}", index + 1, values.len()) };
@@ -154,7 +172,13 @@ fn row(input: &ChallengeInput<'_>, setting: Setting, columns: usize) -> Line<'st
             line = line.text(StyleRole::Text, format!(" {} ", label(*value)));
         }
     }
-    line.line()
+    if !fits {
+        input.view.add_target(area, Action::NextValue(row));
+    }
+    if is_selected {
+        input.view.announce(Topic::Prompt, &format!("{}: {}.", setting.name(), current.label()));
+    }
+    write(frame, area, &line.line());
 }
 
 fn status(input: &ChallengeInput<'_>, challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, String) {
@@ -169,11 +193,12 @@ fn status(input: &ChallengeInput<'_>, challenge: &Challenge, open: &OpenChalleng
     if grade.score.is_some() {
         let done = input.view.appearance.glyph(Glyph::Done);
         let not_tested = format!("Not tested: {}.", input.challenges.chosen_spec().untested(input.view.spec()));
+        let verdict = if grade.at_par { "Solved!" } else { "Solved, but there is a better fix." };
         // The comparison with the best solution takes the room of the next step.
         let next = if grade.at_par { format!(" For real code, run {}.", recipe::COMMAND) } else { String::new() };
         return (
             StyleRole::Good,
-            format!("{done} Solved! {} {not_tested}{next} Esc leads to the next challenge.", grade.told),
+            format!("{done} {verdict} {} {not_tested}{next} Esc returns to the list.", grade.told),
         );
     }
     (StyleRole::Bad, format!("Not solved. {}", grade.told))

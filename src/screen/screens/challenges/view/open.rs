@@ -12,6 +12,7 @@ use crate::screens::challenges::state::{Challenges, OpenChallenge};
 use crate::screens::editor::state::Edit;
 use crate::screens::editor::view::{self as editor, labels};
 use crate::screens::game::view::{self as game, GameInput};
+use crate::stage::annotations::Topic;
 use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
 use crate::stage::{chrome, preview, titles};
@@ -49,6 +50,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         return fix_it::draw(frame, area, input);
     }
 
+    view.announce(Topic::Goal, &challenge.ask);
     let progress = format!("{}{}", progress(input), titles::clock(view));
     let body = chrome::page(frame, area, view, &title(challenges), &progress);
     let body = chrome::headline(frame, body, view.appearance, &challenge.ask, editor::ROWS_MIN - 1);
@@ -99,6 +101,7 @@ fn draw_panel(
 
     let columns = columns_in(area);
     let (role, task) = grading(input.challenges).unwrap_or_else(|| task(challenge, open));
+    input.view.announce(if open.judged.is_some() { Topic::Result } else { Topic::Prompt }, &task);
     let lines = match given(input.challenges.chosen_spec()) {
         Some(target) => {
             let rows = usize::from(area.height).saturating_sub(wrap(&task, columns).len());

@@ -7,13 +7,14 @@ use retryscope_core::internal::challenge::Game;
 
 use super::GameInput;
 use crate::explain::code::CodeView;
+use crate::model::Text;
 use crate::model::text::width;
 use crate::screens::game::words;
 use crate::stage::chrome;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{LineBuilder, columns_in, extent, flow, lower, paragraph, wrapped, write, write_all};
-use crate::widgets::{code, pane};
+use crate::widgets::lines::{LineBuilder, columns_in, extent, flow, lower, paragraph, wrapped, write_all};
+use crate::widgets::{code, list, pane};
 
 /// The width of the longest deadline. The code gives way to it.
 const SIDE_COLUMNS: u16 = 31;
@@ -21,6 +22,8 @@ const SIDE_COLUMNS: u16 = 31;
 const SIDE_BY_SIDE: u16 = 76;
 /// The rows that must remain for the stage and the prompt.
 const ROWS_BELOW: usize = 10;
+/// The same if the code is above the notes, as on a phone. The stage's labels are short there, so it needs more rows.
+const STACKED_ROWS_BELOW: usize = 14;
 /// The least height of the panel, which holds two notes and three deadlines.
 const PANEL_ROWS: usize = 5;
 /// On a low screen, longer code loses its details, from the top.
@@ -73,14 +76,27 @@ fn draw_side(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game: &G
     paragraph(frame, area, &lines);
 }
 
-/// A small screen has one row for the current line of the code, and one for the next deadlines.
+/// A small screen has at least one row for the current line of the code, and one for the next deadlines. Any spare rows go to
+/// the notes first, and then to the lines around the current one.
 fn draw_compact(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game: &Game, listing: &CodeView) -> Rect {
-    if let Some(current) = listing.lines.iter().position(|line| line.is_current) {
-        write(frame, area, &code_line(appearance, listing, current, area.width));
+    let columns = columns_in(area);
+    let spare = usize::from(area.height).saturating_sub(2 + STACKED_ROWS_BELOW);
+    let notes: Vec<&str> = game.challenge().notes().iter().map(Text::as_str).collect();
+    let mut notes = wrapped(appearance, StyleRole::Text, &notes.join(" "), columns);
+    if notes.len() > spare || game.challenge().notes().is_empty() {
+        notes.clear();
     }
-    let deadlines = flow(appearance, deadlines(appearance, game), columns_in(area));
-    paragraph(frame, lower(area, 1), &deadlines[..deadlines.len().min(1)]);
-    lower(area, 2)
+    let code_rows = (1 + spare - notes.len()).min(listing.lines.len());
+    let rest = paragraph(frame, area, &notes);
+
+    let current = listing.lines.iter().position(|line| line.is_current);
+    if current.is_some() || code_rows > 1 {
+        let shown = list::window(current.unwrap_or(0), listing.lines.len(), extent(code_rows));
+        write_all(frame, rest, shown.map(|index| code_line(appearance, listing, index, area.width)));
+    }
+    let deadlines = flow(appearance, deadlines(appearance, game), columns);
+    paragraph(frame, lower(rest, code_rows), &deadlines[..deadlines.len().min(1)]);
+    lower(rest, code_rows + 1)
 }
 
 fn code_line(appearance: Appearance, listing: &CodeView, index: usize, columns: u16) -> Line<'static> {

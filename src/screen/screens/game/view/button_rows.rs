@@ -7,6 +7,7 @@ use crate::keys::Action;
 use crate::model::text::width;
 use crate::screens::game::buttons::{self, Button};
 use crate::screens::game::state::GameState;
+use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, extent, write};
 
@@ -19,7 +20,13 @@ pub(super) struct ButtonRows {
 }
 
 impl ButtonRows {
-    pub(super) fn at_bottom_of(area: Rect, state: &GameState, appearance: Appearance) -> Self {
+    /// A seat has none in its picture, because its page shows them.
+    pub(super) fn at_bottom_of(area: Rect, state: &GameState, view: &ViewInput<'_>) -> Self {
+        if view.is_seat() {
+            return Self { placed: Vec::new(), top: area.bottom() };
+        }
+
+        let appearance = view.appearance;
         let left = area.x + 1;
         // The chip of a key has a margin of its own.
         let gap = if area.width < ROOMY_FROM { 1 } else { 2 };

@@ -8,6 +8,7 @@ use super::GameInput;
 use crate::model::number::counted;
 use crate::screens::game::state::Phase;
 use crate::screens::game::words;
+use crate::stage::annotations::Topic;
 use crate::stage::chrome;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, beside, columns_in, lower, paragraph};
@@ -20,10 +21,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap
     let appearance = input.view.appearance;
     let moral = input.state.game().challenge().moral().map_or("", |moral| moral.as_str());
     let headline = format!("{} {} {moral}", appearance.glyph(Glyph::Done), verdict(input));
+    input.view.announce(Topic::Result, format!("{} {moral}", verdict(input)).trim_end());
     let rest = chrome::headline(frame, area, appearance, headline.trim_end(), area.height.into());
 
     let mut lines = Vec::new();
     for (heading, role, text) in paragraphs(input) {
+        input.view.announce(Topic::Result, &format!("{heading}: {text}"));
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, heading);
         lines.extend(beside(heading, TEXT_COLUMN, role, &text, columns_in(area)));
     }
@@ -49,6 +52,10 @@ fn paragraphs(input: &GameInput<'_>) -> Vec<(&'static str, StyleRole, String)> {
         paragraphs.push(("Par", StyleRole::Late, grade.told.clone()));
     }
     paragraphs.push(("Cause", StyleRole::Text, words::cause(game.trace())));
-    paragraphs.extend(input.state.fix().map(|fix| ("Fix", StyleRole::Good, words::remedy(game.trace().spec(), fix))));
+    if let Some(fix) = input.state.fix() {
+        paragraphs.push(("Fix", StyleRole::Good, words::remedy(game.trace().spec(), fix)));
+        // These are changes to the service, which the agent does not have to wait for.
+        paragraphs.extend((!fix.later.is_empty()).then(|| ("Later", StyleRole::Text, fix.later.join(" "))));
+    }
     paragraphs
 }

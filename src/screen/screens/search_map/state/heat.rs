@@ -66,7 +66,7 @@ impl HeatMap {
     }
 
     /// Computes a map that fills the screen.
-    pub(crate) fn open_spec(&mut self, spec: &RunSpec, screen: Size, appearance: Appearance, spawner: Spawner) {
+    pub(crate) fn open_spec(&mut self, spec: &RunSpec, screen: Size, appearance: Appearance, spawner: &Spawner) {
         // A circumstance such as a longer timeout would override the axis of that setting.
         let spec = spec.flattened();
         let scenario = spec.plain();

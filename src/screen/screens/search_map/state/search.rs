@@ -91,7 +91,7 @@ impl Search {
     }
 
     /// Starts a search, unless its result is cached.
-    pub(crate) fn open_spec(&mut self, spec: &RunSpec, spawner: Spawner) {
+    pub(crate) fn open_spec(&mut self, spec: &RunSpec, spawner: &Spawner) {
         let about = Some((spec.clone(), self.bounds.clone(), self.forbidden));
         if self.about != about || self.task.is_due() {
             self.about = about;

@@ -15,6 +15,7 @@ use retryscope_core::internal::what_if::delay_in;
 
 use super::{draw_beside_list, report_word};
 use crate::explain::wording;
+use crate::keys::Action;
 use crate::runs::message_faults::{WhatIf, changes_outcome};
 use crate::sim::alternatives::Alternative;
 use crate::stage::comparison;
@@ -91,6 +92,8 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
         forms.extend(delay.map(|delay| format!("takes {}", delay.human())));
         let words = best_fit(appearance, &forms, columns - 2);
         lines.extend(is_spaced.then(Line::default));
+        let rows = Rect { height: 2, ..lower(area, lines.len()) }.intersection(area);
+        input.add_target(rows, if is_selected { Action::Open } else { Action::Nth(index) });
         lines.push(LineBuilder::list_row(appearance, is_selected).styled_text(format!(" {words} "), style).line());
         lines.push(outcome(appearance, input.trace(), &options[index], columns));
     }

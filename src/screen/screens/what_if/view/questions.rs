@@ -14,10 +14,11 @@ use ratatui::text::Line;
 use retryscope_core::internal::what_if::{Obstacle, Question};
 
 use super::{draw_beside_list, report_word};
-use crate::keys;
+use crate::keys::{self, Action};
 use crate::model::Task;
 use crate::model::text::{capital, width};
 use crate::screens::what_if::state::{QuestionList, Variation};
+use crate::stage::annotations::Topic;
 use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
 use crate::stage::{circumstances, comparison};
@@ -82,6 +83,8 @@ fn draw_text(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &Qu
     let appearance = input.appearance;
     let columns = columns_in(area);
     let headline = best_fit(appearance, &headlines(input.trace(), list), columns.saturating_sub(2));
+    input.announce(Topic::Goal, &headline);
+    input.announce(Topic::Result, &list.reason);
     let has_third_row = columns < NARROW || (columns < WIDE && area.height >= PICTURE_ROWS + 7);
     let rows = if has_third_row { NARROW_REASON_ROWS } else { REASON_ROWS };
     let whole_sentences = sentences(&list.reason, |text| wrap(text, columns.saturating_sub(1)).len() <= rows);
@@ -219,6 +222,7 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &Qu
         };
         let outcome = outcome(appearance, &list.answers[index], columns.outcome);
         write(frame, row, &line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).line());
+        input.add_target(row, if is_selected { Action::Open } else { Action::Nth(index) });
     }
     let below = lower(rows, usize::from(pitch) * Question::ALL.len());
     write_all(frame, lower(below, usize::from(usize::from(below.height) > legend.len())), legend);

@@ -1,0 +1,97 @@
+//! Device IDs and rate limits, which every request of a room meets first.
+
+use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
+use std::net::IpAddr;
+use std::time::{Duration, Instant};
+
+/// The most addresses that a rate limiter tracks.
+const ADDRESSES_MAX: usize = 4_096;
+/// Requests per address. A whole audience may poll once a second from behind one NAT.
+pub(super) const REQUEST_RATE: Rate = (4_000, 2_500);
+/// A rate limiter may drop an address after this much idle time.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A device ID: 64 random bits followed by their 64-bit signature.
+pub(super) type Device = u128;
+
+/// The size of a burst, and the tokens per second after it.
+pub(super) type Rate = (u32, u32);
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TokenBucket {
+    tokens: u32,
+    since: Instant,
+}
+
+impl TokenBucket {
+    pub(super) const fn full((burst, _): Rate, now: Instant) -> Self {
+        Self { tokens: burst, since: now }
+    }
+
+    /// Takes a token, and returns whether there was one.
+    pub(super) fn take(&mut self, (burst, per_second): Rate, now: Instant) -> bool {
+        let gained = now.saturating_duration_since(self.since).as_millis() * u128::from(per_second) / 1_000;
+        if gained > 0 {
+            self.tokens = self.tokens.saturating_add(u32::try_from(gained).unwrap_or(u32::MAX)).min(burst);
+            self.since = now;
+        }
+        let allowed = self.tokens > 0;
+        self.spend(1);
+        allowed
+    }
+
+    /// Takes this many tokens, or all that are left.
+    pub(super) const fn spend(&mut self, tokens: u32) {
+        self.tokens = self.tokens.saturating_sub(tokens);
+    }
+}
+
+/// A token bucket for each address.
+#[derive(Debug, Default)]
+pub(super) struct AddressLimiter(HashMap<IpAddr, TokenBucket>);
+
+impl AddressLimiter {
+    pub(super) fn admit(&mut self, from: IpAddr, rate: Rate, now: Instant) -> bool {
+        if self.0.len() >= ADDRESSES_MAX && !self.0.contains_key(&from) {
+            self.0.retain(|_, bucket| now.saturating_duration_since(bucket.since) < IDLE_TIMEOUT);
+            if self.0.len() >= ADDRESSES_MAX {
+                return false;
+            }
+        }
+        self.0.entry(from).or_insert(TokenBucket::full(rate, now)).take(rate, now)
+    }
+}
+
+/// The key that signs device IDs. `RandomState` is seeded by the operating system.
+#[derive(Debug, Default)]
+pub(super) struct Signer(RandomState);
+
+impl Signer {
+    /// Creates an unguessable device ID.
+    pub(super) fn new_device(&self) -> Device {
+        let random = u128::from(RandomState::new().hash_one("a device"));
+        random << 64 | u128::from(self.0.hash_one(random))
+    }
+
+    pub(super) fn is_authentic(&self, device: Device) -> bool {
+        device & u128::from(u64::MAX) == u128::from(self.0.hash_one(device >> 64))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn requests_are_rate_limited_per_address() {
+        let mut limiter = AddressLimiter::default();
+        let often = IpAddr::from([192, 0, 2, 1]);
+        let other = IpAddr::from([192, 0, 2, 2]);
+        let begun = Instant::now();
+        let asked = (0..2 * REQUEST_RATE.0).filter(|_| limiter.admit(often, REQUEST_RATE, begun)).count();
+        assert_eq!(asked, REQUEST_RATE.0 as usize);
+        assert!(limiter.admit(other, REQUEST_RATE, begun));
+        assert!(limiter.admit(often, REQUEST_RATE, begun + Duration::from_secs(1)));
+    }
+}

@@ -1,0 +1,135 @@
+//! The body of `POST /seat`, and its response.
+//!
+//! A seat counts the turns whose inputs it has applied. A turn states the count that its page knows, and its inputs apply only
+//! if that is still the seat's count. For example, a page at count 4 sends "lose", and the response is lost. It sends the turn
+//! again, finds the seat at count 5, and only gets the frame.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use hyper::StatusCode;
+use ratatui::layout::Rect;
+use retryscope_screen::internal::{Announcement, SeatButton, SeatFrame, SeatInput};
+use serde::{Deserialize, Serialize};
+
+use crate::export::live::{Drawing, Stream};
+use crate::room::server::Rejection;
+use crate::tui::picture::Picture;
+use crate::tui::view::SIZE_MIN;
+
+pub(super) const TURN_BYTES_MAX: usize = 512;
+const INPUTS_MAX: usize = 8;
+const COLUMNS: RangeInclusive<u16> = SIZE_MIN.0..=132;
+const ROWS: RangeInclusive<u16> = SIZE_MIN.1..=48;
+
+pub(super) const INVALID: Rejection =
+    (StatusCode::BAD_REQUEST, "A turn is a JSON object with count, frame, size, isLight and inputs.");
+const TOO_MANY_INPUTS: Rejection = (StatusCode::BAD_REQUEST, "A turn can have at most 8 inputs.");
+const WRONG_SIZE: Rejection = (StatusCode::BAD_REQUEST, "A frame has 44 to 132 columns, and 16 to 48 rows.");
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Turn {
+    /// `None` if the page has just been loaded.
+    pub(super) count: Option<u64>,
+    /// The number of the frame that the page shows.
+    pub(super) frame: Option<u64>,
+    /// Columns and rows.
+    pub(super) size: (u16, u16),
+    /// The browser's colour scheme, with which a new seat starts.
+    #[serde(default)]
+    pub(super) is_light: bool,
+    #[serde(default)]
+    pub(super) inputs: Vec<SeatInput>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// Takes a seat, or returns to the device's own.
+    Open,
+    Play,
+    /// Asks for the next frame of an animation, or whether the host is still there.
+    Watch,
+}
+
+impl Turn {
+    pub(super) fn parse(body: &[u8]) -> Result<Self, Rejection> {
+        let turn: Self = serde_json::from_slice(body).map_err(|_| INVALID)?;
+        if turn.inputs.len() > INPUTS_MAX {
+            return Err(TOO_MANY_INPUTS);
+        }
+        if !COLUMNS.contains(&turn.size.0) || !ROWS.contains(&turn.size.1) {
+            return Err(WRONG_SIZE);
+        }
+        Ok(turn)
+    }
+
+    pub(super) const fn purpose(&self) -> Purpose {
+        match (self.count, self.inputs.is_empty()) {
+            (None, _) => Purpose::Open,
+            (Some(_), false) => Purpose::Play,
+            (Some(_), true) => Purpose::Watch,
+        }
+    }
+}
+
+#[derive(Serialize)]
+pub(super) struct Reply {
+    pub(super) count: u64,
+    pub(super) frame: u64,
+    /// The milliseconds until the picture changes by itself.
+    #[serde(serialize_with = "milliseconds")]
+    pub(super) wake: Option<Duration>,
+    /// `None` if the page already shows the frame.
+    pub(super) screen: Option<Screen>,
+}
+
+#[derive(Serialize)]
+pub(super) struct Screen {
+    picture: Drawing,
+    targets: Vec<Target>,
+    buttons: Vec<SeatButton>,
+    announcement: Announcement,
+}
+
+/// An item of a list, which the page covers with an invisible button.
+#[derive(Serialize)]
+struct Target {
+    column: u16,
+    row: u16,
+    columns: u16,
+    rows: u16,
+    label: String,
+}
+
+impl Screen {
+    pub(super) fn new(frame: SeatFrame, stream: &mut Stream) -> Self {
+        let SeatFrame { picture, targets, buttons, announcement } = frame;
+        let target = |area: &Rect| Target {
+            column: area.x,
+            row: area.y,
+            columns: area.width,
+            rows: area.height,
+            label: text_in(&picture, *area),
+        };
+        Self { targets: targets.iter().map(target).collect(), picture: stream.next(&picture), buttons, announcement }
+    }
+}
+
+/// The words in the first row of an area.
+fn text_in(picture: &Picture, area: Rect) -> String {
+    let mut text = String::new();
+    let mut column = 0;
+    for (symbol, columns, _) in picture.row(area.y) {
+        if (area.left()..area.right()).contains(&column) {
+            text.push_str(symbol);
+        }
+        column += columns;
+    }
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[expect(clippy::ref_option, reason = "serde passes a reference to the field")]
+fn milliseconds<S: serde::Serializer>(wake: &Option<Duration>, serializer: S) -> Result<S::Ok, S::Error> {
+    wake.map(|wake| wake.as_millis()).serialize(serializer)
+}

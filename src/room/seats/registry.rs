@@ -1,0 +1,250 @@
+//! Who has a seat, and the limits on seats and their turns. It reads no clock, and holds no seat's app.
+
+use std::collections::HashMap;
+use std::net::IpAddr;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use hyper::StatusCode;
+use retryscope_screen::internal::Standing;
+
+use super::protocol::Purpose;
+use crate::room::gate::{AddressLimiter, Device, Rate, TokenBucket};
+use crate::room::server::Rejection;
+
+const SEATS_MAX: usize = 200;
+/// One address must not fill the room. Loopback may, because a tunnel on the host's computer brings everyone from there.
+const SEATS_OF_ADDRESS_MAX: usize = SEATS_MAX / 2;
+/// New seats per address.
+const NEW_SEAT_RATE: Rate = (60, 2);
+/// Turns per seat. A key that is held down repeats 30 times a second.
+const TURN_RATE: Rate = (100, 40);
+/// Milliseconds of a worker's time per seat.
+const WORK_RATE: Rate = (5_000, 250);
+/// A seat closes after this long without input.
+const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
+/// An open page sends a turn every few seconds. After this long without one, nobody is playing its challenge.
+const SILENCE_MAX: Duration = Duration::from_secs(120);
+
+const FULL: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "All 200 seats are taken.");
+const ADDRESS_FULL: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "Your network address already has 100 seats.");
+const CROWDED: Rejection =
+    (StatusCode::TOO_MANY_REQUESTS, "Too many seats have just been taken from your network address.");
+const BUSY: Rejection = (StatusCode::TOO_MANY_REQUESTS, "This seat is still working on its previous request.");
+const TOO_FAST: Rejection = (StatusCode::TOO_MANY_REQUESTS, "This seat has sent too many requests.");
+const OVERWORKED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "This seat has used its share of the host's computer.");
+const CLOSED: Rejection = (StatusCode::GONE, "This seat is closed. A seat closes after 30 minutes without a move.");
+
+#[derive(Debug, Default)]
+pub(super) struct Registry {
+    seats: HashMap<Device, Entry>,
+    new_seats: AddressLimiter,
+    /// The number of seats that have ever been opened.
+    opened: usize,
+}
+
+#[derive(Debug)]
+struct Entry {
+    number: usize,
+    from: IpAddr,
+    lease: Arc<()>,
+    turns: TokenBucket,
+    work: TokenBucket,
+    /// Whether a worker has one of its turns.
+    is_busy: bool,
+    last_turn: Instant,
+    last_input: Instant,
+    standing: Standing,
+}
+
+/// The permission for one turn, which ends with [`Registry::finish`] or [`Registry::close`].
+#[derive(Clone, Debug)]
+pub(super) struct Ticket {
+    device: Device,
+    /// Identifies the seat. A device that takes a new seat gets a new number.
+    pub(super) number: usize,
+    lease: Weak<()>,
+}
+
+impl Ticket {
+    pub(super) fn is_seat_open(&self) -> bool {
+        self.lease.strong_count() > 0
+    }
+}
+
+impl Registry {
+    pub(super) fn admit(
+        &mut self,
+        device: Device,
+        from: IpAddr,
+        purpose: Purpose,
+        now: Instant,
+    ) -> Result<Ticket, Rejection> {
+        self.close_idle_seats(now);
+        if purpose == Purpose::Open && !self.seats.contains_key(&device) {
+            self.open(device, from.to_canonical(), now)?;
+        }
+
+        let seat = self.seats.get_mut(&device).ok_or(CLOSED)?;
+        if !seat.turns.take(TURN_RATE, now) {
+            return Err(TOO_FAST);
+        }
+        if seat.is_busy {
+            return Err(BUSY);
+        }
+        if !seat.work.take(WORK_RATE, now) {
+            return Err(OVERWORKED);
+        }
+
+        seat.is_busy = true;
+        seat.last_turn = now;
+        if purpose != Purpose::Watch {
+            seat.last_input = now;
+        }
+        Ok(Ticket { device, number: seat.number, lease: Arc::downgrade(&seat.lease) })
+    }
+
+    fn open(&mut self, device: Device, from: IpAddr, now: Instant) -> Result<(), Rejection> {
+        if self.seats.len() >= SEATS_MAX {
+            return Err(FULL);
+        }
+        if !from.is_loopback() && self.seats.values().filter(|seat| seat.from == from).count() >= SEATS_OF_ADDRESS_MAX {
+            return Err(ADDRESS_FULL);
+        }
+        if !self.new_seats.admit(from, NEW_SEAT_RATE, now) {
+            return Err(CROWDED);
+        }
+
+        self.opened += 1;
+        let entry = Entry {
+            number: self.opened,
+            from,
+            lease: Arc::default(),
+            turns: TokenBucket::full(TURN_RATE, now),
+            work: TokenBucket::full(WORK_RATE, now),
+            is_busy: false,
+            last_turn: now,
+            last_input: now,
+            standing: Standing::default(),
+        };
+        self.seats.insert(device, entry);
+        Ok(())
+    }
+
+    /// Ends a turn, on which a worker has spent `work`.
+    pub(super) fn finish(&mut self, ticket: &Ticket, work: Duration, standing: Standing) {
+        if let Some(seat) = self.seats.get_mut(&ticket.device).filter(|seat| seat.number == ticket.number) {
+            seat.is_busy = false;
+            seat.work.spend(u32::try_from(work.as_millis()).unwrap_or(u32::MAX));
+            seat.standing = standing;
+        }
+    }
+
+    pub(super) fn close(&mut self, ticket: &Ticket) {
+        self.seats.retain(|_, seat| seat.number != ticket.number);
+    }
+
+    /// The number of turns that the workers have not finished.
+    pub(super) fn backlog(&self) -> usize {
+        self.seats.values().filter(|seat| seat.is_busy).count()
+    }
+
+    pub(super) fn standings(&mut self, now: Instant) -> Vec<Standing> {
+        self.close_idle_seats(now);
+        let standing = |seat: &Entry| {
+            let is_present = now.saturating_duration_since(seat.last_turn) < SILENCE_MAX;
+            Standing { open: if is_present { seat.standing.open } else { None }, marks: seat.standing.marks.clone() }
+        };
+        self.seats.values().map(standing).collect()
+    }
+
+    fn close_idle_seats(&mut self, now: Instant) {
+        self.seats.retain(|_, seat| now.saturating_duration_since(seat.last_input) < IDLE_MAX);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::Ipv4Addr;
+
+    use super::*;
+
+    const HALL: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1));
+    const OTHER: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 0, 2, 2));
+    const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+
+    struct Room {
+        registry: Registry,
+        now: Instant,
+    }
+
+    impl Room {
+        fn new() -> Self {
+            Self { registry: Registry::default(), now: Instant::now() }
+        }
+
+        fn turn(
+            &mut self,
+            device: Device,
+            from: IpAddr,
+            purpose: Purpose,
+            work: Duration,
+        ) -> Result<Ticket, Rejection> {
+            let ticket = self.registry.admit(device, from, purpose, self.now)?;
+            self.registry.finish(&ticket, work, Standing { open: Some(0), marks: vec![Some(true)] });
+            Ok(ticket)
+        }
+
+        /// Opens seats until one is refused. Returns their number and the reason.
+        fn fill(&mut self, from: IpAddr) -> (usize, Rejection) {
+            let before = self.registry.opened;
+            loop {
+                if let Err(reason) = self.turn(self.registry.opened as Device, from, Purpose::Open, Duration::ZERO) {
+                    return (self.registry.opened - before, reason);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn one_address_gets_a_burst_of_seats_and_never_the_whole_room() {
+        let mut room = Room::new();
+        assert_eq!(room.fill(HALL), (60, CROWDED));
+        room.now += Duration::from_secs(5);
+        assert_eq!(room.fill(HALL), (10, CROWDED));
+        room.now += Duration::from_secs(60);
+        assert_eq!(room.fill(HALL), (30, ADDRESS_FULL));
+        assert_eq!(room.fill(OTHER), (60, CROWDED));
+        assert_eq!(room.fill(LOOPBACK), (40, FULL));
+        assert!(room.turn(0, HALL, Purpose::Open, Duration::ZERO).is_ok(), "a reload needs no new seat");
+    }
+
+    #[test]
+    fn a_seat_has_one_turn_at_a_time_and_a_share_of_turns_and_work() {
+        let mut room = Room::new();
+        room.registry.admit(1, HALL, Purpose::Open, room.now).unwrap();
+        assert_eq!(room.turn(1, HALL, Purpose::Play, Duration::ZERO).err(), Some(BUSY));
+
+        let turns: Vec<_> = (0..101).map(|_| room.turn(2, HALL, Purpose::Open, Duration::ZERO).err()).collect();
+        assert_eq!(turns[99..], [None, Some(TOO_FAST)]);
+
+        room.turn(3, HALL, Purpose::Open, Duration::from_secs(5)).unwrap();
+        assert_eq!(room.turn(3, HALL, Purpose::Play, Duration::ZERO).err(), Some(OVERWORKED));
+        room.now += Duration::from_secs(1);
+        assert!(room.turn(3, HALL, Purpose::Play, Duration::ZERO).is_ok());
+    }
+
+    #[test]
+    fn a_silent_seat_is_on_no_challenge_and_one_without_input_closes() {
+        let mut room = Room::new();
+        let ticket = room.turn(1, HALL, Purpose::Open, Duration::ZERO).unwrap();
+        room.now += SILENCE_MAX;
+        assert_eq!(room.registry.standings(room.now), [Standing { open: None, marks: vec![Some(true)] }]);
+
+        room.turn(1, HALL, Purpose::Watch, Duration::ZERO).unwrap();
+        assert_eq!(room.registry.standings(room.now)[0].open, Some(0));
+        room.now += IDLE_MAX.checked_sub(SILENCE_MAX).unwrap();
+        assert_eq!(room.turn(1, HALL, Purpose::Watch, Duration::ZERO).err(), Some(CLOSED));
+        assert!(!ticket.is_seat_open());
+    }
+}

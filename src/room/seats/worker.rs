@@ -1,0 +1,175 @@
+//! A thread that owns some of the seats, and plays their turns in order. An app cannot move between threads.
+
+use std::collections::HashMap;
+use std::io;
+use std::sync::Arc;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::time::{Duration, Instant};
+
+use hyper::StatusCode;
+use parking_lot::Mutex;
+use retryscope_screen::internal::{Seat, SeatInput, SeatTemplate, Standing, contain_panic, inject_test_fault};
+use tokio::sync::oneshot;
+
+use super::protocol::{Reply, Screen, Turn};
+use super::registry::{Registry, Ticket};
+use super::searches::{Account, Searches};
+use super::spawn_isolated;
+use crate::export::live::Stream;
+use crate::room::server::Rejection;
+use crate::tui::theme::Theme;
+
+/// How often closed seats are dropped, and overdue searches are stopped.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
+/// The most that a late frame catches up, so that an animation does not jump.
+const ELAPSED_MAX: Duration = Duration::from_secs(1);
+/// For each turn that waits, animations wait this much longer. That keeps moves quick in a busy room.
+const DELAY_PER_WAITING_TURN: Duration = Duration::from_millis(50);
+
+const FAILED: Rejection = (StatusCode::GONE, "This seat has ended because of an error in retryscope.");
+
+struct Request {
+    ticket: Ticket,
+    turn: Turn,
+    reply: oneshot::Sender<String>,
+}
+
+/// The registry admits one turn of a seat at a time, so the queue is no longer than the room has seats.
+pub(super) struct Worker(Sender<Request>);
+
+impl Worker {
+    pub(super) fn start(
+        template: SeatTemplate,
+        registry: Arc<Mutex<Registry>>,
+        searches: Arc<Searches>,
+    ) -> io::Result<Self> {
+        let (sender, requests) = mpsc::channel();
+        spawn_isolated("seats", move || Seats { template, registry, searches, open: HashMap::new() }.serve(&requests))?;
+        Ok(Self(sender))
+    }
+
+    /// Returns the reply as JSON.
+    pub(super) async fn play(&self, ticket: Ticket, turn: Turn) -> Result<String, Rejection> {
+        let (reply, replied) = oneshot::channel();
+        self.0.send(Request { ticket, turn, reply }).map_err(|_| FAILED)?;
+        replied.await.map_err(|_| FAILED)
+    }
+}
+
+struct Seats {
+    template: SeatTemplate,
+    registry: Arc<Mutex<Registry>>,
+    searches: Arc<Searches>,
+    /// By the number on their ticket.
+    open: HashMap<usize, OpenSeat>,
+}
+
+impl Seats {
+    fn serve(mut self, requests: &Receiver<Request>) {
+        let mut swept = Instant::now();
+        loop {
+            match requests.recv_timeout(SWEEP_INTERVAL) {
+                Ok(request) => self.answer(request),
+                Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => return,
+            }
+            if swept.elapsed() >= SWEEP_INTERVAL {
+                swept = Instant::now();
+                self.sweep(swept);
+            }
+        }
+    }
+
+    fn answer(&mut self, Request { ticket, turn, reply }: Request) {
+        let began = Instant::now();
+        let Some((mut answer, standing)) = contain_panic(|| self.play(&ticket, &turn)).flatten() else {
+            self.registry.lock().close(&ticket);
+            return;
+        };
+
+        let mut registry = self.registry.lock();
+        registry.finish(&ticket, began.elapsed(), standing);
+        let delay = DELAY_PER_WAITING_TURN * u32::try_from(registry.backlog()).unwrap_or(u32::MAX);
+        drop(registry);
+        answer.wake = answer.wake.map(|wake| wake + delay);
+        // The page may have gone.
+        _ = serde_json::to_string(&answer).map(|json| reply.send(json));
+    }
+
+    /// Returns `None` if one of the seat's searches has panicked. The seat is out of the map meanwhile, so a panic drops it.
+    fn play(&mut self, ticket: &Ticket, turn: &Turn) -> Option<(Reply, Standing)> {
+        let mut open = self.open.remove(&ticket.number).unwrap_or_else(|| self.new_seat(ticket, turn));
+        if open.account.lock().has_panicked {
+            return None;
+        }
+        let played = (open.play(turn), open.seat.standing());
+        self.open.insert(ticket.number, open);
+        Some(played)
+    }
+
+    fn new_seat(&self, ticket: &Ticket, turn: &Turn) -> OpenSeat {
+        let account = Arc::default();
+        let theme = if turn.is_light { Theme::Light } else { Theme::Dark };
+        OpenSeat {
+            seat: Seat::new(&self.template, theme, self.searches.spawner(&account)),
+            ticket: ticket.clone(),
+            account,
+            count: 0,
+            frame: 0,
+            size: turn.size,
+            stream: Stream::default(),
+            advanced: Instant::now(),
+        }
+    }
+
+    fn sweep(&mut self, now: Instant) {
+        // Dropping a seat cancels its searches.
+        self.open.retain(|_, open| open.ticket.is_seat_open());
+        for open in self.open.values_mut().filter(|open| open.account.lock().is_overdue(now)) {
+            open.seat.stop_searches();
+            // The page's frame is out of date.
+            open.frame += 1;
+        }
+    }
+}
+
+struct OpenSeat {
+    seat: Seat,
+    ticket: Ticket,
+    account: Arc<Mutex<Account>>,
+    /// The number of turns whose inputs were applied.
+    count: u64,
+    /// The number and the size of the latest frame. The first has the number 1.
+    frame: u64,
+    size: (u16, u16),
+    stream: Stream,
+    advanced: Instant,
+}
+
+impl OpenSeat {
+    fn play(&mut self, turn: &Turn) -> Reply {
+        let has_latest_frame = self.frame > 0 && turn.frame == Some(self.frame);
+        let inputs = if turn.count == Some(self.count) { &turn.inputs[..] } else { &[] };
+        if has_latest_frame && inputs.is_empty() && turn.size == self.size && self.seat.wake().is_none() {
+            return Reply { count: self.count, frame: self.frame, wake: None, screen: None };
+        }
+
+        let elapsed = std::mem::replace(&mut self.advanced, Instant::now()).elapsed();
+        self.seat.advance(elapsed.min(ELAPSED_MAX));
+        for input in inputs {
+            if matches!(input, SeatInput::Key(key) if key == "!") {
+                inject_test_fault();
+            }
+            self.seat.input(input);
+        }
+        self.count += u64::from(!inputs.is_empty());
+
+        if !has_latest_frame {
+            self.stream = Stream::default();
+        }
+        self.frame += 1;
+        self.size = turn.size;
+        let screen = Screen::new(self.seat.frame(turn.size.0, turn.size.1), &mut self.stream);
+        Reply { count: self.count, frame: self.frame, wake: self.seat.wake(), screen: Some(screen) }
+    }
+}

@@ -1,0 +1,131 @@
+//! The web server of a room. It serves one page, identifies each device by a cookie, and passes other requests to a [`Site`].
+
+use std::convert::Infallible;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Instant;
+use std::{io, thread};
+
+use hyper::body::Incoming as Body;
+use hyper::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderValue, SET_COOKIE};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Method, Request, StatusCode};
+use hyper_util::rt::TokioTimer;
+use parking_lot::Mutex;
+use serde_json::json;
+use tokio::net::TcpStream;
+use tokio::runtime::Builder;
+
+use super::gate::{AddressLimiter, Device, REQUEST_RATE, Signer};
+use super::page::Page;
+use crate::lab::api::{BufferedResponse, set_header};
+use crate::lab::server::{HEAD_TIMEOUT, accept, defer_eof, listen};
+
+/// The size limit for request headers.
+const HEAD_BYTES_MAX: usize = 16 * 1024;
+
+/// The status and message of an error response.
+pub(super) type Rejection = (StatusCode, &'static str);
+
+/// A page that gets this reloads itself, and so becomes the page of whichever room is open now.
+pub(super) const UNKNOWN: Rejection = (StatusCode::FORBIDDEN, "this device has not joined: reload the page");
+pub(super) const NOT_FOUND: Rejection = (StatusCode::NOT_FOUND, "not found");
+pub(super) const RATE_LIMITED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "too many requests: wait a moment");
+
+pub(super) trait Site: Send + Sync + 'static {
+    /// The page at `/`.
+    fn page(&self) -> &'static Page;
+
+    /// Answers a request for any other path. `device` is `None` unless the request has a valid cookie.
+    fn respond(
+        &self,
+        request: Request<Body>,
+        device: Option<Device>,
+        from: IpAddr,
+    ) -> impl Future<Output = BufferedResponse> + Send;
+}
+
+struct Server<S> {
+    site: Arc<S>,
+    signer: Signer,
+    requests: Mutex<AddressLimiter>,
+}
+
+/// Starts the server on its own thread, and returns its address. Port 0 picks a free port.
+pub(super) fn start(address: SocketAddr, site: Arc<impl Site>) -> io::Result<SocketAddr> {
+    let listener = listen(address)?;
+    let address = listener.local_addr()?;
+    let runtime = Builder::new_current_thread().enable_all().build()?;
+    let server = Arc::new(Server { site, signer: Signer::default(), requests: Mutex::default() });
+    thread::Builder::new().name("room".to_owned()).spawn(move || {
+        // At the connection limit the oldest is dropped, so that stalled downloads cannot keep a vote out.
+        let serve = move |stream: TcpStream, from: SocketAddr, _| Arc::clone(&server).serve(stream, from.ip());
+        runtime.block_on(accept(listener, serve))
+    })?;
+    Ok(address)
+}
+
+impl<S: Site> Server<S> {
+    async fn serve(self: Arc<Self>, stream: TcpStream, from: IpAddr) {
+        _ = stream.set_nodelay(true);
+        let server = &*self;
+        let service = service_fn(|request| async move { Ok::<_, Infallible>(server.handle(request, from).await) });
+        // Phones poll every second. Keep-alive would exhaust the file limit, which is 256 on some systems.
+        let mut settings = http1::Builder::new();
+        settings
+            .keep_alive(false)
+            .timer(TokioTimer::new())
+            .header_read_timeout(HEAD_TIMEOUT)
+            .max_buf_size(HEAD_BYTES_MAX);
+        _ = settings.serve_connection(defer_eof(stream), service).await;
+    }
+
+    async fn handle(&self, request: Request<Body>, from: IpAddr) -> BufferedResponse {
+        if !self.requests.lock().admit(from, REQUEST_RATE, Instant::now()) {
+            return message_response(RATE_LIMITED);
+        }
+
+        let device = device(request.headers()).filter(|device| self.signer.is_authentic(*device));
+        let mut response = match (request.method(), request.uri().path()) {
+            (&Method::GET | &Method::HEAD, "/") => self.page(device.unwrap_or_else(|| self.signer.new_device())),
+            (_, "/") => method_not_allowed("GET, HEAD"),
+            _ => self.site.respond(request, device, from).await,
+        };
+        set_header(&mut response, "cache-control", "no-store");
+        set_header(&mut response, "x-content-type-options", "nosniff");
+        set_header(&mut response, "referrer-policy", "no-referrer");
+        response
+    }
+
+    fn page(&self, device: Device) -> BufferedResponse {
+        let mut response = self.site.page().response();
+        let cookie = format!("device={device:032x}; Path=/; HttpOnly; SameSite=Strict");
+        if let Ok(cookie) = HeaderValue::from_str(&cookie) {
+            response.headers_mut().insert(SET_COOKIE, cookie);
+        }
+        response
+    }
+}
+
+/// The unverified device ID from the cookie.
+fn device(headers: &HeaderMap) -> Option<Device> {
+    let cookies = headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
+    let mut each = cookies.flat_map(|cookies| cookies.split(';'));
+    each.find_map(|cookie| Device::from_str_radix(cookie.trim().strip_prefix("device=")?, 16).ok())
+}
+
+/// Requiring JSON prevents CSRF: forms cannot send it, and cross-origin scripts need a preflight.
+pub(super) fn is_json(headers: &HeaderMap) -> bool {
+    headers.get(CONTENT_TYPE).is_some_and(|found| found == "application/json")
+}
+
+pub(super) fn message_response((status, message): (StatusCode, &str)) -> BufferedResponse {
+    crate::lab::api::json(status, &json!({ "said": message }))
+}
+
+pub(super) fn method_not_allowed(method: &'static str) -> BufferedResponse {
+    let mut response = message_response((StatusCode::METHOD_NOT_ALLOWED, "method not allowed"));
+    set_header(&mut response, "allow", method);
+    response
+}

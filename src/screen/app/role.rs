@@ -1,0 +1,47 @@
+//! The app's part in a room of seats.
+
+use super::App;
+use crate::keys::Action;
+use crate::screens::challenges::audience::Audience;
+use crate::screens::menu::contents::Contents;
+
+#[derive(Debug)]
+pub(super) enum Role {
+    Alone,
+    /// Its list of challenges counts the seats.
+    Host(Audience),
+    Seat,
+}
+
+impl App {
+    pub(crate) fn host(&mut self, audience: Audience) {
+        self.role = Role::Host(audience);
+    }
+
+    pub(super) const fn audience(&self) -> Option<&Audience> {
+        if let Role::Host(audience) = &self.role { Some(audience) } else { None }
+    }
+
+    pub(super) fn refresh_audience(&mut self) {
+        if let Role::Host(audience) = &mut self.role {
+            audience.refresh();
+        }
+    }
+
+    pub(super) const fn is_seat(&self) -> bool {
+        matches!(self.role, Role::Seat)
+    }
+
+    /// The reason if the app is a seat, which may not do this.
+    pub(super) fn refusal_of_seat(&self, action: Action) -> Option<&'static str> {
+        // Elsewhere, the page keys lead to the lesson.
+        let has_pages = self.game().is_some() || self.overlay.is_some();
+        let is_page_turn = matches!(action, Action::PageForward | Action::PageBack) && !has_pages;
+        (self.is_seat() && (!action.works_in_seat() || is_page_turn))
+            .then_some("That works only in the installed program.")
+    }
+
+    pub(super) fn menu_contents(&self) -> Contents<'_> {
+        if self.is_seat() { Contents::of_seat() } else { Contents::with_lesson(self.main_lesson()) }
+    }
+}

@@ -1,0 +1,185 @@
+//! A seat: one browser's own [`App`], which runs on the host's computer.
+//!
+//! Its input is hostile, so a seat is built from nothing of the host's but the challenges. It has no `Runtime`, so nothing
+//! carries out a request to save, quit or suspend. It has no presenter, watched file or phones, and its lesson is one blank
+//! page. The app also refuses every action that [`Action::works_in_seat`] does not list.
+
+mod buttons;
+
+use std::time::Duration;
+
+use ratatui::layout::{Position, Rect, Size};
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::lesson::Talk;
+
+use super::{App, Role, draw};
+use crate::keys::{self, Action};
+use crate::lesson::state::LessonState;
+use crate::model::{Fault, Scenario, Strategy};
+use crate::runs::task::{AnyTask as _, Spawner};
+use crate::screens::challenges::audience::Standing;
+use crate::screens::challenges::state::{Catalogue, Challenges, Progress};
+use crate::stage::annotations::{Annotations, Announcement};
+use crate::stage::input::StatusMessage;
+use crate::theme::{Appearance, Theme};
+use crate::trace::Trace;
+use crate::widgets::picture::Picture;
+
+pub use buttons::SeatButton;
+
+/// The most edits, and the most steps back through screens, that a seat keeps.
+const UNDO_STEPS_MAX: usize = 30;
+/// The most moves of a game that it keeps. No built-in level has that many.
+const MOVES_MAX: usize = 100;
+
+const ANIMATION_FRAME: Duration = Duration::from_millis(125);
+const SEARCH_FRAME: Duration = Duration::from_millis(400);
+
+/// An app needs a lesson, and the built-in one has the speaker's notes.
+const BLANK_LESSON: &str = r#"{"title": "A seat", "about": "A seat has no lesson.", "chapters": [{"title": "A seat",
+    "beats": [{"run": {"strategy": "naive-retry", "fault": "none"}, "say": ["A seat has no lesson."]}]}]}"#;
+
+/// What every seat of a room starts from.
+#[derive(Clone, Debug)]
+pub struct SeatTemplate {
+    catalogue: Catalogue,
+    lesson: LessonState,
+    first_run: Trace,
+}
+
+impl SeatTemplate {
+    /// Takes the challenges of a list, without its progress.
+    pub fn new(challenges: &Challenges) -> Self {
+        let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[1].clone());
+        Self {
+            catalogue: challenges.catalogue(),
+            lesson: LessonState::of_talk(Talk::from_json(BLANK_LESSON).expect("a valid lesson")),
+            first_run: RunSpec::of(scenario).simulate().expect("a run of presets"),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum SeatInput {
+    /// A key, by its name in the key table.
+    Key(String),
+    /// The column and the row of a cell.
+    Tap(u16, u16),
+    /// The row of a fix's setting, which gets its next value.
+    Setting(usize),
+}
+
+#[derive(Debug)]
+pub struct SeatFrame {
+    pub picture: Picture,
+    /// The areas of the picture that are items of a list.
+    pub targets: Vec<Rect>,
+    pub buttons: Vec<SeatButton>,
+    pub announcement: Announcement,
+}
+
+#[derive(Debug)]
+pub struct Seat {
+    app: App,
+    /// Those of the latest frame, to which a tap refers.
+    annotations: Annotations,
+}
+
+impl Seat {
+    /// Opens the first challenge. `spawner` runs the seat's searches.
+    pub fn new(template: &SeatTemplate, theme: Theme, spawner: Spawner) -> Self {
+        let SeatTemplate { catalogue, lesson, first_run } = template.clone();
+        let mut app = App::with_spawner(first_run, lesson, Appearance { theme, ..Appearance::default() }, spawner);
+        app.role = Role::Seat;
+
+        let mut challenges = Challenges::of_catalogue(catalogue, Progress::default());
+        challenges.is_kept = false;
+        app.show_challenges(challenges);
+        app.open_challenge();
+        Self { app, annotations: Annotations::default() }
+    }
+
+    /// The app, which can be read but not changed.
+    pub const fn app(&self) -> &App {
+        &self.app
+    }
+
+    pub fn input(&mut self, input: &SeatInput) {
+        match *input {
+            SeatInput::Key(ref name) => _ = keys::with_name(name).map(|key| self.app.key(key)),
+            SeatInput::Setting(row) => _ = self.app.apply(Some(Action::NextValue(row))),
+            SeatInput::Tap(column, row) => {
+                let position = Position::new(column, row);
+                match self.annotations.action_at(position) {
+                    Some(action) => _ = self.app.apply(Some(action)),
+                    None => self.app.click_at(position),
+                }
+            }
+        }
+        // An earlier seat may have had the same submission graded.
+        self.app.collect_grades();
+        self.annotations.targets.clear();
+        self.limit_history();
+    }
+
+    fn limit_history(&mut self) {
+        // The first entry has the runs that the seat started with.
+        let history = &mut self.app.navigation.history;
+        if history.len() > UNDO_STEPS_MAX {
+            history.drain(1..=history.len() - UNDO_STEPS_MAX);
+        }
+        if let Some(edit) = &mut self.app.analysis.edit {
+            edit.limit_undo(UNDO_STEPS_MAX);
+        }
+        if let Some(game) = self.app.analysis.challenges.game_mut() {
+            game.limit_undo(MOVES_MAX);
+        }
+    }
+
+    /// Plays animations, and collects the results of searches.
+    pub fn advance(&mut self, elapsed: Duration) {
+        self.app.advance(elapsed);
+    }
+
+    /// The time until the picture changes by itself. It is longer than in a terminal, because all seats share one computer.
+    pub fn wake(&self) -> Option<Duration> {
+        let soonest = if self.app.player.playing { ANIMATION_FRAME } else { SEARCH_FRAME };
+        self.app.wake().map(|wake| wake.max(soonest))
+    }
+
+    /// Stops the searches that the user has started, because they have had their time.
+    pub fn stop_searches(&mut self) {
+        let grading = &mut self.app.analysis.challenges.grading;
+        let was_grading = grading.runs().is_some();
+        grading.cancel_submission();
+        let was_advising = self.app.analysis.advising.as_mut().is_some_and(|advising| advising.told.stop());
+        if was_grading || was_advising {
+            let message = "The search was stopped, because it took too long on the computer that all seats share.";
+            self.app.told = Some(StatusMessage::Problem(message.to_owned()));
+        }
+    }
+
+    pub fn frame(&mut self, columns: u16, rows: u16) -> SeatFrame {
+        self.app.resized(Size::new(columns, rows));
+        let picture =
+            Picture::painted((columns, rows), |frame| self.annotations = draw::draw_annotated(frame, &self.app));
+
+        let mut announcement = std::mem::take(&mut self.annotations.announcement);
+        if let Some(StatusMessage::Problem(text) | StatusMessage::News(text) | StatusMessage::Elsewhere(text)) =
+            &self.app.told
+        {
+            announcement.prompt.clone_from(text);
+        }
+        let targets = self.annotations.targets.iter().map(|(area, _)| *area).collect();
+        SeatFrame { picture, targets, buttons: buttons::of(&self.app), announcement }
+    }
+
+    pub fn standing(&self) -> Standing {
+        let challenges = self.app.challenges();
+        Standing {
+            open: challenges.open.is_some().then_some(challenges.choice),
+            marks: challenges.each().map(|(_, mark)| mark).collect(),
+        }
+    }
+}

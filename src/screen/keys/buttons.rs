@@ -1,0 +1,79 @@
+//! The keys that a seat offers as buttons, in place of the key bar.
+
+use super::Context;
+
+/// The name of a key in the key table, and the label of its button.
+pub(crate) type KeyButton = (&'static str, &'static str);
+
+/// A phone has room for six buttons in each group.
+#[derive(Clone, Copy)]
+pub(crate) struct ButtonGroups {
+    /// The screen's own controls. A game and a fix put their moves before these.
+    pub(crate) main: &'static [KeyButton],
+    /// The buttons in the last row, which keep their places.
+    pub(crate) other: &'static [KeyButton],
+}
+
+const BACK: KeyButton = ("Esc", "back");
+const MENU: KeyButton = ("m", "menu");
+const UNDO: KeyButton = ("u", "undo");
+const HINT: KeyButton = ("!", "hint");
+const IMPOSSIBLE: KeyButton = ("=", "impossible");
+const LEVELS: KeyButton = ("j", "levels");
+const SUMMARY: KeyButton = ("s", "summary");
+const PREVIOUS: KeyButton = ("↑", "previous");
+const NEXT: KeyButton = ("↓", "next");
+const OPEN: KeyButton = ("Enter", "open");
+
+/// The pages of Advice after its questions.
+pub(crate) const ADVICE_PAGES: ButtonGroups = ButtonGroups {
+    main: &[("Enter", "next page"), ("=", "apply the fix"), ("space", "play the run")],
+    other: &[LEVELS, MENU, BACK],
+};
+
+pub(crate) const fn of(context: Context) -> ButtonGroups {
+    let (main, other): (&[KeyButton], &[KeyButton]) = match context {
+        Context::Game => (&[("Tab", "all settings")], &[("]", "run on"), UNDO, HINT, IMPOSSIBLE, BACK]),
+        Context::GameOver => (&[], &[UNDO, HINT, IMPOSSIBLE, BACK]),
+        Context::FixIt => (&[("Enter", "submit")], &[UNDO, HINT, BACK]),
+        Context::Edit => (
+            &[PREVIOUS, NEXT, ("Enter", "change"), ("←", "last value"), ("→", "next value"), ("Tab", "view")],
+            &[UNDO, HINT, ("=", "submit"), BACK],
+        ),
+        Context::Typing => (&[("Enter", "apply")], &[("Esc", "cancel")]),
+        Context::Challenges => (&[PREVIOUS, NEXT, ("Enter", "start")], &[SUMMARY, ("y", "advice"), MENU]),
+        Context::Run => (
+            &[
+                ("←", "tick back"),
+                ("→", "tick"),
+                ("]", "next event"),
+                ("Tab", "strategy"),
+                ("f", "fault"),
+                ("space", "play"),
+            ],
+            &[("w", "why"), ("x", "what if"), ("c", "compare"), SUMMARY, MENU, BACK],
+        ),
+        Context::Summary => (
+            &[("←", "left"), ("→", "right"), ("↑", "up"), ("↓", "down"), OPEN],
+            &[("x", "what if"), LEVELS, MENU, BACK],
+        ),
+        Context::Why => (
+            &[("↑", "previous cause"), ("↓", "next cause"), ("→", "next duplicate"), ("Enter", "watch the fix")],
+            &[LEVELS, MENU, BACK],
+        ),
+        Context::WhatIf => (&[PREVIOUS, NEXT, OPEN, ("Tab", "messages")], &[LEVELS, MENU, BACK]),
+        Context::Compare => (
+            &[("←", "tick back"), ("→", "tick"), ("f", "fault"), ("↑", "previous run"), ("↓", "next run"), OPEN],
+            &[LEVELS, MENU, BACK],
+        ),
+        Context::Advice => (
+            &[("→", "other answer"), ("Enter", "next question"), ("p", "other service"), ("=", "get advice")],
+            &[LEVELS, MENU, BACK],
+        ),
+        Context::Menu => (&[PREVIOUS, NEXT, OPEN], &[BACK]),
+        Context::Details => (&[PREVIOUS, NEXT], &[BACK]),
+        Context::Help => (&[("←", "previous page"), ("→", "next page")], &[BACK]),
+        _ => (&[], &[BACK]),
+    };
+    ButtonGroups { main, other }
+}

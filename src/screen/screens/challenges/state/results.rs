@@ -1,0 +1,47 @@
+//! The results of earlier searches, so that equal ones run only once. All seats of a room share them.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+/// The number of results that are kept. The one that was asked for longest ago goes first.
+const CAPACITY: usize = 256;
+
+/// The place of one result. A search holds its lock, so an equal search waits for the result instead of repeating the work.
+pub(super) type Slot<T> = Arc<Mutex<Option<T>>>;
+
+#[derive(Debug)]
+pub(super) struct Results<K, T>(Mutex<VecDeque<(K, Slot<T>)>>);
+
+impl<K, T> Default for Results<K, T> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<K: PartialEq, T> Results<K, T> {
+    pub(super) fn slot(&self, key: K) -> Slot<T> {
+        let mut entries = self.0.lock();
+        let earlier = entries.iter().position(|(other, _)| *other == key).and_then(|index| entries.remove(index));
+        let slot = earlier.map(|(_, slot)| slot).unwrap_or_default();
+        entries.truncate(CAPACITY - 1);
+        entries.push_front((key, Arc::clone(&slot)));
+        slot
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_result_stays_while_it_is_among_the_latest() {
+        let results = Results::default();
+        for key in 0..=CAPACITY {
+            *results.slot(key).lock() = Some(key);
+            results.slot(0);
+        }
+        assert_eq!([0, 2, CAPACITY, 1].map(|key| *results.slot(key).lock()), [Some(0), Some(2), Some(CAPACITY), None]);
+    }
+}

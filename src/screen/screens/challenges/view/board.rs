@@ -1,0 +1,89 @@
+//! The list of challenges on the projector of a room: how to join, and how far the seats have come.
+//!
+//! ```text
+//! ─ Challenges ──────────────────────────────────────────── 24 seats ─
+//!   Play in your browser: http://192.168.1.20:4243
+//!                          Playing Solved At par    █▀▀▀█ ▄▀▄ █▀▀▀█
+//! ▸ 1 Break naive retry          3     21     18    █ ▀ █ ▀█▀ █ ▀ █
+//!   2 Break the lookup          12      9      7    ▀▀▀▀▀ █ █ ▀▀▀▀▀
+//! ```
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::text::Line;
+
+use crate::model::number::counted;
+use crate::model::text::width;
+use crate::screens::challenges::audience::{Audience, Counts};
+use crate::screens::challenges::state::Challenges;
+use crate::stage::chrome;
+use crate::stage::input::ViewInput;
+use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::widgets::geometry::{self, split};
+use crate::widgets::lines::{
+    LineBuilder, best_fit, columns_in, extent, indented, lower, paragraph, wrapped, write, write_all,
+};
+use crate::widgets::{list, qr_code};
+
+const HEADINGS: [&str; 3] = [" Playing", " Solved", " At par"];
+const COUNT_COLUMNS: usize = HEADINGS[0].len() + HEADINGS[1].len() + HEADINGS[2].len();
+/// A challenge's number and a space.
+const NUMBER_COLUMNS: usize = 3;
+/// Names are cut to this width to make room for the QR code.
+const NAME_COLUMNS_MIN: usize = 18;
+const BAR_COLUMNS_MAX: usize = 30;
+
+pub(crate) fn draw(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    challenges: &Challenges,
+    audience: &Audience,
+    input: &ViewInput<'_>,
+) {
+    let appearance = input.appearance;
+    let body = geometry::content(chrome::page(frame, area, input, "Challenges", &counted(audience.seats(), "seat")));
+    let address = &audience.address;
+    let headlines = [format!("Play in your browser: {address}"), format!("Play at {address}"), address.clone()];
+    let headline = best_fit(appearance, &headlines, columns_in(body) - 2);
+    let reach = wrapped(appearance, StyleRole::Text, audience.reach, columns_in(body));
+    let table_rows = challenges.each().len() + 1;
+
+    // The largest code that fits beside the table, with a row for the headline.
+    let table_columns_min = NUMBER_COLUMNS + NAME_COLUMNS_MIN + COUNT_COLUMNS + 3;
+    let fits = |code: &Vec<Line<'_>>| {
+        code[0].width() + table_columns_min <= columns_in(body) && code.len() + reach.len() < body.height.into()
+    };
+    let code = qr_code::sizes(appearance, address).into_iter().find(fits).unwrap_or_default();
+    let rest = chrome::headline(frame, body, appearance, &headline, code.len().max(table_rows) + reach.len());
+    let [table, corner] = split(rest, rest.width - code.first().map_or(0, |row| extent(row.width() + 1)));
+    write_all(frame, corner, &code);
+
+    let height = rest.height.saturating_sub(extent(reach.len()));
+    draw_table(frame, Rect { height, ..table }, appearance, challenges, audience);
+    paragraph(frame, lower(rest, height.into()), &reach);
+}
+
+fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challenges: &Challenges, audience: &Audience) {
+    let names: Vec<&str> = challenges.each().map(|(challenge, _)| challenge.name.as_str()).collect();
+    let room = usize::from(area.width).saturating_sub(2 + COUNT_COLUMNS);
+    let longest = names.iter().map(|name| width(name)).max().unwrap_or(0);
+    let counts_column = room.min(NUMBER_COLUMNS + longest);
+    let bar_columns = (room - counts_column).saturating_sub(2).min(BAR_COLUMNS_MAX);
+    let heading = LineBuilder::new(appearance).pad_to(counts_column).text(StyleRole::Title, HEADINGS.concat());
+    write(frame, indented(area), &heading.line());
+
+    list::draw(frame, lower(area, 1), appearance, (challenges.choice, names.len()), |index, _| {
+        let Counts { playing, solved, at_par } = audience.counts(index);
+        let mut line = LineBuilder::new(appearance)
+            .text(StyleRole::Key, format!("{:>2} ", index + 1))
+            .cut(StyleRole::Text, names[index], counts_column)
+            .pad_to(counts_column);
+        let cells = [(playing, StyleRole::Title), (solved, StyleRole::Good), (at_par, StyleRole::Good)];
+        for ((count, role), heading) in cells.into_iter().zip(HEADINGS) {
+            line = line.text(if count == 0 { StyleRole::Dim } else { role }, format!("{count:>0$}", heading.len()));
+        }
+        // The share of the room that has solved it.
+        let filled = (solved * bar_columns).div_ceil(audience.seats().max(1));
+        line.text(StyleRole::Good, format!("  {}", appearance.glyph(Glyph::Bar).repeat(filled)).trim_end().to_owned())
+    });
+}

@@ -1,0 +1,47 @@
+//! What a seat needs to know about a frame, beyond its cells. Views add to it while they draw, so it follows their layout.
+
+use ratatui::layout::{Position, Rect};
+
+use crate::keys::Action;
+
+#[derive(Debug, Default)]
+pub(crate) struct Annotations {
+    /// The rows and values that can be tapped.
+    pub(crate) targets: Vec<(Rect, Action)>,
+    pub(crate) announcement: Announcement,
+}
+
+/// The text that a screen reader announces whenever it changes. Any part can be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]
+pub struct Announcement {
+    /// The goal of a challenge, or the headline of another screen.
+    pub goal: String,
+    /// What the user has to decide now.
+    pub prompt: String,
+    pub result: String,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Topic {
+    Goal,
+    Prompt,
+    Result,
+}
+
+impl Annotations {
+    pub(super) fn announce(&mut self, topic: Topic, sentence: &str) {
+        let text = match topic {
+            Topic::Goal => &mut self.announcement.goal,
+            Topic::Prompt => &mut self.announcement.prompt,
+            Topic::Result => &mut self.announcement.result,
+        };
+        if !text.is_empty() && !sentence.is_empty() {
+            text.push(' ');
+        }
+        text.push_str(sentence);
+    }
+
+    pub(crate) fn action_at(&self, position: Position) -> Option<Action> {
+        self.targets.iter().find(|(area, _)| area.contains(position)).map(|(_, action)| *action)
+    }
+}
