@@ -226,7 +226,7 @@ impl ClientChange {
             Self::PinKey => recipe::SUMMARY,
             Self::SendOnce if has_record => "State the key lifetime: it is 0 s here, so the harness sends once.",
             Self::SendOnce => {
-                return format!("Pin the call to its operation ID, and send it once. {}", recipe::STEPS[3]);
+                return format!("Save the call under its operation ID, and send it once. {}", recipe::STEPS[3]);
             }
             Self::StateLifetime(lifetime) => {
                 return format!(

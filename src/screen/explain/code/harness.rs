@@ -70,7 +70,7 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<Step>> {
     let mut lines = Vec::new();
     let mut add = |step, text: &str| {
         let indent = if Step::Loop < step && step < Step::ExhaustedWithoutEffect { "  " } else { "" };
-        let is_detail = run.key().pin().is_some() && record::is_detail(step);
+        let is_detail = run.key().pin().is_some_and(|pin| record::is_detail(step, pin));
         lines.push(Statement { step, text: format!("{indent}{text}"), flaw: None, is_detail });
     };
     if let Some(transport) = &strategy.transport {

@@ -155,20 +155,27 @@ pub(super) fn cause(trace: &Trace) -> String {
     sentences.join(" ").trim_end().to_owned()
 }
 
-/// The changes that this run needs. If the client can only send once, the change to the service follows.
+/// The changes that this run needs, and what they depend on.
 pub(super) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
     let sends_once = fix.spec.key().pin().is_some_and(Pin::sends_once);
     let condition = if fix.changes_service && is_safe_if_sent_once(run) {
-        "Until then, the agent is safe only if it sends once."
-    } else if sends_once || fix.later.is_empty() {
-        fix.condition
+        "Until then, the agent is safe only if it sends once.".to_owned()
+    } else if sends_once || fix.changes_service {
+        fix.condition.to_owned()
     } else {
-        "A risk remains."
+        margin(&fix.spec).unwrap_or_else(|| fix.condition.to_owned())
     };
     // With several operations, the ID is what tells them apart.
     let has_several = fix.spec.circumstances().iter().any(|one| one.kind() == CircumstanceKind::SecondOperation);
     let naming = Vec::from_iter(has_several.then(|| recipe::STEPS[0].to_owned()));
-    [&naming[..], &fix.needed, &[condition.to_owned()], &fix.later].concat().join(" ")
+    [&naming[..], &fix.needed, &[condition]].concat().join(" ")
+}
+
+/// How slow a resend may be, if the service forgets its keys.
+fn margin(fixed: &RunSpec) -> Option<String> {
+    let retention = fixed.settings().contract.retention.limit()?;
+    let margin = retention.as_ms().checked_sub(fixed.key().pin()?.key_lifetime.as_ms())?;
+    Some(format!("That leaves a resend {} to arrive.", SimDuration::ms(margin).human()))
 }
 
 fn is_safe_if_sent_once(run: &RunSpec) -> bool {

@@ -23,11 +23,13 @@ pub(super) fn exits(run: &RunSpec, pin: &Pin) -> Vec<(Step, String)> {
 }
 
 /// Whether a line may be hidden to make room for the pin, the call and the three reports.
-pub(super) const fn is_detail(step: Step) -> bool {
-    matches!(
-        step,
-        Step::Changed | Step::RecordCompleted | Step::RecordFailed | Step::Expired | Step::Escalate | Step::Backoff
-    )
+pub(super) fn is_detail(step: Step, pin: &Pin) -> bool {
+    match step {
+        // If a lifetime is stated, its check is the point of the code.
+        Step::Expired => pin.key_lifetime == Pin::KEY_LIFETIME,
+        Step::Changed | Step::RecordCompleted | Step::RecordFailed | Step::Escalate | Step::Backoff => true,
+        _ => false,
+    }
 }
 
 /// The line that returns if the check at `check` stops the call.
