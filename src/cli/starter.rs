@@ -156,7 +156,7 @@ Wrote the exercise to {directory}:
   answer/               a short fix of the agent, to compare with yours
   solution/             both files fixed, and once.{extension}, which pins the key
   recipes/              once.{extension} with vendor SDKs and in agent frameworks
-Next, go to that directory, read README.md and run: {interpreter} check.{extension}
+Next, go to that directory, read README.md and run: {interpreter} check.{extension} --only agent
 ",
         directory = shown(directory),
         interpreter = language.interpreter(),
