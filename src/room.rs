@@ -9,6 +9,7 @@
 mod ballot;
 pub(crate) mod handout;
 mod page;
+pub(crate) mod quiz;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
@@ -177,7 +178,7 @@ fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) 
     let asked = ballot.open_question.as_ref().map(|asked| {
         let mine = ballot.vote_of(asked.number, device);
         json!({ "question": asked.number, "premise": ballot.premise, "ask": asked.ask, "options": asked.options,
-            "second": asked.is_second, "mine": mine })
+            "second": asked.is_second, "mine": mine, "quiz": ballot.numbering.position(asked.number) })
     });
     crate::lab::api::json(StatusCode::OK, &asked.unwrap_or_else(|| between_questions(ballot, device)))
 }
@@ -203,8 +204,8 @@ fn result(ballot: &Ballot, device: Device) -> Value {
     let mine = rounds.iter().rev().find_map(|round| ballot.vote_of(*round, device));
     let why = options.get(mine.unwrap_or(*right)).map(|option| &option.why);
     let options: Vec<&str> = options.iter().map(|option| option.text.as_str()).collect();
-    let result =
-        json!({ "premise": premise, "ask": ask, "options": options, "right": right, "mine": mine, "why": why });
+    let result = json!({ "premise": premise, "ask": ask, "options": options, "right": right, "mine": mine, "why": why,
+        "quiz": ballot.numbering.position(rounds[0]) });
     json!({ "question": null, "result": result })
 }
 

@@ -1,10 +1,12 @@
 "use strict";
 
 /**
- * @typedef {{premise: string[], ask: string, options: string[], right: number, mine: ?number, why: string}} Result
+ * @typedef {{number: number, of: number}} Position
+ * @typedef {{premise: string[], ask: string, options: string[], right: number, mine: ?number, why: string,
+ *   quiz: ?Position}} Result
  * @typedef {{title: ?string, text: string[], link: ?string, code: string[], marked: number[]}} Slide
  * @typedef {{question: ?number, premise?: string[], ask?: string, options?: string[], second?: boolean, mine?: ?number,
- *   result?: Result, slide?: Slide, lesson?: "preparing" | "ready"}} State
+ *   quiz?: ?Position, result?: Result, slide?: Slide, lesson?: "preparing" | "ready"}} State
  */
 
 /** @type {(id: string) => HTMLElement} */
@@ -25,12 +27,13 @@ let generation = 0;
 
 /** @param {State} state */
 function render(state) {
-  const content = JSON.stringify([state.question, state.ask, state.options, state.result, state.slide, state.lesson]);
+  const content = JSON.stringify([state.question, state.premise, state.ask, state.options, state.result, state.slide, state.lesson]);
   if (content !== rendered) {
     rendered = content;
     generation += 1;
     myVote = undefined;
     byId("count").hidden = !state.second;
+    renderNumber(state);
     byId("slide").replaceChildren();
     byId("premise").replaceChildren(...((state.result ?? state).premise ?? []).map(paragraphOf));
     if (state.result) renderResult(state.result);
@@ -40,6 +43,18 @@ function render(state) {
     renderOffer(state);
   }
   if (state.question !== null && state.mine !== myVote) select(state.mine ?? null);
+}
+
+/** @param {State} state A question of a quiz has a number, and a layout that emphasises its situation. */
+function renderNumber(state) {
+  const { quiz } = state.result ?? state;
+  const number = byId("number");
+  const text = quiz ? `${state.result ? "Answer" : "Question"} ${quiz.number} of ${quiz.of}` : "";
+  // Someone who has scrolled down to the options would not see that the question has changed.
+  if (quiz && text !== number.textContent) scrollTo(0, 0);
+  number.textContent = text;
+  number.hidden = !quiz;
+  number.parentElement?.classList.toggle("quiz", Boolean(quiz));
 }
 
 /** @param {string} sentence Its `backticks` mark code. */

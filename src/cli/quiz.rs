@@ -1,5 +1,7 @@
 //! `retryscope quiz`: a pre-test and a post-test for a workshop, and their comparison.
 
+mod comparison;
+
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -14,7 +16,7 @@ use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
 use super::{input, room};
 use crate::lesson::{self, Lesson};
-use crate::model::text::{width, wrap};
+use crate::model::text::wrap;
 use crate::model::{Text, json};
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
@@ -74,10 +76,7 @@ impl Form {
 
 pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     if let Some(QuizSubcommand::Compare { before, after }) = &options.command {
-        let (before, after) = (read(before)?, read(after)?);
-        let is_same_quiz = before.topics() == after.topics();
-        let text = if is_same_quiz { comparison(&before, &after) } else { separately(&before, &after) };
-        return print(&text).map(|()| 0);
+        return print(&comparison::text(&read(before)?, &read(after)?)).map(|()| 0);
     }
     let quiz = lesson::from_str(options.form.text()).map_err(|errors| errors.to_string())?;
     let printed = handout(&quiz, options.answers);
@@ -142,60 +141,4 @@ fn read(file: &Path) -> Result<QuizResults, String> {
         }
     }
     Ok(results)
-}
-
-fn share(right: u32, of: u32) -> Option<f64> {
-    (of > 0).then(|| f64::from(right) / f64::from(of))
-}
-
-fn total_share(results: &QuizResults) -> Option<f64> {
-    share(results.right_answers(), results.possible_answers())
-}
-
-fn percent(share: Option<f64>) -> String {
-    share.map_or("-".to_owned(), |share| format!("{:.0} %", share * 100.0))
-}
-
-fn topic_columns(results: &QuizResults) -> usize {
-    results.items.iter().map(|item| width(&item.about)).max().unwrap_or(0).max(6)
-}
-
-/// The results of two different sets of questions, each in its own table.
-fn separately(before: &QuizResults, after: &QuizResults) -> String {
-    let columns = topic_columns(before).max(topic_columns(after));
-    let mut text = "These results come from different sets of questions, so they cannot be compared.\n".to_owned();
-    for (heading, results) in [("before", before), ("after", after)] {
-        _ = writeln!(text, "\n{:columns$}  {heading:>6}", "");
-        for item in &results.items {
-            let right = percent(share(item.right, results.participants()));
-            _ = writeln!(text, "{:columns$}  {right:>6}", item.about.as_str());
-        }
-        _ = writeln!(text, "{:columns$}  {:>6}", "Total", percent(total_share(results)));
-    }
-    text
-}
-
-/// The share of right answers before and after, and Hake's normalized gain (doi.org/10.1119/1.18809).
-fn comparison(before: &QuizResults, after: &QuizResults) -> String {
-    let columns = topic_columns(before);
-    let mut text = format!("{:columns$}  before   after\n", "");
-    for item in &before.items {
-        let then = after.items.iter().find(|other| other.about == item.about);
-        let was = share(item.right, before.participants());
-        let is = then.and_then(|then| share(then.right, after.participants()));
-        _ = writeln!(text, "{:columns$}  {:>6}  {:>6}", item.about.as_str(), percent(was), percent(is));
-    }
-    let was = total_share(before);
-    let is = total_share(after);
-    _ = writeln!(text, "{:columns$}  {:>6}  {:>6}", "Total", percent(was), percent(is));
-    match (was, is) {
-        (Some(was), Some(is)) if was < 1.0 && is >= was => {
-            let gained = (is - was) / (1.0 - was) * 100.0;
-            _ = writeln!(text, "\nWrong or missing answers fell by {gained:.0} % (normalized gain).");
-        }
-        (Some(was), Some(is)) if is < was => text.push_str("\nThe score went down.\n"),
-        (Some(_), Some(_)) => text.push_str("\nEvery answer was already correct the first time.\n"),
-        _ => text.push_str("\nOne of the two quizzes has no answers.\n"),
-    }
-    text
 }

@@ -1,5 +1,6 @@
 //! The file that `quiz --out` writes and `quiz compare` reads.
 
+use retryscope_screen::internal::{QuestionScore, question_scores};
 use serde::{Deserialize, Serialize};
 
 use super::input;
@@ -26,11 +27,6 @@ pub(super) struct QuestionResult {
 }
 
 impl QuizResults {
-    /// The largest number of answers to one question. A participant who skipped a question got it wrong.
-    pub(super) fn participants(&self) -> u32 {
-        self.items.iter().map(|item| item.answered).max().unwrap_or(0)
-    }
-
     /// The topics in alphabetical order. They identify the set of questions.
     pub(super) fn topics(&self) -> Vec<&str> {
         let mut topics: Vec<&str> = self.items.iter().map(|item| item.about.as_str()).collect();
@@ -38,12 +34,9 @@ impl QuizResults {
         topics
     }
 
-    pub(super) fn right_answers(&self) -> u32 {
-        self.items.iter().fold(0, |sum, item| item.right.saturating_add(sum))
-    }
-
-    pub(super) fn possible_answers(&self) -> u32 {
-        self.participants().saturating_mul(u32::try_from(self.items.len()).unwrap_or(u32::MAX))
+    /// The score of each item.
+    pub(super) fn scores(&self) -> Vec<QuestionScore> {
+        question_scores(self.items.iter().map(|item| QuestionScore { right: item.right, of: item.answered }))
     }
 }
 
@@ -63,7 +56,7 @@ pub(super) fn save(app: &App) -> Result<String, String> {
     });
     let results = QuizResults { title: lesson.lesson.title.clone(), items: items.collect() };
     // Starting the quiz again and paging through it must not erase what the room answered.
-    if results.participants() == 0 && path.exists() {
+    if results.items.iter().all(|item| item.answered == 0) && path.exists() {
         return Ok(format!("There are no new answers, so {} is unchanged.", input::shown(path)));
     }
     write_atomically(path, &pretty(&results)).map_err(|error| save::problem(path, &error))?;

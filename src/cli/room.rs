@@ -8,6 +8,7 @@ use clap::Args;
 use super::terminal::on_a_terminal;
 use crate::model::text::cause;
 use crate::room::handout::offer_lesson;
+use crate::room::quiz::number_questions;
 use crate::room::{Room, address_here};
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
@@ -50,9 +51,10 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     } else {
         "Anyone on this network can join. Voting is anonymous."
     };
-    let phones = Phones::new(room.clone(), address, reach);
-    offer_lesson(&room, &phones, app.lesson_state())
+    let mut phones = Phones::new(room.clone(), address, reach);
+    offer_lesson(&room, &mut phones, app.lesson_state())
         .map_err(|error| format!("--room: cannot prepare the lesson for download ({})", cause(&error)))?;
+    number_questions(&room, app.lesson_state());
     app.open_room(phones);
     Ok(())
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use hyper::StatusCode;
 
 use super::handout::Handout;
+use super::quiz::Numbering;
 use crate::tui::ballot::{Question, Reveal, Slide};
 
 /// The most devices that may vote.
@@ -71,6 +72,7 @@ pub(super) struct Ballot {
     pub(super) revealed: Option<Reveal>,
     pub(super) slide: Option<Slide>,
     pub(super) handout: Handout,
+    pub(super) numbering: Numbering,
     voters: HashMap<Device, Voter>,
     addresses: HashMap<IpAddr, TokenBucket>,
     /// The rate limit for first-time voters, by address.

@@ -9,7 +9,7 @@ use std::{io, thread};
 
 use hyper::body::Bytes;
 use hyper::{Response, StatusCode};
-use retryscope_screen::internal::summary_signal;
+use retryscope_screen::internal::{announce_handout, summary_signal};
 use serde::Serialize;
 
 use super::Room;
@@ -26,14 +26,19 @@ const PREPARING: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "the lesson is be
 
 /// Makes `room` offer `lesson` once the talk that `phones` follow reaches its summary. A quiz is never offered, because
 /// the file would hold its answers.
-pub fn offer_lesson(room: &Room, phones: &Phones, lesson: &LessonState) -> io::Result<()> {
+pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> io::Result<()> {
     if lesson.is_quiz() {
         return Ok(());
     }
     let file = Arc::new(OnceLock::new());
     room.ballot.lock().handout = Handout { is_due: summary_signal(phones), file: Arc::clone(&file) };
     let lesson = lesson.clone();
-    let export = move || _ = file.set(page::lesson(&lesson, false).ok().map(Bytes::from));
+    let is_ready = announce_handout(phones);
+    let export = move || {
+        // The file comes first, so that the projector never announces it before the phones can get it.
+        let file = file.get_or_init(|| page::lesson(&lesson, false).ok().map(Bytes::from));
+        _ = is_ready.set(file.is_some());
+    };
     thread::Builder::new().name("handout".to_owned()).spawn(export).map(drop)
 }
 

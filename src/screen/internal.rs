@@ -1,8 +1,8 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::challenge::{ChallengeSpec, Game};
 use retryscope_core::internal::spec::RunSpec;
@@ -17,6 +17,8 @@ use crate::screens::summary::view as summary;
 use crate::terminal::runtime::{FileReader, Runtime};
 use crate::terminal::{self, Extensions, Program};
 
+pub use crate::lesson::quiz_score::{QuestionScore, question_scores, total_share};
+pub use crate::lesson::voting::quiz_rounds;
 pub use crate::screens::game::buttons::Button;
 pub use crate::terminal::ThemeChoice;
 
@@ -34,6 +36,11 @@ pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8,
 /// A flag that is set whenever the talk that `phones` follow is on its summary. The caller may clear it.
 pub fn summary_signal(phones: &Phones) -> Arc<AtomicBool> {
     Arc::clone(&phones.has_reached_summary)
+}
+
+/// Makes the talk say that its file is being prepared, until the caller sets the result to whether the file is ready.
+pub fn announce_handout(phones: &mut Phones) -> Arc<OnceLock<bool>> {
+    Arc::clone(phones.export.insert(Arc::default()))
 }
 
 /// Whether the open page of a lesson leads to the recipe and the tools.

@@ -4,6 +4,7 @@ pub(crate) mod chat;
 pub(crate) mod input;
 pub(crate) mod notes;
 pub(crate) mod page;
+pub(crate) mod quiz_score;
 pub(crate) mod slide;
 pub(crate) mod state;
 pub(crate) mod versus;

@@ -26,6 +26,52 @@ async function cleared() {
   }
 }
 
+/** Runs inside the page, and describes the layout of a quiz's question. */
+function quizLayout() {
+  const situation = document.querySelector('#premise p:last-child');
+  const size = (element) => parseFloat(getComputedStyle(element).fontSize);
+  const others = [...document.querySelectorAll('#number, #premise p, h1, button, #status')].filter((one) => one !== situation);
+  const buttons = [...document.querySelectorAll('#options button')].map((button) => button.getBoundingClientRect());
+  return {
+    situation: situation.textContent,
+    isLargest: others.every((other) => size(other) < size(situation)),
+    fits: buttons.every(({ height, right, bottom }) => height >= 48 && right <= innerWidth && bottom <= innerHeight),
+  };
+}
+
+/** @param {string} form Each of its questions has a number, and its situation in the largest type. */
+async function numbered(form) {
+  const { address, press, end } = await present(`quiz --form ${form}`);
+  const upright = await phone(address, { width: 360, height: 640, theme: form === 'a' ? 'light' : 'dark' });
+  const sideways = await phone(address, { width: 844, height: 390 });
+  const turnTo = async (number) => {
+    press(RIGHT);
+    for (const page of [upright, sideways]) await page.getByText(number, { exact: true }).waitFor();
+  };
+  try {
+    const situations = new Set();
+    for (let n = 1; n <= 6; n += 1) {
+      await turnTo(`Question ${n} of 6`);
+      const layout = await upright.evaluate(quizLayout);
+      situations.add(layout.situation);
+      check(`${form}${n}: the situation is the largest text, and all options are in view`, layout.isLargest && layout.fits, layout);
+      same(`${form}${n}: a new question starts at the top`, await sideways.evaluate(() => scrollY), 0);
+      await sideways.evaluate(() => scrollTo(0, document.body.scrollHeight));
+    }
+    same('every situation is different', situations.size, 6);
+    await audit('a numbered question', upright);
+    press(RIGHT);
+    await upright.waitForSelector('#number', { state: 'hidden' });
+    await turnTo('Answer 1 of 6');
+    await audit('a numbered answer', upright);
+  } catch (error) {
+    results.fail(`form ${form} on a phone`, error.stack ?? String(error));
+  } finally {
+    for (const page of [upright, sideways]) await page.context().close();
+    end();
+  }
+}
+
 const ask = (page) => page.textContent('#ask');
 const options = (page) => page.$$eval('#options button', (all) => all.map((one) => one.textContent));
 const pressed = (page) => page.$$eval('#options button', (all) => all.findIndex((one) => one.getAttribute('aria-pressed') === 'true'));
@@ -65,6 +111,7 @@ async function slides() {
 
 export async function room() {
   await cleared();
+  for (const form of ['a', 'b']) await numbered(form);
   await slides();
   const { address, press, end } = await present();
   const [one, other] = [await phone(address, { theme: 'dark' }), await phone(address, { theme: 'light' })];
@@ -74,6 +121,7 @@ export async function room() {
     await one.waitForSelector('#options button');
     await other.waitForSelector('#options button');
     const first = await ask(one);
+    check('a lesson does not number its questions', !(await one.isVisible('#number')));
     check('a question is asked', first.endsWith('?'), first);
     same('both see the same', JSON.stringify([await ask(other), await options(other)]), JSON.stringify([first, await options(one)]));
     for (const page of [one, other]) {

@@ -92,6 +92,7 @@ impl App {
         let tasks = is_working.then_some(POLL_EVERY);
         let live = self.live.as_ref().map(|_| live_feed::POLL_INTERVAL);
         let votes = self.context() == Context::Question || self.overlay == Some(Overlay::Join);
+        let votes = votes || self.talk.lesson.awaits_handout();
         let votes = (votes && self.analysis.phones.is_some()).then_some(voting::POLL_INTERVAL);
         let step = if self.is_covered() { None } else { self.player.wait() };
         // The stage's arrows also move between ticks.

@@ -10,7 +10,7 @@ use ratatui::text::Line;
 use retryscope_core::lesson::paragraph as joined;
 
 use super::slide;
-use super::state::{LessonState, Link, PageKind};
+use super::state::{HandoutStatus, LessonState, Link, PageKind};
 use crate::keys::{self, Context};
 use crate::lesson::input::PageInput;
 use crate::model::Text;
@@ -116,10 +116,12 @@ pub(crate) fn ending(text: &mut TextBlock, input: &PageInput<'_>, columns: usize
 
 /// Tells a room that it can save the lesson, which the voting page offers from the summary or the last page on.
 pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<'static>> {
-    if !input.open_lesson().is_some_and(LessonState::offers_handout) {
-        return Vec::new();
-    }
-    lines::wrapped(input.view.appearance, StyleRole::Key, "The voting page now offers this lesson as a file.", columns)
+    let (role, notice) = match input.open_lesson().and_then(LessonState::announced_handout) {
+        Some(HandoutStatus::Preparing) => (StyleRole::Text, "This lesson is being prepared as a file to save."),
+        Some(HandoutStatus::Ready) => (StyleRole::Key, "The voting page now offers this lesson as a file."),
+        None => return Vec::new(),
+    };
+    lines::wrapped(input.view.appearance, role, notice, columns)
 }
 
 /// Draws the narration at the top of an area and returns the rest.

@@ -35,9 +35,17 @@ pub struct LessonState {
     /// Whether an audience votes, instead of a single user.
     pub room: bool,
     pub phones: bool,
+    /// The state of the file that the phones get at the end, if they get one.
+    pub(super) handout: Option<HandoutStatus>,
     /// Whether all keys except the presentation keys are disabled.
     pub locked: bool,
     pub begun: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum HandoutStatus {
+    Preparing,
+    Ready,
 }
 
 /// Where a lesson came from. Only the built-in one can be retold about another task.
@@ -143,6 +151,7 @@ impl LessonState {
             is_detour: false,
             room: false,
             phones: false,
+            handout: None,
             locked: false,
             begun: false,
         }
@@ -175,10 +184,15 @@ impl LessonState {
         self.pages.last().is_some_and(|page| page.kind == PageKind::Results)
     }
 
-    /// Whether this page ends a talk with phones, which then get the lesson as a file. A quiz is never offered.
-    pub(crate) fn offers_handout(&self) -> bool {
+    /// The state of the lesson's file, if this page ends a talk with phones.
+    pub(crate) fn announced_handout(&self) -> Option<HandoutStatus> {
         let is_ending = !self.is_advanced() && (self.offers_next_steps() || self.is_at_end());
-        self.phones && is_ending && self.pages.iter().all(|page| page.kind != PageKind::Results)
+        if is_ending { self.handout } else { None }
+    }
+
+    /// Whether this page will change once the lesson's file is ready.
+    pub(crate) fn awaits_handout(&self) -> bool {
+        self.announced_handout() == Some(HandoutStatus::Preparing)
     }
 
     /// Each question with its beat and its poll.

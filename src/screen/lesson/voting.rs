@@ -1,14 +1,14 @@
 //! The interface between a lesson and the phone voting server.
 
 use std::fmt::Debug;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use retryscope_core::internal::lesson::steps;
 use retryscope_core::lesson::{self, Choice, Code};
 
-use super::state::{LessonState, PageKind};
+use super::state::{HandoutStatus, LessonState, PageKind};
 
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -111,6 +111,8 @@ pub struct Phones {
     pub(crate) asked: Option<Question>,
     /// Shared with the voting server, which then offers the lesson as a file.
     pub(crate) has_reached_summary: Arc<AtomicBool>,
+    /// Set when the export of that file ends, to whether it succeeded. `None` if the server offers no file.
+    pub(crate) export: Option<Arc<OnceLock<bool>>>,
 }
 
 impl Phones {
@@ -123,6 +125,7 @@ impl Phones {
             most_of_one_address: 0,
             asked: None,
             has_reached_summary: Arc::default(),
+            export: None,
         }
     }
 
@@ -160,6 +163,11 @@ impl Phones {
         if !lesson.is_advanced() && (lesson.offers_next_steps() || lesson.is_at_end()) {
             self.has_reached_summary.store(true, Ordering::Relaxed);
         }
+        lesson.handout = self.export.as_ref().and_then(|export| match export.get() {
+            None => Some(HandoutStatus::Preparing),
+            Some(true) => Some(HandoutStatus::Ready),
+            Some(false) => None,
+        });
         lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(beat, count), options));
         self.most_of_one_address = self.ballot.most_of_one_address(round_number(page.beat, count));
     }
@@ -167,6 +175,15 @@ impl Phones {
 
 fn premise(lesson: &LessonState) -> Vec<String> {
     lesson.beat().say.iter().map(ToString::to_string).collect()
+}
+
+/// The [`Question::number`] of both rounds of each question of a quiz. Empty for any other lesson.
+pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
+    if !lesson.is_quiz() {
+        return Vec::new();
+    }
+    let asked = lesson.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
+    asked.map(|(beat, _)| [0, 1].map(|round| round_number(beat, round))).collect()
 }
 
 fn round_number(beat: usize, round: usize) -> u32 {

@@ -5,7 +5,7 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion, Talk};
 use retryscope::model::text::width;
-use retryscope::trace::{Report, Trace};
+use retryscope::trace::{EventKind, Payload, Report, Response, Trace};
 use retryscope::tui::app::{App, SaveRequest};
 use retryscope::tui::keys::{Action, KeyContext};
 use retryscope::tui::lesson::{LessonState, PageKind};
@@ -18,6 +18,8 @@ use retryscope_core::internal::steps::{self, StepKind};
 use serde_json::json;
 
 use crate::support;
+
+mod scores;
 
 fn form(n: usize) -> Lesson {
     lesson::from_str(lesson::quizzes()[n]).expect("a valid quiz form")
@@ -76,6 +78,62 @@ fn the_right_option_is_what_the_pinned_key_does_and_it_ends_well() {
             assert_eq!(option_taken(&run), question(beat).right, "{}", beat.title);
             assert!(run.kinds().iter().all(|kind| kind.is_honest()), "{}", beat.title);
         }
+    }
+}
+
+/// Each question of both forms, as its situation, its right option and the run that its answer plays.
+fn situations() -> Vec<(String, usize, Trace)> {
+    let talks = lesson::quizzes().map(|text| Talk::from_json(text).expect("a quiz"));
+    let beats = talks.iter().flat_map(|talk| talk.lesson.beats.iter().zip(&talk.staging));
+    beats
+        .map(|(beat, staging)| {
+            let run = internal::lesson::run(staging).expect("a run").simulate().expect("a short run");
+            (beat.say[1].to_string(), question(beat).right, run)
+        })
+        .collect()
+}
+
+#[test]
+fn a_situation_and_its_run_have_the_same_failures_lookups_and_limits() {
+    for (situation, _, run) in situations() {
+        let says = |phrases: &[&str]| phrases.iter().any(|phrase| situation.contains(phrase));
+        let has = |is_kind: fn(&EventKind) -> bool| run.events().iter().any(|event| is_kind(&event.what));
+        let responses: Vec<Response> = run
+            .messages()
+            .filter_map(
+                |message| if let Payload::Response { answer, .. } = message.payload { Some(answer) } else { None },
+            )
+            .collect();
+
+        // "After one retry" leaves open what went wrong.
+        let says_timeout = says(&["timed out", "no response", "after one retry"]);
+        assert_eq!(says_timeout, has(|what| matches!(what, EventKind::TimedOut { .. })), "{situation}");
+        let is_reset = responses.contains(&Response::Broken { refused: false });
+        assert_eq!(says(&["connection reset"]), is_reset, "{situation}");
+
+        let errors = responses.iter().filter_map(|response| response.status()).filter(|status| *status != 200);
+        let after_got = situation.split(" got ").skip(1).filter(|rest| !rest.starts_with("no response"));
+        let stated: Vec<_> = after_got.map(|rest| rest[..3].parse::<u16>().ok()).collect();
+        assert_eq!(stated, errors.map(Some).collect::<Vec<_>>(), "{situation}");
+
+        let says_not_found = says(&["finds no", "shows no", "does not show"]);
+        assert_eq!(says_not_found, has(|what| matches!(what, EventKind::Read { found: None, .. })), "{situation}");
+        let attempts = run.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));
+        let is_exhausted =
+            run.agents().len() == 1 && attempts.count() == run.scenario().strategy.max_attempts.get() as usize;
+        assert_eq!(says(&["last permitted", "no attempts are left"]), is_exhausted, "{situation}");
+        let ignores_keys = !run.scenario().contract.stores_keys();
+        assert_eq!(says(&["does not store", "never compares"]), ignores_keys, "{situation}");
+    }
+}
+
+/// An empty ledger beside "report unknown" would tell the room that "report failed" was true.
+#[test]
+fn the_ledger_at_the_end_of_each_run_argues_for_the_right_option() {
+    // Resend, new key, unknown and failed.
+    const EFFECTS: [usize; 4] = [1, 2, 1, 0];
+    for (situation, right, run) in situations() {
+        assert_eq!(run.ledger().len(), EFFECTS[right], "{situation}");
     }
 }
 
@@ -223,7 +281,7 @@ fn the_quiz_prints_as_a_handout_and_results_can_be_compared() {
     let (output, _, status) = retryscope(&["quiz", "compare", &before, &after]);
     assert_eq!(status, Some(0));
     assert!(output.contains("item 4    40 %    90 %") && output.contains("Total     30 %    95 %"), "{output}");
-    assert!(output.contains("Wrong or missing answers fell by 93 %"), "{output}");
+    assert!(output.contains("The share of wrong answers fell by 93 %"), "{output}");
     // An unanswered question counts as wrong.
     let one = folder.join("one.json");
     let items = [("item 4", 1), ("item 2", 0)]

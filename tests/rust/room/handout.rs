@@ -7,7 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use retryscope::export::page;
-use retryscope::internal::offer_lesson;
+use retryscope::internal::{number_questions, offer_lesson};
 use retryscope::lesson::Talk;
 use retryscope::room::Room;
 use retryscope::tui::app::App;
@@ -16,6 +16,7 @@ use retryscope::tui::choice::StepDirection;
 use retryscope::tui::keys::Action;
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::announce_handout;
 use serde_json::{Value, json};
 
 use super::{Phone, Response, room};
@@ -33,8 +34,9 @@ impl Session {
     fn new(lesson: LessonState) -> Self {
         let room = room();
         let mut app = App::with_lesson(lesson, Appearance::default()).expect("short runs");
-        let phones = Phones::new(room.clone(), format!("http://{}", room.address()), "");
-        offer_lesson(&room, &phones, app.lesson_state()).expect("a thread");
+        let mut phones = Phones::new(room.clone(), format!("http://{}", room.address()), "");
+        offer_lesson(&room, &mut phones, app.lesson_state()).expect("a thread");
+        number_questions(&room, app.lesson_state());
         app.open_room(phones);
         // The first key closes the join screen.
         app.update(Some(Action::PageForward));
@@ -157,6 +159,7 @@ fn two_hundred_downloads_lose_no_vote_and_do_not_stall_the_talk() {
     }
     let state = session.state();
     assert_eq!(state.get("lesson"), None, "an open question does not point at its answer");
+    assert_eq!(state["quiz"], Value::Null, "only a quiz numbers its questions");
     let question = u32::try_from(state["question"].as_u64().expect("a question")).expect("a small number");
 
     let address = session.room.address();
@@ -195,30 +198,65 @@ fn two_hundred_downloads_lose_no_vote_and_do_not_stall_the_talk() {
     }
 }
 
+const PREPARING: &str = "is being prepared as a file";
+const OFFERED: &str = "offers this lesson as a file";
+
+/// The notice about the file that the projector shows, which must be the same at every size.
+fn notice(app: &App) -> Option<&'static str> {
+    let [small, medium, large] = [(60, 18), (80, 24), (120, 40)].map(|(columns, rows)| {
+        let screen = super::screen(app, columns, rows);
+        [PREPARING, OFFERED].into_iter().find(|notice| screen.contains(notice))
+    });
+    assert_eq!((small, medium), (large, large));
+    large
+}
+
 #[test]
-fn the_page_that_ends_a_talk_announces_the_file() {
-    let announces = |session: &Session| {
-        let sizes = [(60, 18), (80, 24), (120, 40)];
-        sizes.map(|(columns, rows)| super::screen(&session.app, columns, rows).contains("offers this lesson as a file"))
-    };
+fn the_page_that_ends_a_talk_announces_the_file_only_once_it_is_ready() {
     for lesson in [LessonState::built_in(), own_lesson(&[text_page("Hello"), text_page("Thanks")])] {
-        let mut session = Session::new(lesson);
-        assert_eq!(announces(&session), [false; 3]);
-        session.press(Action::End);
-        assert_eq!(announces(&session), [true; 3]);
+        for (is_ready, last_notice) in [(true, Some(OFFERED)), (false, None)] {
+            let mut app = App::with_lesson(lesson.clone(), Appearance::default()).expect("short runs");
+            let mut phones = Phones::new(room(), String::new(), "");
+            let export = announce_handout(&mut phones);
+            app.open_room(phones);
+            app.update(Some(Action::PageForward));
+            assert_eq!(notice(&app), None);
+            app.update(Some(Action::End));
+            assert_eq!(notice(&app), Some(PREPARING));
+
+            // The page changes without a key press, and then the program is idle.
+            export.set(is_ready).expect("the first result");
+            app.advance(app.wake().expect("a timer"));
+            assert_eq!((notice(&app), app.wake()), (last_notice, None));
+        }
     }
 }
 
 #[test]
-fn a_phone_gets_the_premise_with_each_question_and_its_result() {
+fn phones_can_get_the_file_as_soon_as_the_projector_announces_it() {
+    let mut session = Session::new(own_lesson(&[text_page("Hello"), text_page("Thanks")]));
+    session.press(Action::End);
+    while let Some(wait) = session.app.wake() {
+        thread::sleep(wait);
+        session.app.advance(wait);
+    }
+    assert_eq!((notice(&session.app), &session.state()["lesson"]), (Some(OFFERED), &json!("ready")));
+}
+
+#[test]
+fn a_phone_gets_the_number_and_the_premise_of_each_quiz_question_and_its_result() {
     let quiz = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).expect("a quiz");
     let mut session = Session::new(LessonState::quiz(quiz.clone()));
-    for beat in &quiz.beats {
+    for (beat, number) in quiz.beats.iter().zip(1..) {
         assert_eq!(session.state()["premise"], json!(beat.say));
+        assert_eq!(session.state()["quiz"], json!({ "number": number, "of": 6 }));
         session.press(Action::PageForward);
     }
     assert_eq!(session.state(), json!({ "question": null }));
-    session.press(Action::PageForward);
-    session.app.update(None);
-    assert_eq!(session.state()["result"]["premise"], json!(quiz.beats[0].say));
+    for (beat, number) in quiz.beats.iter().zip(1..) {
+        session.press(Action::PageForward);
+        session.app.update(None);
+        assert_eq!(session.state()["result"]["premise"], json!(beat.say));
+        assert_eq!(session.state()["result"]["quiz"], json!({ "number": number, "of": 6 }));
+    }
 }

@@ -1,10 +1,10 @@
 //! The score of a lesson and the results of a quiz.
 
 use ratatui::text::Line;
-use retryscope_core::lesson::ResolvedQuestion;
 
 use crate::lesson::input::PageInput;
-use crate::lesson::state::{LessonState, Poll, Score};
+use crate::lesson::quiz_score::{QuestionScore, question_scores, total_share};
+use crate::lesson::state::{LessonState, Score};
 use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
@@ -30,11 +30,13 @@ pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns:
     headline::add(text, appearance, &quiz_score(lesson), columns);
     text.add(Priority::Required, [Line::default()]);
     let topic_columns = lesson.items().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
-    for (beat, question, poll) in lesson.items() {
+    let scores = room_scores(lesson);
+    let votes_max = lesson.participants();
+    for ((beat, question, poll), score) in lesson.items().zip(scores) {
         let topic = LineBuilder::new(appearance).cut(StyleRole::Text, &beat.title, topic_columns);
         let topic = topic.pad_to(topic_columns + 2);
         let row = if lesson.room {
-            with_share(topic, right_votes(question, poll), lesson.participants(), columns)
+            with_share(topic, score, votes_max, columns)
         } else {
             let (role, glyph, result) = match poll.picked {
                 Some(picked) if picked == question.right => (StyleRole::Good, Glyph::Done, " right"),
@@ -55,29 +57,34 @@ pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns:
     text.add(Priority::Required, wrapped(appearance, StyleRole::Text, "The next page shows each answer.", columns));
 }
 
-/// As in a results file, a missing vote counts as wrong, and only the first round counts.
 fn quiz_score(lesson: &LessonState) -> String {
     if !lesson.room {
         let score = sentences(&lesson.score());
         return score.into_iter().next().unwrap_or_else(|| "No question was answered.".to_owned());
     }
-    let right: u32 = lesson.items().map(|(_, question, poll)| right_votes(question, poll)).sum();
-    let possible: u32 = lesson.items().map(|_| lesson.participants()).sum();
-    if possible == 0 {
-        return "Nobody voted.".to_owned();
+    match total_share(room_scores(lesson)) {
+        Some(share) => format!("The room got {:.0} % right.", share * 100.0),
+        None => "Nobody voted.".to_owned(),
     }
-    format!("The room got {:.0} % right.", f64::from(right) / f64::from(possible) * 100.0)
 }
 
-fn right_votes(question: &ResolvedQuestion, poll: &Poll) -> u32 {
-    poll.counted().nth(question.right).map_or(0, |votes| votes[0].into())
+/// As in a results file, only the first round counts.
+fn room_scores(lesson: &LessonState) -> Vec<QuestionScore> {
+    question_scores(lesson.items().map(|(_, question, poll)| {
+        let first_round: Vec<u32> = poll.counted().map(|votes| votes[0].into()).collect();
+        QuestionScore { right: first_round[question.right], of: first_round.iter().sum() }
+    }))
 }
 
-/// Appends a bar, if there is room, and the count.
-fn with_share(topic: LineBuilder, right: u32, all: u32, columns: usize) -> LineBuilder {
-    let count = format!(" {right:>digits$} of {all} right", digits = all.to_string().len());
+/// Appends a bar, if there is room, and the count. All counts are as wide as `votes_max`, so that the bars line up.
+fn with_share(topic: LineBuilder, score: QuestionScore, votes_max: u32, columns: usize) -> LineBuilder {
+    let QuestionScore { right, of } = score;
+    if of == 0 {
+        return topic.text(StyleRole::Dim, "no votes");
+    }
+    let count = format!(" {right:>digits$} of {of:>digits$} right", digits = votes_max.to_string().len());
     let length = columns.saturating_sub(topic.width() + count.len()).min(BAR_MAX);
-    let permille = (u64::from(right) * 1_000).checked_div(all.into()).unwrap_or(0);
+    let permille = u64::from(right) * 1_000 / u64::from(of);
     topic.bar(StyleRole::Good, length, permille, Glyph::Bar, Glyph::Dot).text(StyleRole::Text, count)
 }
 

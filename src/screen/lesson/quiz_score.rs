@@ -1,0 +1,39 @@
+//! How a quiz is scored, on its results page and by `quiz compare`.
+//!
+//! In a room, a question's score is the share of its votes that were right, so that people who arrive late do not lower
+//! it. The total is the mean of those shares, so that a question with more votes does not weigh more. For example, 5 of 10
+//! and then 30 of 30 make 75 %. One person who takes the quiz alone gets every unanswered question wrong.
+
+/// The result of one question.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct QuestionScore {
+    pub right: u32,
+    /// The number of answers that count.
+    pub of: u32,
+}
+
+impl QuestionScore {
+    /// From 0 to 1, or `None` if no answer counts.
+    pub fn share(self) -> Option<f64> {
+        (self.of > 0).then(|| f64::from(self.right) / f64::from(self.of))
+    }
+}
+
+/// The score of each question, given the answers to each. A quiz was taken alone if no question has two answers.
+pub fn question_scores(answers: impl IntoIterator<Item = QuestionScore>) -> Vec<QuestionScore> {
+    let mut scores: Vec<QuestionScore> = answers.into_iter().collect();
+    let is_alone = scores.iter().map(|score| score.of).max() == Some(1);
+    if is_alone {
+        for score in &mut scores {
+            score.of = 1;
+        }
+    }
+    scores
+}
+
+/// The mean share of the questions that have one, from 0 to 1.
+pub fn total_share(scores: impl IntoIterator<Item = QuestionScore>) -> Option<f64> {
+    let shares = scores.into_iter().filter_map(QuestionScore::share);
+    let (sum, count) = shares.fold((0.0, 0.0), |(sum, count), share| (sum + share, count + 1.0));
+    (count > 0.0).then(|| sum / count)
+}
