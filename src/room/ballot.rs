@@ -8,6 +8,7 @@ use hyper::StatusCode;
 
 use super::gate::{Device, Rate, TokenBucket};
 use super::handout::Handout;
+use super::quiz::Numbering;
 use super::server::{RATE_LIMITED, Rejection};
 use crate::tui::ballot::{Question, Reveal, Slide};
 
@@ -37,6 +38,7 @@ pub(super) struct Ballot {
     pub(super) revealed: Option<Reveal>,
     pub(super) slide: Option<Slide>,
     pub(super) handout: Handout,
+    pub(super) numbering: Numbering,
     voters: HashMap<Device, Voter>,
     /// The rate limit for first-time voters, by address.
     new_voters: HashMap<IpAddr, TokenBucket>,
