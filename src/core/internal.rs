@@ -4,9 +4,8 @@
 
 pub use crate::model::currency::Currency;
 pub use crate::model::effect::argument::Argument;
-pub use crate::recipe::fix;
 pub use crate::trace::key_miss::why_not_deduplicated;
-pub use crate::verdict::caveat;
+pub use crate::judgement::caveat;
 
 pub mod advise {
     pub use crate::advise::questionnaire::{
@@ -23,7 +22,7 @@ pub mod challenge {
     pub use crate::challenge::game::{Game, Move, Played, Stop};
     pub use crate::challenge::judge::Submission;
     pub use crate::challenge::monitor::Monitor;
-    pub use crate::challenge::rules::{Exclusion, Goal, Rules};
+    pub use crate::challenge::rules::{Exclusion, Goal, ChallengeRules};
     pub use crate::challenge::search::Moves;
     pub use crate::challenge::spec::ChallengeSpec;
     pub use crate::challenge::trick::Trick;
@@ -49,11 +48,15 @@ pub mod json {
     pub use crate::model::json::error::explained;
 }
 
+pub mod judgement {
+    pub use crate::judgement::{Judgement, of_run};
+}
+
 pub mod lesson {
     pub use crate::lesson::check::idle_marks;
     pub use crate::lesson::presentation::*;
     pub use crate::lesson::retelling::quiz_about;
-    pub use crate::lesson::staging::{Bar, Comparison, Decision, NextStep, Step};
+    pub use crate::lesson::staging::{Bar, Comparison, RecipeDecision, NextStep, Step};
     pub use crate::lesson::template::{OwnLesson, full_text_with_drift};
 }
 
@@ -69,12 +72,11 @@ pub mod names {
 
 pub mod outcome {
     pub use crate::model::kind::words::{Words, words};
-    pub use crate::verdict::{Judgement, of_run};
 }
 
 pub mod recipe {
     pub use crate::lesson::outline::outline;
-    pub use crate::recipe::{COMMAND, GUARD, NEXT_STEP, REPORT_UNKNOWN, STEPS, SUMMARY};
+    pub use crate::recipe::{COMMAND, GUARD, NEXT_STEP, REPORT_UNKNOWN, STEPS, SUMMARY, fix};
 }
 
 pub mod spec {
@@ -90,5 +92,5 @@ pub mod steps {
 
 pub mod what_if {
     pub use crate::sim::alternatives::delay::delay_in;
-    pub use crate::what_if::{Change, Obstacle, Question};
+    pub use crate::what_if::{RunChange, Obstacle, Question};
 }

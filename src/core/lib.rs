@@ -7,11 +7,11 @@ pub mod advise;
 pub mod challenge;
 #[doc(hidden)]
 pub mod internal;
+mod judgement;
 pub mod lesson;
 pub mod model;
 mod recipe;
 pub mod search;
 pub mod sim;
 pub mod trace;
-mod verdict;
 mod what_if;

@@ -29,7 +29,7 @@ pub use store::{KeyReuse, key_reuse_under};
 use std::sync::Arc;
 
 use crate::model::number::thousands;
-use crate::model::participants::rules::Rules;
+use crate::model::participants::rules::RunRules;
 use crate::model::participants::{AgentSpec, ArgsClasses};
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, ArgsId, FaultPlan, Participants, Scenario, SimDuration, TaskId, Time};
@@ -198,7 +198,7 @@ struct Run<'a, R> {
     scenario: &'a Scenario,
     participants: &'a Participants<'a>,
     /// `None` for a released scenario.
-    rules: Option<&'a Rules<'a>>,
+    rules: Option<&'a RunRules<'a>>,
     classes: &'a ArgsClasses,
     faults: &'a FaultPlan,
     seed: u64,

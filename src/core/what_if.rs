@@ -25,7 +25,7 @@ pub enum Question {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum RunChange {
     /// It is added to the run's circumstances.
     Circumstance(Circumstance),
     /// It replaces the run's fault.
@@ -81,7 +81,7 @@ impl Question {
         run: &Trace,
         in_force: &[Circumstance],
         rewording: Option<&Rewording>,
-    ) -> Result<Change, Obstacle> {
+    ) -> Result<RunChange, Obstacle> {
         let scenario = run.scenario();
         let Some(kind) = self.kind() else { return lost_request(scenario) };
         // A speaker may lengthen the timeout again, until it exceeds a delay.
@@ -97,15 +97,15 @@ impl Question {
             _ => kind.usual(scenario),
         };
         check(&circumstance, run)?;
-        Ok(Change::Circumstance(circumstance))
+        Ok(RunChange::Circumstance(circumstance))
     }
 }
 
-fn lost_request(scenario: &Scenario) -> Result<Change, Obstacle> {
+fn lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
     let fault = Fault::preset("lost-request").expect("a preset");
     let (lost, _) = fault.of_call(1);
     let (own, _) = scenario.fault.of_call(1);
-    if own == lost { Err(Obstacle::AlreadySo) } else { Ok(Change::Fault(fault)) }
+    if own == lost { Err(Obstacle::AlreadySo) } else { Ok(RunChange::Fault(fault)) }
 }
 
 /// Refuses a circumstance that adds nothing to the run, or that cannot be simulated truthfully.

@@ -23,7 +23,7 @@ const CORE: Layers = Layers {
         &["model"],
         &["trace"],
         &["sim"],
-        &["verdict"],
+        &["judgement"],
         &["search"],
         &["recipe", "what_if"],
         &["lesson"],

@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use super::rules::{Exclusion, Rules};
+use super::rules::{Exclusion, ChallengeRules};
 use super::spec::ChallengeSpec;
 use super::{Challenge, Kind};
 use crate::lesson::retelling::retell;
@@ -29,7 +29,7 @@ impl ChallengeSpec {
     /// A released challenge. It has the default rules, unless it is one of the 17.
     pub fn of(challenge: Challenge) -> Self {
         let mut spec = RunSpec::of(challenge.scenario.clone());
-        let mut rules = Rules { moves: challenge.faults.get(), ..Rules::default() };
+        let mut rules = ChallengeRules { moves: challenge.faults.get(), ..ChallengeRules::default() };
         let Some(number) = number_of(&challenge) else { return Self::new(challenge, spec, rules) };
 
         let rewording = CircumstanceKind::Rewording.usual(&challenge.scenario);
@@ -38,8 +38,8 @@ impl ChallengeSpec {
             1 => rules.best_without = late_or_copied,
             2 => rules.without = vec![Exclusion::Copies],
             3 | 16 => rules.without = late_or_copied,
-            4 => rules = Rules { moves: 2, circumstances: vec![rewording.clone()], ..rules },
-            6 => rules = Rules { without: vec![Exclusion::Copies], best_has_no_lookup: true, ..rules },
+            4 => rules = ChallengeRules { moves: 2, circumstances: vec![rewording.clone()], ..rules },
+            6 => rules = ChallengeRules { without: vec![Exclusion::Copies], best_has_no_lookup: true, ..rules },
             _ => {}
         }
         if challenge.kind == Kind::Mend {

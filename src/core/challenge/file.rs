@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::rules::{Exclusion, Goal, LATENCY_MIN, Rules, TRICKS_MAX};
+use super::rules::{Exclusion, Goal, LATENCY_MIN, ChallengeRules, TRICKS_MAX};
 use super::spec::ChallengeSpec;
 use super::trick::Trick;
 use super::{Challenge, Kind, two};
@@ -106,7 +106,7 @@ impl ChallengeFile {
 }
 
 impl RulesFile {
-    fn resolve(self, challenge: &Challenge, spec: &RunSpec) -> Result<Rules, Errors> {
+    fn resolve(self, challenge: &Challenge, spec: &RunSpec) -> Result<ChallengeRules, Errors> {
         self.check_fields(challenge.kind)?;
         self.check_tricks(challenge.kind, spec)?;
 
@@ -129,7 +129,7 @@ impl RulesFile {
         key_lifetimes.sort_unstable();
         key_lifetimes.dedup();
         let mut rules =
-            Rules { goal, tricks, par, circumstances, without, best_without, key_lifetimes, ..Rules::default() };
+            ChallengeRules { goal, tricks, par, circumstances, without, best_without, key_lifetimes, ..ChallengeRules::default() };
         let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
         let available = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
         if available == 0 {
@@ -171,7 +171,7 @@ impl RulesFile {
         if let Some(index) = (0..self.tricks.len()).find(|index| self.tricks[..*index].contains(&self.tricks[*index])) {
             return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
         }
-        let buttons = Rules { tricks: self.tricks.clone(), ..Rules::default() }.trick_buttons();
+        let buttons = ChallengeRules { tricks: self.tricks.clone(), ..ChallengeRules::default() }.trick_buttons();
         if buttons > TRICKS_MAX {
             return refuse("tricks", &format!("found {buttons} tricks, allowed: at most {TRICKS_MAX}, and \"reword\""));
         }

@@ -25,7 +25,7 @@ pub(super) const TRICKS_MAX: usize = 5;
 
 /// A challenge's rules, with their defaults filled in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Rules {
+pub struct ChallengeRules {
     /// The harm that solves a `break` challenge. `None` means either one.
     pub goal: Option<Goal>,
     /// The most faults and circumstances in one run.
@@ -71,7 +71,7 @@ pub enum Exclusion {
     Copies,
 }
 
-impl Rules {
+impl ChallengeRules {
     /// Whether the challenge lists its tricks.
     pub const fn is_level(&self) -> bool {
         !self.tricks.is_empty()

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::monitor::Monitor;
-use super::rules::Rules;
+use super::rules::ChallengeRules;
 use super::{Challenge, Kind};
 use crate::model::circumstance::{Circumstance, CircumstanceKind};
 use crate::model::spec::{HasSpec, RunSpec};
@@ -14,14 +14,14 @@ pub struct ChallengeSpec {
     /// Its scenario is the one that the file states, as far as that type can hold it.
     pub(super) challenge: Challenge,
     pub(super) spec: RunSpec,
-    pub(super) rules: Rules,
+    pub(super) rules: ChallengeRules,
     pub(super) notes: Vec<Text>,
     pub(super) moral: Option<Text>,
     pub(super) monitor: Arc<Monitor>,
 }
 
 impl ChallengeSpec {
-    pub(super) fn new(challenge: Challenge, spec: RunSpec, rules: Rules) -> Self {
+    pub(super) fn new(challenge: Challenge, spec: RunSpec, rules: ChallengeRules) -> Self {
         Self { challenge, spec, rules, notes: Vec::new(), moral: None, monitor: Arc::default() }
     }
 
@@ -45,7 +45,7 @@ impl ChallengeSpec {
         &self.challenge
     }
 
-    pub const fn rules(&self) -> &Rules {
+    pub const fn rules(&self) -> &ChallengeRules {
         &self.rules
     }
 

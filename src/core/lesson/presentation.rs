@@ -1,6 +1,6 @@
 //! Reads the parts of a page that its released types keep private.
 
-use super::staging::{Bar, Comparison, Decision, Step};
+use super::staging::{Bar, Comparison, RecipeDecision, Step};
 use crate::lesson::{BeatStaging, Code, Listing, Pane, Staging, Versus};
 use crate::model::spec::RunSpec;
 use crate::model::wording::Wordings;
@@ -15,7 +15,7 @@ pub fn steps(code: &Code) -> &[Step] {
 }
 
 /// The decisions of a recipe's slide. Empty on any other page.
-pub fn decisions(page: &Staging) -> &[Decision] {
+pub fn decisions(page: &Staging) -> &[RecipeDecision] {
     match &page.code {
         Some(Code::Own(Listing { decisions, .. })) => decisions,
         _ => &[],

@@ -164,13 +164,13 @@ pub struct Listing {
     pub(crate) steps: Vec<Step>,
     /// What follows each kind of response. A slide that has these shows them and the steps, and its code on request.
     #[serde(default)]
-    pub(crate) decisions: Vec<Decision>,
+    pub(crate) decisions: Vec<RecipeDecision>,
 }
 
 /// What a harness does after one kind of response.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Decision {
+pub struct RecipeDecision {
     /// The response.
     pub after: Text,
     /// The rest of that phrase, which a narrow screen leaves out.

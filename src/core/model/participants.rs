@@ -14,7 +14,7 @@ use super::strategy::Strategy;
 use super::task::{Args, Name, Task};
 use super::time::Time;
 use super::{Scenario, key};
-use rules::Rules;
+use rules::RunRules;
 
 /// An agent's index in the scenario, from 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -71,7 +71,7 @@ struct Extended<'a> {
     /// For each pre-existing charge, the [`ArgsClass::look_alike`] class that it matches.
     priors: Vec<Option<u32>>,
     /// `None` for a released scenario.
-    rules: Option<Rules<'a>>,
+    rules: Option<RunRules<'a>>,
 }
 
 /// One agent's settings, with defaults resolved.
@@ -171,7 +171,7 @@ impl<'a> Participants<'a> {
     }
 
     #[cold]
-    fn numbered(scenario: &'a Scenario, table: IdTable<'a>, rules: Option<Rules<'a>>) -> Self {
+    fn numbered(scenario: &'a Scenario, table: IdTable<'a>, rules: Option<RunRules<'a>>) -> Self {
         let IdTable { tasks, args, mut agents } = table;
         let first_agent = agents.remove(0);
         let class = |(task, own): &(TaskId, Args)| {
@@ -195,7 +195,7 @@ impl<'a> Participants<'a> {
     }
 
     #[inline]
-    pub(crate) fn rules(&self) -> Option<&Rules<'a>> {
+    pub(crate) fn rules(&self) -> Option<&RunRules<'a>> {
         self.more.as_ref()?.rules.as_ref()
     }
 
@@ -240,7 +240,7 @@ impl RunSpec {
         let scenario = self.settings();
         let Some(parts) = self.parts() else { return Participants::without_rules(scenario) };
         let mut table = IdTable::of(scenario);
-        let rules = Rules::new(parts, self.settings(), &mut table);
+        let rules = RunRules::new(parts, self.settings(), &mut table);
         Participants::numbered(scenario, table, Some(rules))
     }
 
@@ -248,7 +248,7 @@ impl RunSpec {
     pub(crate) fn arguments(&self) -> Vec<NamedArgs> {
         let mut table = IdTable::of(self.settings());
         if let Some(parts) = self.parts() {
-            Rules::new(parts, self.settings(), &mut table);
+            RunRules::new(parts, self.settings(), &mut table);
         }
         table.into_named_args()
     }

@@ -12,7 +12,7 @@ mod trial;
 pub(crate) use changes::SendOnceReason;
 pub use changes::{Changes, FixLine};
 use client::ClientChange;
-use trial::{Change, applied, corrects, is_at_worst, without};
+use trial::{FixChange, applied, corrects, is_at_worst, without};
 
 use crate::model::contract::StoredOutcomes;
 use crate::model::spec::{HasSpec as _, RunSpec};
@@ -43,7 +43,7 @@ pub struct RunFix {
 pub fn find(run: &RunSpec) -> Option<RunFix> {
     let changes = Changes::of(run);
     let changes_service = !changes.client_corrects(run);
-    let (made, later): (Vec<Change>, Vec<Change>) = if changes_service {
+    let (made, later): (Vec<FixChange>, Vec<FixChange>) = if changes_service {
         (changes.all().collect(), Vec::new())
     } else {
         (changes.of_client().collect(), changes.beyond_client().collect())
@@ -53,7 +53,7 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     }
 
     let (needed, further) = by_need(run, &made);
-    let sentences = |changes: Vec<Change>| changes.into_iter().map(|change| change.sentence(run)).collect();
+    let sentences = |changes: Vec<FixChange>| changes.into_iter().map(|change| change.sentence(run)).collect();
     Some(RunFix {
         needed: sentences(needed),
         further: sentences(further),
@@ -66,7 +66,7 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
 
 /// The same as [`Changes::client_only`], without the simulations that find the changes to the service.
 pub(crate) fn client_only(run: &RunSpec) -> RunSpec {
-    applied(run, &client::recipe(run).into_iter().map(Change::Client).collect::<Vec<_>>())
+    applied(run, &client::recipe(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
 }
 
 /// Whether a run failed, truthfully, only because the service insists on a key or takes none. That has a fix too.
@@ -84,14 +84,14 @@ pub fn fails_over_stored_error(trace: &Trace) -> bool {
 }
 
 /// Separates the changes without which the run stays wrong from the others.
-fn by_need(run: &RunSpec, changes: &[Change]) -> (Vec<Change>, Vec<Change>) {
-    let (mut needed, mut further): (Vec<Change>, Vec<Change>) =
+fn by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<FixChange>) {
+    let (mut needed, mut further): (Vec<FixChange>, Vec<FixChange>) =
         changes.iter().partition(|change| !corrects(run, &without(changes, **change)));
     // Each of several changes may be enough on its own.
     if needed.is_empty() && !further.is_empty() {
-        let is_enough = |change: &Change| corrects(run, &[*change]);
+        let is_enough = |change: &FixChange| corrects(run, &[*change]);
         // For a client that has its one key already, a record is the largest of the changes.
-        let is_small = |change: &Change| *change != Change::Client(ClientChange::PinKey) || !client::has_keys(run);
+        let is_small = |change: &FixChange| *change != FixChange::Client(ClientChange::PinKey) || !client::has_keys(run);
         let small = further.iter().position(|change| is_small(change) && is_enough(change));
         let enough = small.or_else(|| further.iter().position(is_enough));
         needed.push(further.remove(enough.unwrap_or(0)));
@@ -109,7 +109,7 @@ fn condition_of_recipe(changes: &Changes) -> &'static str {
 
 /// What the client could do without the changes to the service.
 fn limit_of_client(run: &RunSpec, changes: &Changes) -> &'static str {
-    let sending_once: Vec<Change> = client::sending_once(run).into_iter().map(Change::Client).collect();
+    let sending_once: Vec<FixChange> = client::sending_once(run).into_iter().map(FixChange::Client).collect();
     if patience_is_enough(run, changes) {
         "A longer timeout helps only until a request is slower still."
     } else if corrects(run, &sending_once) {

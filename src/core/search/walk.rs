@@ -51,7 +51,7 @@ impl Target {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-enum Decision {
+enum PlanDecision {
     #[default]
     Nothing,
     Sent(Target),
@@ -67,7 +67,7 @@ pub(super) struct Node {
     pub(super) plan: FaultPlan,
     /// Late messages whose delay is undecided.
     late: Vec<(Target, FaultKind)>,
-    last: Decision,
+    last: PlanDecision,
     /// Messages sent at the time of the last arrival, but not caused by it.
     sent_anyway: Vec<Target>,
     /// The event index and start time of the last decided backoff. Everything before it is fixed.
@@ -89,7 +89,7 @@ pub(super) enum Step {
 
 impl Node {
     /// A child node for a decision about an arrival or outage at time `at`.
-    fn after(&self, last: Decision, at: Time, events: &[Event]) -> Self {
+    fn after(&self, last: PlanDecision, at: Time, events: &[Event]) -> Self {
         let sent_anyway = events.iter().filter(|event| event.at == at).filter_map(Target::sent).collect();
         Self { last, sent_anyway, ..self.clone() }
     }
@@ -198,16 +198,16 @@ impl<'a> Walk<'a> {
 
     /// Adds a child for each fault on each message sent after the last decision and before event `until`.
     fn inject(&self, node: &Node, until: usize, children: &mut Vec<Node>) {
-        let mut passed = !matches!(node.last, Decision::Sent(_));
+        let mut passed = !matches!(node.last, PlanDecision::Sent(_));
         let from = node.paused.map_or(0, |(event, _)| event);
         for event in &self.events[from..until] {
             let Some(target) = Target::sent(event) else { continue };
             match node.last {
-                Decision::Sent(last) if last == target => {
+                PlanDecision::Sent(last) if last == target => {
                     passed = true;
                     continue;
                 }
-                Decision::Landed(_, at) | Decision::Outage(at)
+                PlanDecision::Landed(_, at) | PlanDecision::Outage(at)
                     if event.at < at || (event.at == at && node.sent_anyway.contains(&target)) =>
                 {
                     continue;
@@ -234,7 +234,7 @@ impl<'a> Walk<'a> {
             let mut child = node.clone();
             set(&mut child.plan, target, kind, delay);
             child.late.extend(late.then_some((target, kind)));
-            child.last = Decision::Sent(target);
+            child.last = PlanDecision::Sent(target);
             child.sent_anyway.clear();
             children.push(child);
         };
@@ -249,9 +249,9 @@ impl<'a> Walk<'a> {
     /// arrives, or the service resumes a held request.
     fn arrivals(&self, node: &Node, until: usize) -> Vec<Time> {
         let from = match node.last {
-            Decision::Nothing => Time::ZERO,
-            Decision::Sent(target) => sent_at(&self.events, target),
-            Decision::Landed(_, at) | Decision::Outage(at) => at,
+            PlanDecision::Nothing => Time::ZERO,
+            PlanDecision::Sent(target) => sent_at(&self.events, target),
+            PlanDecision::Landed(_, at) | PlanDecision::Outage(at) => at,
         };
         let from = from.max(node.undecided_from());
         let until = self.events.get(until).or(self.events.last()).map_or(Time::ZERO, |event| event.at);
@@ -281,7 +281,7 @@ impl<'a> Walk<'a> {
         }
         for at in self.arrivals(node, until) {
             for sees in &self.bounds.outages {
-                let mut child = node.after(Decision::Outage(at), at, &self.events);
+                let mut child = node.after(PlanDecision::Outage(at), at, &self.events);
                 child.plan.outages = vec![Outage { from: at.since(Time::ZERO), until: UNDECIDED, sees: *sees }];
                 children.push(child);
             }
@@ -294,7 +294,7 @@ impl<'a> Walk<'a> {
             return;
         }
         for at in self.arrivals(node, until) {
-            let mut child = node.after(Decision::Outage(at), at, &self.events);
+            let mut child = node.after(PlanDecision::Outage(at), at, &self.events);
             child.plan.outages[0].until = at.since(Time::ZERO) + SimDuration::ms(1);
             children.push(child);
         }
@@ -322,7 +322,7 @@ impl<'a> Walk<'a> {
         let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, range, run);
         for at in stretches.iter().flat_map(TimeRange::ends) {
             let plan = lasting(at);
-            let last = Decision::Nothing;
+            let last = PlanDecision::Nothing;
             let paused = Some((event, begins));
             children.push(Node { plan, late: node.late.clone(), last, sent_anyway: Vec::new(), paused });
         }
@@ -345,10 +345,10 @@ impl<'a> Walk<'a> {
             let on_time =
                 if kind == FaultKind::Copied { base } else { base + scenario.network.latency + SimDuration::ms(1) };
             let from = match node.last {
-                Decision::Nothing => on_time,
-                Decision::Sent(sent) => on_time.max(sent_at(events, sent)),
-                Decision::Landed(other, at) if other < target => on_time.max(at),
-                Decision::Landed(_, at) | Decision::Outage(at) => on_time.max(at + SimDuration::ms(1)),
+                PlanDecision::Nothing => on_time,
+                PlanDecision::Sent(sent) => on_time.max(sent_at(events, sent)),
+                PlanDecision::Landed(other, at) if other < target => on_time.max(at),
+                PlanDecision::Landed(_, at) | PlanDecision::Outage(at) => on_time.max(at + SimDuration::ms(1)),
             };
             let from = from.max(node.undecided_from());
             let mut plan = node.plan.clone();
@@ -362,7 +362,7 @@ impl<'a> Walk<'a> {
             let (stretches, all) = self.sweep.stretches(participants, &node.plan, (from, horizon), run);
             is_complete &= all;
             for at in stretches.iter().flat_map(TimeRange::ends) {
-                let mut child = node.after(Decision::Landed(target, at), at, events);
+                let mut child = node.after(PlanDecision::Landed(target, at), at, events);
                 set(&mut child.plan, target, kind, at - base);
                 child.late.remove(n);
                 children.push(child);

@@ -5,16 +5,16 @@
 
 use super::Run;
 use super::agent::Phase;
-use super::record::{AttemptResult, Decision, OnceCall, PendingAttempt, Record, patience};
+use super::record::{AttemptResult, RecordDecision, OnceCall, PendingAttempt, Record, patience};
 use crate::model::ArgsId;
-use crate::model::participants::rules::Rules;
+use crate::model::participants::rules::RunRules;
 use crate::model::spec::Pin;
 use crate::trace::steps::{RecordState, StepKind};
 use crate::trace::{EventKind, Key, Recorder, Refusal, Report, Response};
 
 impl<'a, R: Recorder> Run<'a, R> {
     /// The rules of the run and the current agent's options, if it pins its key.
-    fn pin(&self) -> Option<(&'a Rules<'a>, &'a Pin)> {
+    fn pin(&self) -> Option<(&'a RunRules<'a>, &'a Pin)> {
         let rules = self.rules?;
         Some((rules, rules.of(self.id).key.pin()?))
     }
@@ -41,21 +41,21 @@ impl<'a, R: Recorder> Run<'a, R> {
             return self.report(Report::UnknownEscalate);
         }
         match decision {
-            Decision::Send => self.send_saved_call(pin, key, args),
-            Decision::Wait(until) => {
+            RecordDecision::Send => self.send_saved_call(pin, key, args),
+            RecordDecision::Wait(until) => {
                 self.step(StepKind::Waits(until));
                 self.agent.wait(Phase::Waiting, until);
             }
-            Decision::Answer if state == RecordState::Completed => {
+            RecordDecision::Answer if state == RecordState::Completed => {
                 self.step(StepKind::Answers(state));
                 self.record(self.id, EventKind::Remembered);
                 self.report(Report::Completed);
             }
-            Decision::Answer => {
+            RecordDecision::Answer => {
                 self.step(StepKind::Answers(state));
                 self.report(Report::Failed);
             }
-            Decision::Block => {
+            RecordDecision::Block => {
                 self.step(StepKind::Blocks);
                 self.report(Report::UnknownEscalate);
             }

@@ -55,7 +55,7 @@ pub(super) struct OnceCall {
 
 /// The record's answer to a call that wants to make an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Decision {
+pub(super) enum RecordDecision {
     Send,
     /// The call asks again at this time, or when the record changes.
     Wait(Time),
@@ -107,10 +107,10 @@ impl Record {
     }
 
     /// Whether a call answers from the record (S4), is blocked by an expired key (S6), waits (S7) or sends (S5, S8).
-    pub(super) fn decide(&self, call: OnceCall, lifetime: SimDuration, patience: SimDuration, now: Time) -> Decision {
+    pub(super) fn decide(&self, call: OnceCall, lifetime: SimDuration, patience: SimDuration, now: Time) -> RecordDecision {
         match self.state {
-            RecordState::Completed | RecordState::Failed => return Decision::Answer, // S4
-            RecordState::Ready => return Decision::Send,                             // S5
+            RecordState::Completed | RecordState::Failed => return RecordDecision::Answer, // S4
+            RecordState::Ready => return RecordDecision::Send,                             // S5
             RecordState::Sending | RecordState::Unknown => {}
         }
 
@@ -118,13 +118,13 @@ impl Record {
         let expires_at = self.opened_at + lifetime;
         if now >= expires_at {
             // S6
-            return in_flight().map(|attempt| attempt.in_flight_until).max().map_or(Decision::Block, Decision::Wait);
+            return in_flight().map(|attempt| attempt.in_flight_until).max().map_or(RecordDecision::Block, RecordDecision::Wait);
         }
 
         let newest = in_flight().map(|attempt| attempt.started_at).max();
         match newest.map(|started_at| started_at.min(call.called_at) + patience) {
-            Some(until) if now < until && until + SENDING_MARGIN < expires_at => Decision::Wait(until), // S7
-            _ => Decision::Send,                                                                        // S8
+            Some(until) if now < until && until + SENDING_MARGIN < expires_at => RecordDecision::Wait(until), // S7
+            _ => RecordDecision::Send,                                                                        // S8
         }
     }
 

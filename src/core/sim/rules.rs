@@ -3,7 +3,7 @@
 use super::Run;
 use super::agent::Phase;
 use super::record::{OnceCall, Record, Version};
-use crate::model::participants::rules::Rules;
+use crate::model::participants::rules::RunRules;
 use crate::model::spec::KeySource;
 use crate::model::strategy::KeyPolicy;
 use crate::model::{AgentId, Time};
@@ -46,7 +46,7 @@ impl Shared {
 impl<'a, R: Recorder> Run<'a, R> {
     /// The model writes a call, and the harness gives it a key.
     #[cold]
-    pub(super) fn start_by_rules(&mut self, rules: &'a Rules<'a>) {
+    pub(super) fn start_by_rules(&mut self, rules: &'a RunRules<'a>) {
         let own = rules.of(self.id);
         let is_repeat = std::mem::replace(&mut self.operation().has_been_called, true);
         self.agent.args = own.written(self.agent.nth() + 1, is_repeat);

@@ -2,7 +2,7 @@
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, PendingCall, ScheduledEvent, Step};
-use super::store::{Decision, KeyEntry, KeyState, LedgerRow};
+use super::store::{StoreDecision, KeyEntry, KeyState, LedgerRow};
 use crate::model::contract::{KeyRecording, ReadPath, StoredOutcomes};
 use crate::model::fault::{LookupOutcome, OutageResponse, ServiceOutcome};
 use crate::model::{AgentId, SimDuration};
@@ -35,18 +35,18 @@ impl<R: Recorder> Run<'_, R> {
             }
             let fingerprint = self.classes.of(pending.args).fingerprint;
             match self.state.store.decide(&self.scenario.contract, self.now, pending.key, fingerprint) {
-                Decision::Run if self.scenario.contract.processing == SimDuration::ZERO => {}
-                Decision::Run => return self.begin(agent, request, call),
-                Decision::Replay(charge) => {
+                StoreDecision::Run if self.scenario.contract.processing == SimDuration::ZERO => {}
+                StoreDecision::Run => return self.begin(agent, request, call),
+                StoreDecision::Replay(charge) => {
                     self.record(agent, EventKind::Replayed { charge, request });
                     return self.respond(agent, request, call, Response::Success { charge, replayed: true });
                 }
-                Decision::ReplayError => {
+                StoreDecision::ReplayError => {
                     self.record(agent, EventKind::Failed { request, replayed: true });
                     return self.respond(agent, request, call, Response::Error { replayed: true });
                 }
-                Decision::Refuse(refusal) => return self.refuse(agent, request, call, refusal),
-                Decision::Hold(until) => {
+                StoreDecision::Refuse(refusal) => return self.refuse(agent, request, call, refusal),
+                StoreDecision::Hold(until) => {
                     if let Some(at) = until {
                         self.state.queue.push(ScheduledEvent { at, agent, message: request, what: Step::Again(call) });
                     }

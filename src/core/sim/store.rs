@@ -51,7 +51,7 @@ pub(super) enum KeyState {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Decision {
+pub(super) enum StoreDecision {
     Run,
     /// Replay the stored success. It has no charge if a crash left the key without one.
     Replay(Option<ChargeId>),
@@ -110,27 +110,27 @@ impl Store {
     /// Decides how to handle a request under the contract.
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    pub(super) fn decide(&self, contract: &Contract, now: Time, key: Option<Key>, fingerprint: u32) -> Decision {
+    pub(super) fn decide(&self, contract: &Contract, now: Time, key: Option<Key>, fingerprint: u32) -> StoreDecision {
         let known = match (key, contract.keys) {
-            (None, Keys::Required) => return Decision::Refuse(Refusal::KeyMissing),
-            (Some(_), Keys::Refused) => return Decision::Refuse(Refusal::KeyNotTaken),
+            (None, Keys::Required) => return StoreDecision::Refuse(Refusal::KeyMissing),
+            (Some(_), Keys::Refused) => return StoreDecision::Refuse(Refusal::KeyNotTaken),
             (None, _) | (_, Keys::Ignored) => None,
             (Some(key), Keys::Stored | Keys::Required) => Self::known(self.bucket(key), contract, now, key),
         };
-        let Some(known) = known else { return Decision::Run };
+        let Some(known) = known else { return StoreDecision::Run };
         if known.fingerprint != fingerprint && contract.mismatch == Mismatch::Refuse {
-            return Decision::Refuse(Refusal::KeyReused);
+            return StoreDecision::Refuse(Refusal::KeyReused);
         }
         match (known.state, contract.repeat) {
             (KeyState::Running { until }, _) => Self::decide_in_progress(contract, known, Some(until)),
             (KeyState::Stuck, _) if contract.unfinished == UnfinishedKey::InProgress => {
                 Self::decide_in_progress(contract, known, None)
             }
-            (KeyState::Charged(charge), Repeat::Replay) => Decision::Replay(Some(charge)),
-            (KeyState::Stuck, Repeat::Replay) => Decision::Replay(None),
-            (KeyState::Failed, Repeat::Replay) => Decision::ReplayError,
+            (KeyState::Charged(charge), Repeat::Replay) => StoreDecision::Replay(Some(charge)),
+            (KeyState::Stuck, Repeat::Replay) => StoreDecision::Replay(None),
+            (KeyState::Failed, Repeat::Replay) => StoreDecision::ReplayError,
             (KeyState::Charged(_) | KeyState::Stuck | KeyState::Failed, Repeat::Conflict) => {
-                Decision::Refuse(Refusal::AlreadyUsed)
+                StoreDecision::Refuse(Refusal::AlreadyUsed)
             }
         }
     }
@@ -138,13 +138,13 @@ impl Store {
     /// Decides how to handle a retry while the first request is in progress. `over` is its end, if it has one.
     #[expect(clippy::inline_always, reason = "keeps the decision in registers on the hot path")]
     #[inline(always)]
-    fn decide_in_progress(contract: &Contract, known: &KeyEntry, over: Option<Time>) -> Decision {
+    fn decide_in_progress(contract: &Contract, known: &KeyEntry, over: Option<Time>) -> StoreDecision {
         // A held request is re-examined when the first finishes or its lock expires.
         let unlocked = contract.lock.limit().map(|locked| known.at + locked);
         match contract.in_progress {
-            InProgress::Conflict => Decision::Refuse(Refusal::InProgress),
-            InProgress::Wait => Decision::Hold(over.into_iter().chain(unlocked).min()),
-            InProgress::BothRun => Decision::Run,
+            InProgress::Conflict => StoreDecision::Refuse(Refusal::InProgress),
+            InProgress::Wait => StoreDecision::Hold(over.into_iter().chain(unlocked).min()),
+            InProgress::BothRun => StoreDecision::Run,
         }
     }
 
@@ -253,7 +253,7 @@ pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
     let mut store = Store::default();
     let key = Key::Intent(crate::model::ArgsId::default());
     let mut ask = |fingerprint| match store.decide(contract, Time::ZERO, Some(key), fingerprint) {
-        Decision::Run => {
+        StoreDecision::Run => {
             let charge =
                 store.commit(LedgerRow { look_alike: Some(fingerprint), at: Some(Time::ZERO), key: Some(key) });
             if contract.stores_keys() {
@@ -268,9 +268,9 @@ pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
             }
             Response::Success { charge: Some(charge), replayed: false }
         }
-        Decision::Replay(charge) => Response::Success { charge, replayed: true },
-        Decision::Refuse(refusal) => Response::Refused(refusal),
-        Decision::ReplayError | Decision::Hold(_) => Response::Error { replayed: true },
+        StoreDecision::Replay(charge) => Response::Success { charge, replayed: true },
+        StoreDecision::Refuse(refusal) => Response::Refused(refusal),
+        StoreDecision::ReplayError | StoreDecision::Hold(_) => Response::Error { replayed: true },
     };
     let first = ask(0);
     let second = ask(1);

@@ -1,6 +1,6 @@
 //! The code that a page of a lesson talks about.
 
-use retryscope_core::internal::lesson::{Decision, NextStep, Step};
+use retryscope_core::internal::lesson::{RecipeDecision, NextStep, Step};
 
 use crate::export::markup::{Element, element};
 use crate::tui::code::{Change, CodeLine, CodeView};
@@ -22,8 +22,8 @@ pub(super) fn listing(code: &CodeView, steps: &[Step]) -> Element {
 }
 
 /// The steps and the decisions of a recipe. Its code is folded away below them.
-pub(super) fn recipe(steps: &[Step], decisions: &[Decision], listing: Option<Element>) -> Element {
-    let row = |Decision { after, detail, then }: &Decision| {
+pub(super) fn recipe(steps: &[Step], decisions: &[RecipeDecision], listing: Option<Element>) -> Element {
+    let row = |RecipeDecision { after, detail, then }: &RecipeDecision| {
         let (class, mark) = match then {
             NextStep::Completed => ("good", "✓"),
             NextStep::Failed => ("", "-"),

@@ -15,7 +15,7 @@ mod retry;
 mod state;
 pub(super) mod suite;
 mod upstream;
-mod verdict;
+mod judgement;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -35,7 +35,7 @@ use self::state::{State, Streaming};
 use self::suite::Suite;
 pub(crate) use self::upstream::LAND_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
-pub(super) use self::verdict::{Judgement, NEVER_RETRIED, TRY_RESET};
+pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET};
 use super::config::faults::gateway_status;
 use super::config::options::Options;
 use super::config::scale;

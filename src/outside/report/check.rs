@@ -1,7 +1,7 @@
 //! The output of `retryscope check`: whether each run meets its expectations.
 
 use retryscope_core::internal::caveat;
-use retryscope_core::internal::fix::{STORED_ERROR, fails_over_stored_error};
+use retryscope_core::internal::recipe::fix::{STORED_ERROR, fails_over_stored_error};
 use retryscope_core::internal::spec::HasSpec as _;
 use serde::Serialize;
 

@@ -1,6 +1,6 @@
 //! The fix that `explore` and `check` recommend for a failing run.
 
-use retryscope_core::internal::fix::{Changes, FixLine};
+use retryscope_core::internal::recipe::fix::{Changes, FixLine};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::RunSpec;
 

@@ -1,6 +1,6 @@
 //! Carries out the replies of the screens.
 
-use retryscope_core::internal::what_if::Change;
+use retryscope_core::internal::what_if::RunChange;
 
 use super::{App, HistoryEntry, Layer, Modal, Screen, Undo};
 use crate::keys::Action;
@@ -94,7 +94,7 @@ impl App {
     }
 
     /// Opens the run of a question of What if on the stage.
-    fn ask(&mut self, change: &Change) {
+    fn ask(&mut self, change: &RunChange) {
         let grid = self.grid.after(change);
         self.close_analysis();
         self.remember_run_before_question();

@@ -1,7 +1,7 @@
 //! The effects of an action, which a screen returns as values.
 
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::what_if::Change;
+use retryscope_core::internal::what_if::RunChange;
 
 use crate::keys::Action;
 use crate::runs::grid::{Cell, Sets};
@@ -26,7 +26,7 @@ pub(crate) enum Reply {
     /// Switches to other strategies or faults.
     Show(Sets),
     /// Opens the current run with the change of a question. Esc takes it back.
-    Ask(Change),
+    Ask(RunChange),
     /// The runs side by side have changed, so the clock must fit their length.
     RunsChanged,
     /// The editor holds another run, which must be simulated.

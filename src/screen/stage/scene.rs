@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use retryscope_core::internal::caveat::{self, Caveat};
-use retryscope_core::internal::outcome;
+use retryscope_core::internal::judgement;
 use retryscope_core::lesson::{Pane, Staging};
 
 use super::input::{Clock, Presentation, TypeSize, ViewInput};
@@ -137,7 +137,7 @@ impl<'a> Scene<'a> {
 
     /// The run's outcome, once the clock has reached its end.
     pub(crate) fn outcome(&self) -> Option<OutcomeKind> {
-        if self.world.ended { outcome::of_run(self.trace) } else { None }
+        if self.world.ended { judgement::of_run(self.trace) } else { None }
     }
 
     /// What the counts hide, once the clock has reached the run's end.

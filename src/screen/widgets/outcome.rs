@@ -5,7 +5,7 @@ use std::fmt::Display;
 use ratatui::style::{Modifier, Style};
 use retryscope_core::internal::Currency;
 use retryscope_core::internal::caveat::Caveat;
-use retryscope_core::internal::outcome::Judgement;
+use retryscope_core::internal::judgement::Judgement;
 
 use super::lines::LineBuilder;
 use crate::model::task::Args;

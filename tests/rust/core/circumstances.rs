@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use retryscope::model::{SimDuration, Strategy};
 use retryscope::trace::{EventKind, Report, Trace};
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
-use retryscope_core::internal::{outcome, steps};
+use retryscope_core::internal::{judgement, steps};
 use serde_json::{Value, json};
 
 use crate::support::generators::times;
@@ -114,7 +114,7 @@ fn nothing_passes_a_file_that_has_no_room_for_an_agent() {
     for word in ["second-worker", "second-operation"] {
         let others = vec![json!({ "startsAt": "1m" }); 7];
         let file = json!({ "strategy": { "key": "pinned" }, "fault": "none", "others": others, "whatIf": [word] });
-        assert_eq!(outcome::of_run(&run(&file)), None);
+        assert_eq!(judgement::of_run(&run(&file)), None);
         assert_eq!(spec(&file).flattened().left_out().len(), 1);
         for (command, expected) in [
             ("run", 0),

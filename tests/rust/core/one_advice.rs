@@ -9,7 +9,7 @@ use retryscope::search::fix::{NEVER, is_unsafe, is_wrong};
 use retryscope::trace::OutcomeKind;
 use retryscope::tui::why::Why;
 use retryscope_core::internal::advise::SpecAdvice;
-use retryscope_core::internal::fix::{self, Changes, FixLine};
+use retryscope_core::internal::recipe::fix::{self, Changes, FixLine};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 

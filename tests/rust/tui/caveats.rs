@@ -5,7 +5,7 @@ use retryscope::model::{Scenario, SimDuration};
 use retryscope::search::map::PARAMETERS;
 use retryscope::sim::simulate;
 use retryscope_core::internal::caveat::{self, Caveat};
-use retryscope_core::internal::fix;
+use retryscope_core::internal::recipe::fix;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use super::Resolver;
 use crate::lesson::form::{Beat, ChapterOutline, ScreenName};
-use crate::lesson::staging::{Decision, Step};
+use crate::lesson::staging::{RecipeDecision, Step};
 use crate::lesson::{BeatStaging, Code, Finding, Listing, Pane, Slide, Staging, Versus, limits};
 use crate::model::Text;
 use crate::model::text::width;
@@ -210,7 +210,7 @@ impl Resolver {
         }
     }
 
-    fn check_decisions(&mut self, path: &str, decisions: &[Decision], steps: &[Step]) {
+    fn check_decisions(&mut self, path: &str, decisions: &[RecipeDecision], steps: &[Step]) {
         let path = format!("{path}.decisions");
         if decisions.len() > DECISIONS_MAX {
             return self.error(path, format!("found {} decisions, allowed: at most {DECISIONS_MAX}", decisions.len()));
@@ -218,7 +218,7 @@ impl Resolver {
         if !decisions.is_empty() && steps.is_empty() {
             return self.error(path, "found decisions without steps, allowed: together with steps");
         }
-        for (n, Decision { after, detail, .. }) in decisions.iter().enumerate() {
+        for (n, RecipeDecision { after, detail, .. }) in decisions.iter().enumerate() {
             self.check_text(format!("{path}[{n}].after"), after, limits::TITLE);
             if !detail.is_empty() {
                 self.check_length(format!("{path}[{n}].detail"), detail);

@@ -11,7 +11,7 @@ use crate::model::{Scenario, SimDuration, Time};
 
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
-pub(crate) struct Rules<'a> {
+pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Indexed by [`ArgsId`].
     args: Vec<(TaskId, Args)>,
@@ -44,7 +44,7 @@ struct Wordings {
     later: ArgsId,
 }
 
-impl<'a> Rules<'a> {
+impl<'a> RunRules<'a> {
     /// Adds to `table` the arguments that only these rules can produce.
     pub(super) fn new(parts: &'a Parts, settings: &Scenario, table: &mut IdTable<'_>) -> Self {
         let specs = table.agents.clone();

@@ -10,7 +10,7 @@
 
 use super::client::{self, ClientChange};
 use super::service::{self, ServiceChange};
-use super::trial::{Change, applied, corrects, without};
+use super::trial::{FixChange, applied, corrects, without};
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::model::number::counted;
@@ -51,10 +51,10 @@ impl Changes {
         let mut changes =
             Self { run: run.clone(), client: client::recipe(run), service: service::lacking(run).collect() };
         let client_only = changes.client_only();
-        let all: Vec<Change> = changes.all().collect();
+        let all: Vec<FixChange> = changes.all().collect();
 
         // The file's own fault can show a weakness that lies beyond the horizon.
-        let is_needed_here = |change| !corrects(run, &without(&all, Change::Service(change))) && corrects(run, &all);
+        let is_needed_here = |change| !corrects(run, &without(&all, FixChange::Service(change))) && corrects(run, &all);
         changes.service.retain(|change| change.removes_a_risk(&client_only) || is_needed_here(*change));
         changes
     }
@@ -78,7 +78,7 @@ impl Changes {
     pub fn is_spoilt_by_person(&self, failing: &RunSpec) -> bool {
         let undecided =
             failing.with(|parts| parts.circumstances.retain(|one| !matches!(one, Circumstance::PersonDecides(_))));
-        let all: Vec<Change> = self.all().collect();
+        let all: Vec<FixChange> = self.all().collect();
         undecided != *failing && !corrects(failing, &all) && corrects(&undecided, &all)
     }
 
@@ -104,7 +104,7 @@ impl Changes {
         self.lines("Only the service can remove the remaining risk".to_owned(), self.beyond_client())
     }
 
-    fn lines(&self, heading: String, changes: impl Iterator<Item = Change>) -> Vec<FixLine> {
+    fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<FixLine> {
         let steps = changes.map(|change| FixLine::Step(change.sentence(&self.run)));
         std::iter::once(FixLine::Heading(heading)).chain(steps).collect()
     }
@@ -125,22 +125,22 @@ impl Changes {
         &self.service
     }
 
-    pub(super) fn of_client(&self) -> impl Iterator<Item = Change> {
-        self.client.iter().copied().map(Change::Client)
+    pub(super) fn of_client(&self) -> impl Iterator<Item = FixChange> {
+        self.client.iter().copied().map(FixChange::Client)
     }
 
     /// The changes to the service, and then the one that has to wait for them.
-    pub(super) fn beyond_client(&self) -> impl Iterator<Item = Change> {
-        let service = self.service.iter().copied().map(Change::Service);
+    pub(super) fn beyond_client(&self) -> impl Iterator<Item = FixChange> {
+        let service = self.service.iter().copied().map(FixChange::Service);
         let resend = self.reason_to_send_once().and_then(|_| {
             let changed = applied(&self.run, &self.of_client().chain(service.clone()).collect::<Vec<_>>());
             let lifetime = lifetime::longest(&changed).unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
-            (!lifetime.is_zero()).then_some(Change::Client(ClientChange::Resend(lifetime)))
+            (!lifetime.is_zero()).then_some(FixChange::Client(ClientChange::Resend(lifetime)))
         });
         service.chain(resend)
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = Change> {
+    pub(super) fn all(&self) -> impl Iterator<Item = FixChange> {
         self.of_client().chain(self.beyond_client())
     }
 }

@@ -6,15 +6,15 @@ use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, Parts, Pin, Policy, RunSpec};
 use crate::model::{Strategy, Text};
 use crate::trace::OutcomeKind;
-use crate::verdict::caveat;
+use crate::judgement::caveat;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum FixChange {
     Client(ClientChange),
     Service(ServiceChange),
 }
 
-impl Change {
+impl FixChange {
     pub(super) fn sentence(self, run: &RunSpec) -> String {
         match self {
             Self::Client(change) => change.sentence(run),
@@ -23,12 +23,12 @@ impl Change {
     }
 }
 
-pub(super) fn without(changes: &[Change], unwanted: Change) -> Vec<Change> {
+pub(super) fn without(changes: &[FixChange], unwanted: FixChange) -> Vec<FixChange> {
     changes.iter().copied().filter(|change| *change != unwanted).collect()
 }
 
 /// Whether the changed run is right, or ends in an honest unknown.
-pub(super) fn corrects(run: &RunSpec, changes: &[Change]) -> bool {
+pub(super) fn corrects(run: &RunSpec, changes: &[FixChange]) -> bool {
     let limit = run.circumstances().iter().map(outcome_to_accept).fold(OutcomeKind::HonestUnknown, OutcomeKind::max);
     is_at_worst(&applied(run, changes), limit)
 }
@@ -61,15 +61,15 @@ pub(super) fn is_at_worst(spec: &RunSpec, limit: OutcomeKind) -> bool {
     })
 }
 
-pub(super) fn applied(run: &RunSpec, changes: &[Change]) -> RunSpec {
+pub(super) fn applied(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
     run.with(|parts| {
         // The expectation describes the run before the fix.
         parts.plain.expect = None;
         let before = parts.clone();
         for change in changes {
             match change {
-                Change::Client(change) => change.apply(parts),
-                Change::Service(change) => change.apply(parts),
+                FixChange::Client(change) => change.apply(parts),
+                FixChange::Service(change) => change.apply(parts),
             }
         }
         rename_changed(parts, &before);

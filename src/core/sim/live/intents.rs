@@ -4,7 +4,7 @@
 
 use super::Live;
 use crate::sim::queue::{ScheduledEvent, Step};
-use crate::sim::store::Decision;
+use crate::sim::store::StoreDecision;
 use crate::trace::{ChargeId, EventKind, Refusal};
 
 /// The `object` argument of a call that confirms the intent named by its `payment_intent` argument.
@@ -54,7 +54,7 @@ impl Live {
         self.step(call, |run| {
             match due.what {
                 Step::Done(_) => run.state.store.forget(request.key, due.message),
-                _ if !matches!(decision, Decision::Run) => return run.dispatch(due),
+                _ if !matches!(decision, StoreDecision::Run) => return run.dispatch(due),
                 Step::Request(_) => run.record(due.agent, EventKind::Arrived(due.message)),
                 _ => {}
             }

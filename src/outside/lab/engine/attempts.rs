@@ -18,7 +18,7 @@ use super::retry::{
     Certainty, Comparison, DefectKind, PathChange, RetryBody, RetryDefect, SentRequest, TaskCount, TaskHints,
 };
 use super::state::State;
-use super::verdict::Judgement;
+use super::judgement::Judgement;
 use crate::evidence::Expectation;
 use crate::http::Reply;
 use crate::sim::live::Live;

@@ -17,7 +17,7 @@ use super::key::KeyPlaces;
 use super::masking::Secrets;
 use super::reach::{Baseline, is_delayed};
 use super::upstream::{Forwarded, LONG_QUIET, UpstreamLink};
-use super::verdict::Evidence;
+use super::judgement::Evidence;
 use super::{CallError, CallHooks, ChargeResponse, Dispatch, EVENTS_KEPT, LookupResponse, LossMode, Setup, Ticket};
 use crate::evidence::{Counting, Expectation, Fingerprint, Ledger};
 use crate::lab::config::faults::{gateway_status, with_overlapping_copies};

@@ -6,7 +6,7 @@
 //! Each check costs a simulation, so it comes last in a condition, after the facts of the trace.
 
 use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
-use retryscope_core::internal::fix;
+use retryscope_core::internal::recipe::fix;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, Parts};
 
 use super::facts::Facts;

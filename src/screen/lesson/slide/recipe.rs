@@ -12,7 +12,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::{Decision, NextStep, Step};
+use retryscope_core::internal::lesson::{RecipeDecision, NextStep, Step};
 
 use crate::lesson::input::PageInput;
 use crate::lesson::page;
@@ -33,7 +33,7 @@ const GAP: usize = 4;
 /// The colours of the verbs: those of an operation ID, a key, a request and a person.
 const VERB_ROLES: [StyleRole; 4] = [StyleRole::Title, StyleRole::Other, StyleRole::Request, StyleRole::Unknown];
 
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, steps: &[Step], decisions: &[Decision]) {
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, steps: &[Step], decisions: &[RecipeDecision]) {
     let appearance = input.view.appearance;
     let area = geometry::centered_columns(area, COLUMNS_MAX);
     let columns = columns_in(area);
@@ -88,7 +88,7 @@ fn draw_decisions(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
-    decisions: &[Decision],
+    decisions: &[RecipeDecision],
     spacing: Spacing,
 ) -> Rect {
     let inside = indented(area);
@@ -110,8 +110,8 @@ fn draw_decisions(
 }
 
 /// One row for each decision, in the longest words that fit all of them.
-fn rows(appearance: Appearance, decisions: &[Decision], columns: usize) -> Vec<Line<'static>> {
-    let widest = |part: &dyn Fn(&Decision) -> usize| decisions.iter().map(part).max().unwrap_or(0);
+fn rows(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Line<'static>> {
+    let widest = |part: &dyn Fn(&RecipeDecision) -> usize| decisions.iter().map(part).max().unwrap_or(0);
     let results = |form: usize| widest(&|decision| width(decision.then.labels()[form]));
     let detailed = widest(&|decision| width(&decision.after) + width(&decision.detail));
     let has_details = detailed + GAP + results(1) <= columns;
@@ -120,7 +120,7 @@ fn rows(appearance: Appearance, decisions: &[Decision], columns: usize) -> Vec<L
     let responses = responses.min(columns.saturating_sub(GAP + results(form)));
     let margin = (columns.saturating_sub(responses + GAP + results(form)) / 2).min(GAP);
 
-    let row = |decision: &Decision| {
+    let row = |decision: &RecipeDecision| {
         let (role, glyph) = mark(decision.then);
         let line = LineBuilder::new(appearance)
             .cut(StyleRole::Title, &decision.after, responses)

@@ -5,7 +5,7 @@
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, found_in};
-use retryscope_core::internal::what_if::Change;
+use retryscope_core::internal::what_if::RunChange;
 
 use super::{Cell, Grid, Sets};
 use crate::model::Scenario;
@@ -97,12 +97,12 @@ impl Grid {
     }
 
     /// The current run without its circumstances, and the circumstances, after a change.
-    fn changed(&self, change: &Change) -> (RunSpec, Circumstances) {
+    fn changed(&self, change: &RunChange) -> (RunSpec, Circumstances) {
         let plain = self.plain(self.chosen);
         let mut circumstances = Circumstances { has_question: true, ..self.circumstances.clone() };
         match change {
-            Change::Fault(fault) => (plain.under(fault.clone()), circumstances),
-            Change::Circumstance(added) => {
+            RunChange::Fault(fault) => (plain.under(fault.clone()), circumstances),
+            RunChange::Circumstance(added) => {
                 circumstances.listed.retain(|listed| listed.kind() != added.kind());
                 circumstances.listed.push(added.clone());
                 (plain, circumstances)
@@ -111,16 +111,16 @@ impl Grid {
     }
 
     /// The current run after a change. This simulates none of the other runs.
-    pub(crate) fn run_after(&self, change: &Change) -> RunSpec {
+    pub(crate) fn run_after(&self, change: &RunChange) -> RunSpec {
         let (plain, circumstances) = self.changed(change);
         self.in_circumstances(&plain, self.chosen, &circumstances)
     }
 
     /// This grid after a change to its current run.
-    pub(crate) fn after(&self, change: &Change) -> Self {
+    pub(crate) fn after(&self, change: &RunChange) -> Self {
         let (plain, circumstances) = self.changed(change);
         let mut own = self.own_specs();
-        if let Change::Fault(fault) = change {
+        if let RunChange::Fault(fault) = change {
             own[1] = own[1].under(fault.clone());
         }
         Self::of(&plain, self.sets.clone(), own, circumstances)

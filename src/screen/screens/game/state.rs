@@ -1,7 +1,7 @@
 //! A game in progress, with the positions that undo and redo return to.
 
 use retryscope_core::internal::challenge::{Game, Trick};
-use retryscope_core::internal::fix::{self, RunFix};
+use retryscope_core::internal::recipe::fix::{self, RunFix};
 use retryscope_core::internal::spec::HasSpec as _;
 
 #[derive(Debug)]

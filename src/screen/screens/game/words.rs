@@ -2,7 +2,7 @@
 
 use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, Played, Stop, Trick, deadlines_at};
 use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::fix::RunFix;
+use retryscope_core::internal::recipe::fix::RunFix;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
 

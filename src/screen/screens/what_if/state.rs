@@ -6,7 +6,7 @@ use rayon::prelude::*;
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
-use retryscope_core::internal::what_if::{Change, Obstacle, Question};
+use retryscope_core::internal::what_if::{RunChange, Obstacle, Question};
 
 use crate::explain::what_if::reason;
 use crate::runs::grid::Grid;
@@ -32,7 +32,7 @@ pub(crate) struct QuestionList {
 /// The current run after the change that a question asks for.
 #[derive(Clone, Debug)]
 pub(crate) struct Variation {
-    pub(crate) change: Change,
+    pub(crate) change: RunChange,
     pub(crate) spec: RunSpec,
     pub(crate) tally: Tally,
     pub(crate) kind: OutcomeKind,

@@ -55,18 +55,18 @@ impl Stage<'_> {
 }
 
 /// An argument that differs between two calls. A value is `None` in a call that lacks the argument.
-struct Change {
+struct ChangedArgument {
     name: String,
     old: Option<String>,
     new: Option<String>,
 }
 
-fn changes(previous: &Args, args: &Args) -> Vec<Change> {
+fn changes(previous: &Args, args: &Args) -> Vec<ChangedArgument> {
     let [old, new] = [previous, args].map(flattened);
     let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     let changed = names.into_iter().filter(|name| old.get(*name) != new.get(*name)).take(FIELDS_MAX);
     changed
-        .map(|name| Change { name: name.clone(), old: old.get(name).cloned(), new: new.get(name).cloned() })
+        .map(|name| ChangedArgument { name: name.clone(), old: old.get(name).cloned(), new: new.get(name).cloned() })
         .collect()
 }
 

@@ -1,6 +1,6 @@
 //! Compare's headline, which says which runs are right.
 
-use retryscope_core::internal::outcome::{self, Judgement};
+use retryscope_core::internal::judgement::{self, Judgement};
 
 use crate::explain::wording::{self, listed};
 use crate::model::Fault;
@@ -37,7 +37,7 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
     }
     let judged: Vec<Judged<'_>> = (1..)
         .zip(&runs.rows)
-        .filter_map(|(number, row)| Some(Judged { number, row, kind: outcome::of_run(row.trace.as_deref()?)? }))
+        .filter_map(|(number, row)| Some(Judged { number, row, kind: judgement::of_run(row.trace.as_deref()?)? }))
         .collect();
     let scenario = input.trace().scenario();
     let per_task = if scenario.tasks().len() > 1 { " per task" } else { "" };

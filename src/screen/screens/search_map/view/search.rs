@@ -29,7 +29,7 @@ const COUNT_COLUMNS: usize = 10;
 const TALL: u16 = 20;
 
 /// The result of a search, or how far it has come.
-struct Verdict {
+struct SearchStatus {
     headline: String,
     /// What qualifies the headline.
     lines: Vec<Line<'static>>,
@@ -63,7 +63,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
         columns,
     ));
 
-    let Verdict { headline, lines } = verdict(appearance, search, &target, columns);
+    let SearchStatus { headline, lines } = status(appearance, search, &target, columns);
     let mut bars = findings.map_or_else(Vec::new, |findings| bars(appearance, findings, columns));
     // The bars count fault combinations, so they would contradict a failure that is none of them.
     let fails_elsewhere = findings.is_some_and(|found| found.forbidden == 0) && search.counterexample().is_some();
@@ -102,7 +102,7 @@ fn setting_row(appearance: Appearance, search: &Search, setting: Setting, target
 }
 
 /// The progress, or the result once the search is complete.
-fn verdict(appearance: Appearance, search: &Search, target: &str, columns: usize) -> Verdict {
+fn status(appearance: Appearance, search: &Search, target: &str, columns: usize) -> SearchStatus {
     let plans = |found: &Findings| counted(found.plans(), "fault combination");
     if let (Some(Some(found)), Some(conclusion)) = (&search.task.latest, search.conclusion()) {
         return answer(appearance, target, found, conclusion, columns);
@@ -115,7 +115,7 @@ fn verdict(appearance: Appearance, search: &Search, target: &str, columns: usize
         so_far if search.task.is_running() => {
             let label = so_far.as_ref().and_then(|found| found.as_ref()).map(|found| plans(found) + " so far");
             let bar = progress_bar(appearance, search.task.progress, label.as_deref().unwrap_or("starting"), columns);
-            return Verdict { headline: "Trying every combination of faults.".to_owned(), lines: vec![bar] };
+            return SearchStatus { headline: "Trying every combination of faults.".to_owned(), lines: vec![bar] };
         }
         None => ("Stopped before anything was found.".to_owned(), "Space searches again."),
         Some(Some(found)) => (
@@ -123,7 +123,7 @@ fn verdict(appearance: Appearance, search: &Search, target: &str, columns: usize
             "The search is incomplete. Space searches again.",
         ),
     };
-    Verdict { headline, lines: wrapped(appearance, StyleRole::Late, advice, columns) }
+    SearchStatus { headline, lines: wrapped(appearance, StyleRole::Late, advice, columns) }
 }
 
 fn answer(
@@ -132,7 +132,7 @@ fn answer(
     findings: &Findings,
     conclusion: &Conclusion,
     columns: usize,
-) -> Verdict {
+) -> SearchStatus {
     let plans = counted(findings.plans(), "fault combination");
     let result = match conclusion.failure.as_ref().map(|failure| failure.trigger) {
         None => format!("None of {plans} ends in {target}."),
@@ -165,7 +165,7 @@ fn answer(
     if !sentences.is_empty() {
         lines = wrapped(appearance, StyleRole::Late, &sentences.join(" "), columns);
     }
-    Verdict { headline: format!("{} {result}", appearance.glyph(glyph)), lines }
+    SearchStatus { headline: format!("{} {result}", appearance.glyph(glyph)), lines }
 }
 
 /// A pass must not hide harm that the search was not looking for. Each outcome is mentioned once.
