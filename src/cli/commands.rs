@@ -41,9 +41,9 @@ fn summary_runs(sets: &SetOptions, own: &RunSpec) -> Result<Vec<Trace>, String> 
         parts.plain.about = None;
         parts.plain.expect = None;
     });
-    // A released file keeps the released presets.
+    // A plain scenario is compared with the plain presets, which have no record.
     let column = |strategy: &Strategy| {
-        if base.is_released() {
+        if base.is_plain() {
             base.with(|parts| parts.set_policy(Policy::of(strategy.clone())))
         } else {
             base.with_column(strategy)

@@ -127,7 +127,7 @@ impl<'de> Visitor<'de> for &mut Names {
 /// Reads a scenario file for a command that cannot simulate a harness's record, its hash or a circumstance.
 pub fn scenario(file: &Path) -> Result<Scenario, String> {
     let spec = spec(file)?;
-    spec.is_released().then(|| spec.plain().clone()).ok_or_else(|| {
+    spec.is_plain().then(|| spec.plain().clone()).ok_or_else(|| {
         let (field, remedy) = match spec.circumstances() {
             [] => ("a pinned or hashed key", "use the key \"per-intent\""),
             _ => ("`whatIf`", "remove it, and use no pinned or hashed key"),

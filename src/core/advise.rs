@@ -89,12 +89,12 @@ pub const TOO_LONG: &str = "found runs that are too long to search, allowed: few
 
 /// Judges the scenario's policy without looking for a fix. If `stop` is raised, the result is incomplete.
 pub fn judge(scenario: &Scenario, stop: &AtomicBool) -> Advice {
-    Advice { scenario: scenario.clone(), ..SpecAdvice::judge(&RunSpec::of(scenario.clone()), stop).into_released() }
+    Advice { scenario: scenario.clone(), ..SpecAdvice::judge(&RunSpec::of(scenario.clone()), stop).into_advice() }
 }
 
 /// Judges the scenario's policy and checks the recipe for it. If `stop` is raised, the result is incomplete.
 pub fn advise(scenario: &Scenario, stop: &AtomicBool) -> Advice {
-    Advice { scenario: scenario.clone(), ..SpecAdvice::advise(&RunSpec::of(scenario.clone()), stop).into_released() }
+    Advice { scenario: scenario.clone(), ..SpecAdvice::advise(&RunSpec::of(scenario.clone()), stop).into_advice() }
 }
 
 fn needs_service_change(answers: &[Answer]) -> bool {
@@ -109,7 +109,7 @@ impl Advice {
 
     /// The smallest failing run, if there is one.
     pub fn counterexample(&self) -> Option<Scenario> {
-        SpecAdvice::from(self).counterexample().map(|run| run.to_released())
+        SpecAdvice::from(self).counterexample().map(|run| run.to_scenario())
     }
 
     /// The best scenario that the user can have with today's service. It only comes close to the recipe, because this

@@ -96,7 +96,7 @@ impl Challenge {
     /// The JSON Schema of a challenge file.
     pub const SCHEMA: &str = include_str!("assets/challenge.schema.json");
 
-    /// The 17 challenges that the program listed up to release fcd44bd1. This type cannot hold the rules of today's.
+    /// The 17 challenges that the program listed up to version 0.1.1. This type cannot hold the rules of today's.
     pub fn built_in() -> Vec<Self> {
         earlier::ALL.clone()
     }
@@ -156,7 +156,7 @@ impl Challenge {
 
     /// The scenario that the player starts with.
     pub fn start(&self) -> Scenario {
-        self.to_spec().start().to_released()
+        self.to_spec().start().to_scenario()
     }
 
     /// The bounds of the search that grades a policy or a claim.

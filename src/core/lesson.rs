@@ -15,7 +15,7 @@ pub mod limits;
 mod moment;
 pub(crate) mod outline;
 pub(crate) mod presentation;
-mod released;
+mod earlier;
 pub(crate) mod retelling;
 pub(crate) mod staging;
 mod style;

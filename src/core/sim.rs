@@ -82,7 +82,7 @@ pub fn simulate(scenario: &Scenario) -> Result<Trace, TooManyEvents> {
 }
 
 impl RunSpec {
-    /// Runs the spec to its end, as [`simulate`] does for a released scenario.
+    /// Runs the spec to its end, as [`simulate`] does for a plain scenario.
     pub fn simulate(&self) -> Result<Trace, TooManyEvents> {
         self.trace_with(&mut Simulator::default())
     }
@@ -93,7 +93,7 @@ impl RunSpec {
         let scenario = self.settings();
         let mut trace = Trace::of_spec(self.clone());
         simulator.run_under(&self.participants(), &scenario.fault.plan, scenario.seed, &mut trace)?;
-        if !self.is_released() {
+        if !self.is_plain() {
             trace.set_steps(std::mem::take(&mut simulator.shared.steps));
         }
         Ok(trace)
@@ -197,7 +197,7 @@ impl Simulator {
 struct Run<'a, R> {
     scenario: &'a Scenario,
     participants: &'a Participants<'a>,
-    /// `None` for a released scenario.
+    /// `None` for a plain scenario.
     rules: Option<&'a RunRules<'a>>,
     classes: &'a ArgsClasses,
     faults: &'a FaultPlan,

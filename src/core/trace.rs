@@ -111,7 +111,7 @@ impl Trace {
 
     #[inline]
     pub(crate) fn of_spec(spec: RunSpec) -> Self {
-        let keys = if spec.is_released() { Vec::new() } else { hashes(&spec) };
+        let keys = if spec.is_plain() { Vec::new() } else { hashes(&spec) };
         let names = OnceLock::new();
         let timeline = OnceLock::new();
         let log = Log::of_attempts(spec.settings().strategy.max_attempts.get() as usize);

@@ -20,7 +20,7 @@ pub fn diagram(run: &Trace) -> String {
         "    participant S as Service".to_owned(),
         "    participant L as Ledger".to_owned(),
     ];
-    if !run.spec().is_released() {
+    if !run.spec().is_plain() {
         lines.push(format!("    Note over A,L: {}", escape(&run.spec().setup().to_string())));
     }
     for event in run.events() {

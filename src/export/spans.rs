@@ -10,7 +10,7 @@ use crate::trace::story::key_words;
 use crate::trace::world::{Attempt, AttemptEnd, Lookup, LookupEnd};
 use crate::trace::{Delivery, Event, EventKind, Key, Message, MessageId, Notice, Payload, Response, Snapshot, Trace};
 
-/// The names of the attributes that are HTTP headers in OTLP. The released [`Span::facts`] holds only names.
+/// The names of the attributes that are HTTP headers in OTLP. The public [`Span::facts`] holds only names.
 pub(super) const IDEMPOTENCY_KEY: &str = "idempotency.key";
 pub(super) const REPLAYED: &str = "replayed";
 

@@ -93,8 +93,8 @@ fn totals(runs: &[Trace]) -> Vec<String> {
     }
     let policy = |run: &Trace| {
         let strategy = &run.scenario().strategy;
-        // The text for a released scenario must not change.
-        let key = if run.spec().is_released() { strategy.key.words() } else { run.spec().key().phrase() };
+        // The text for a plain scenario must not change.
+        let key = if run.spec().is_plain() { strategy.key.words() } else { run.spec().key().phrase() };
         format!("{}: {key}, {}", shown(&strategy.title()), strategy.verify.words())
     };
     let warnings_of = |run: &Trace| {

@@ -46,12 +46,12 @@ pub fn advanced_heading(lesson: &crate::lesson::state::LessonState) -> &'static 
     lesson.advanced_heading()
 }
 
-/// Like [`Runtime::with_watched_file`], for a file that may have more than a released scenario.
+/// Like [`Runtime::with_watched_file`], for a file that may have more than a plain scenario.
 pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Result<RunSpec, String>) -> Runtime {
     runtime.with_file_reader(file, FileReader::Spec(read))
 }
 
-/// Like [`Challenges::new`], for files that may have more than a released scenario.
+/// Like [`Challenges::new`], for files that may have more than a plain scenario.
 pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
     Challenges::of_specs(own, progress)
 }

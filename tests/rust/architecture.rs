@@ -266,7 +266,7 @@ fn core_tests_live_in_the_tests_directory() {
 /// The released `Trace::scenario` has to return a `Scenario`, so no type can prevent this way of dropping a record.
 #[test]
 fn no_run_starts_from_the_scenario_of_another() {
-    let restarts = Regex::new(r"RunSpec::of\([^;]*?\.(scenario|plain|to_released)\(\)(\.clone\(\))?\s*[)}]").unwrap();
+    let restarts = Regex::new(r"RunSpec::of\([^;]*?\.(scenario|plain|to_scenario)\(\)(\.clone\(\))?\s*[)}]").unwrap();
     assert!(restarts.is_match("RunSpec::of(trace.scenario().clone())"));
     assert!(restarts.is_match("RunSpec::of(Scenario { fault, ..spec.plain().clone() })"));
 

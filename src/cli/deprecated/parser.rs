@@ -1,4 +1,4 @@
-//! The released top-level parser. It has only the commands and options of release 7bc0d075.
+//! The released top-level parser. It is frozen, and lacks the commands and options that were added later.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! The differences between two released policies as instructions, in the words of the recipe wherever it has them.
+//! The differences between two plain scenarios as instructions, in the words of the recipe wherever it has them.
 
 use super::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
 use super::{Question, answered, questions};

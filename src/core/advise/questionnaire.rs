@@ -169,7 +169,7 @@ impl Answer {
 /// Applies all answers. Fails if they contradict each other or the scenario.
 pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
     let run = answered_spec(&RunSpec::of(scenario.clone()), answers)?;
-    Ok(run.to_released())
+    Ok(run.to_scenario())
 }
 
 /// Whether two scenarios are equal apart from names.

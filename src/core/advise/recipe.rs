@@ -44,13 +44,13 @@ pub(super) fn unworded(run: &RunSpec) -> RunSpec {
     run.with(|parts| parts.circumstances.retain(|one| one.kind() != CircumstanceKind::Rewording))
 }
 
-/// The released scenario that comes closest to a recipe's run, without the model's words.
-pub(super) fn as_released(recipe: &RunSpec) -> Scenario {
-    let mut scenario = unworded(recipe).to_released();
+/// The plain scenario that comes closest to a recipe's run, without the model's words.
+pub(super) fn as_scenario(recipe: &RunSpec) -> Scenario {
+    let mut scenario = unworded(recipe).to_scenario();
     for strategy in scenario.strategies_mut() {
         // The record resends the first arguments.
         strategy.drift = None;
-        // The name is a released JSON value. Under a preset's name, the strategy would be written as a string.
+        // The name appears in JSON output, and must not change. Under a preset's name, the strategy would be written as a string.
         strategy.name = Text::new("mended");
     }
     scenario
@@ -58,7 +58,7 @@ pub(super) fn as_released(recipe: &RunSpec) -> Scenario {
 
 fn checked(recipe: &RunSpec, stop: &AtomicBool) -> Fix {
     let swept = safety::sweep(recipe, &bounds(recipe.settings()), is_wrong, stop);
-    Fix { strategy: as_released(recipe).strategy, swept }
+    Fix { strategy: as_scenario(recipe).strategy, swept }
 }
 
 /// Checks the client's changes. If they are not enough, checks all changes, and returns the client's as the policy
@@ -77,7 +77,7 @@ pub(super) fn remedy(spec: &RunSpec, stop: &AtomicBool) -> (Remedy, Option<Fix>)
     }
     let answers = changes.service().iter().map(|change| request(*change, spec, &complete)).collect();
     let contract = complete.settings().contract.clone();
-    let scenario = Box::new(Scenario { contract, ..super::without_fault(&spec.to_released()) });
+    let scenario = Box::new(Scenario { contract, ..super::without_fault(&spec.to_scenario()) });
     (Remedy::Answers { answers, scenario, mend }, Some(today))
 }
 

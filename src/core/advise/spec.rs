@@ -1,4 +1,4 @@
-//! The advice on any scenario file. The released [`Advice`] holds the results, but not a record or a circumstance.
+//! The advice on any scenario file. The public [`Advice`] holds the results, but not a record or a circumstance.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -34,7 +34,7 @@ impl SpecAdvice {
         }
         add_own_fault(&mut now, &searched.under(spec.plain().fault.clone()));
 
-        let scenario = without_fault(&spec.to_released());
+        let scenario = without_fault(&spec.to_scenario());
         Self { spec: spec.clone(), results: Advice { scenario, now, mend: Remedy::Unneeded, meanwhile: None } }
     }
 
@@ -57,7 +57,7 @@ impl SpecAdvice {
         &self.results
     }
 
-    pub fn into_released(self) -> Advice {
+    pub fn into_advice(self) -> Advice {
         self.results
     }
 
@@ -90,10 +90,10 @@ impl SpecAdvice {
         if self.needs_fix() { recipe::for_today(&self.spec) } else { searched(&self.spec) }
     }
 
-    /// The released scenario that comes closest to [`Self::recommended`].
+    /// The plain scenario that comes closest to [`Self::recommended`].
     pub fn recommended_scenario(&self) -> Scenario {
         let recommended = self.recommended();
-        if self.needs_fix() { recipe::as_released(&recommended) } else { recommended.to_released() }
+        if self.needs_fix() { recipe::as_scenario(&recommended) } else { recommended.to_scenario() }
     }
 }
 

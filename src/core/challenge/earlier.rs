@@ -1,6 +1,6 @@
 //! The reader of challenges that have no `rules`.
 //!
-//! Release fcd44bd1 shipped 17 files whose rules were in the program. So that they are graded as before, this module
+//! Version 0.1.1 shipped 17 files whose rules were in the program. So that they are graded as before, this module
 //! recognises them by their name, limit and scenario. No other module does that.
 
 use std::sync::LazyLock;
@@ -26,7 +26,7 @@ pub(super) static ALL: LazyLock<Vec<Challenge>> =
     LazyLock::new(|| FILES.iter().map(|(_, text)| Challenge::from_json(text).expect("a shipped challenge")).collect());
 
 impl ChallengeSpec {
-    /// A released challenge. It has the default rules, unless it is one of the 17.
+    /// A challenge that states no `rules`. It has the default rules, unless it is one of the 17.
     pub fn of(challenge: Challenge) -> Self {
         let mut spec = RunSpec::of(challenge.scenario.clone());
         let mut rules = ChallengeRules { moves: challenge.faults.get(), ..ChallengeRules::default() };

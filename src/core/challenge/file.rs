@@ -1,4 +1,4 @@
-//! The format of a challenge file, which adds `rules` and a full scenario file to that of a released [`Challenge`].
+//! The format of a challenge file, which adds `rules` and a full scenario file to that of the public [`Challenge`].
 
 use serde::Deserialize;
 
@@ -91,11 +91,11 @@ impl ChallengeFile {
     fn resolve(self) -> Result<ChallengeSpec, Errors> {
         let Self { name, kind, ask, faults, hints, notes, moral, rules, scenario } = self;
         let (spec, checked) = scenario.resolve(&Task::default());
-        let challenge = Challenge { name, kind, ask, faults, hints, scenario: spec.to_released() };
+        let challenge = Challenge { name, kind, ask, faults, hints, scenario: spec.to_scenario() };
         challenge.check_texts()?;
         checked.map_err(|errors| errors.under("scenario"))?;
 
-        if rules.is_none() && spec.is_released() {
+        if rules.is_none() && spec.is_plain() {
             challenge.check_solution(0)?;
             return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::of(challenge) });
         }

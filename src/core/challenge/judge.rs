@@ -52,7 +52,7 @@ impl Grade {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Submission {
     pub grade: Grade,
-    /// The moves under which a fix fails. The released [`Grade`] can only hold their faults.
+    /// The moves under which a fix fails. The public [`Grade`] can only hold their faults.
     pub counterexample: Option<Moves>,
 }
 

@@ -107,7 +107,7 @@ impl ChallengeRules {
         !self.without.contains(&Exclusion::Faults)
     }
 
-    /// Whether the rules offer more than the released challenges did.
+    /// Whether the rules offer circumstances or key lifetimes to choose from.
     pub(super) const fn has_choices(&self) -> bool {
         !self.circumstances.is_empty() || !self.key_lifetimes.is_empty()
     }

@@ -1,4 +1,4 @@
-//! A challenge together with its rules and the spec of its run, which the released [`Challenge`] cannot hold.
+//! A challenge together with its rules and the spec of its run, which the public [`Challenge`] cannot hold.
 
 use std::sync::Arc;
 
@@ -40,7 +40,7 @@ impl ChallengeSpec {
         self.moral.as_ref()
     }
 
-    /// Its texts and limits. Grade it through this type, because the released one lacks the spec and the rules.
+    /// Its texts and limits. Grade it through this type, because a [`Challenge`] lacks the spec and the rules.
     pub const fn challenge(&self) -> &Challenge {
         &self.challenge
     }

@@ -10,7 +10,7 @@ use super::form::{Beat, ChapterOutline, Future, Outline, ScreenName};
 use super::limits::{self, Limit};
 use super::moment::Moment;
 use super::presentation::versus_run;
-use super::{BeatStaging, Chapter, Finding, Lesson, ResolvedBeat, Talk, Versus, paragraph, released, style, template};
+use super::{BeatStaging, Chapter, Finding, Lesson, ResolvedBeat, Talk, Versus, paragraph, earlier, style, template};
 use crate::model::spec::RunSpec;
 use crate::model::spec::file::SpecFile;
 use crate::model::{Fault, Scenario, Strategy, Task, Text, Time, json};
@@ -39,7 +39,7 @@ pub(super) fn talk(text: &str) -> Result<Talk, json::Errors> {
     if !errors.is_empty() {
         return Err(document.placed(errors.into()));
     }
-    released::add_records(&mut staging);
+    earlier::add_records(&mut staging);
     let Outline { title, about, chapters, .. } = outline;
     let is_advanced: Vec<bool> = chapters.iter().map(|chapter| chapter.advanced).collect();
     let chapter = |ChapterOutline { title, extra, beats, .. }| Chapter { title, extra, beats };
@@ -203,7 +203,7 @@ impl Resolver {
         self.beats.push(ResolvedBeat {
             chapter,
             title: outline.title.clone(),
-            scenario: self.runs[run].0.to_released(),
+            scenario: self.runs[run].0.to_scenario(),
             screen: beat.screen.view(),
             at,
             hidden: beat.future == Future::Hidden,

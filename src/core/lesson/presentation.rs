@@ -1,4 +1,4 @@
-//! Reads the parts of a page that its released types keep private.
+//! Reads the parts of a page that its public types keep private.
 
 use super::staging::{Bar, Comparison, RecipeDecision, Step};
 use crate::lesson::{BeatStaging, Code, Listing, Pane, Staging, Versus};

@@ -70,7 +70,7 @@ struct Extended<'a> {
     classes: ArgsClasses,
     /// For each pre-existing charge, the [`ArgsClass::look_alike`] class that it matches.
     priors: Vec<Option<u32>>,
-    /// `None` for a released scenario.
+    /// `None` for a plain scenario.
     rules: Option<RunRules<'a>>,
 }
 

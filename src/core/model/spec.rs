@@ -1,4 +1,4 @@
-//! The complete input of a run: a released [`Scenario`], plus what that type cannot hold.
+//! The complete input of a run: a [`Scenario`], plus what that type cannot hold.
 //!
 //! A [`RunSpec`] adds how each harness makes its key, and the circumstances. For example, this file pins the key and
 //! restarts the agent:
@@ -8,14 +8,15 @@
 //! ```
 //!
 //! Its *plain* scenario has no crash, and its [`Settings`] have one. Neither has the record, so simulating either
-//! alone can give another run.
+//! alone can give another run. A spec is itself *plain* if its scenario says everything: it has no circumstance, and
+//! only keys that a [`Strategy`] can state.
 
 mod check;
 mod describe;
 pub(crate) mod file;
 mod key;
 mod parts;
-pub(crate) mod released;
+pub(crate) mod conversion;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
 
@@ -35,7 +36,7 @@ use super::{AgentId, Fault, Scenario, SimDuration, Strategy, Text};
 pub struct RunSpec {
     /// Derived from `parts`, if there are any.
     settings: Settings,
-    /// `None` if a released scenario says everything.
+    /// `None` if the spec is plain.
     parts: Option<Arc<Parts>>,
 }
 
@@ -53,21 +54,21 @@ impl Deref for Settings {
     }
 }
 
-/// Gives our crates the spec of a released type, without adding a public method to it.
+/// Gives our crates the spec of a public type, without adding a public method to it.
 pub trait HasSpec {
     /// The complete input of the run.
     fn spec(&self) -> &RunSpec;
 }
 
 impl RunSpec {
-    /// A released scenario, and nothing else. To vary a run, use [`RunSpec::with`].
+    /// A plain spec: this scenario, and nothing else. To vary a run, use [`RunSpec::with`].
     pub fn of(scenario: impl Into<Arc<Scenario>>) -> Self {
         Self { settings: Settings(scenario.into()), parts: None }
     }
 
     fn of_parts(mut parts: Parts) -> Self {
         parts.align_strategies();
-        if parts.is_released() {
+        if parts.is_plain() {
             return Self::of(parts.plain);
         }
         let (settings, _) = parts.settings();
@@ -117,9 +118,9 @@ impl RunSpec {
         &self.settings
     }
 
-    /// Whether a released scenario says everything about the run.
+    /// Whether its scenario says everything about the run.
     #[inline]
-    pub const fn is_released(&self) -> bool {
+    pub const fn is_plain(&self) -> bool {
         self.parts.is_none()
     }
 

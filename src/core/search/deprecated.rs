@@ -1,6 +1,6 @@
 //! Names from earlier releases, re-exported at their old paths.
 
-#![expect(clippy::disallowed_methods, reason = "released items take released scenarios")]
+#![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 #![expect(deprecated, missing_docs, reason = "each deprecation note names the documented replacement")]
 
 #[deprecated = "no command uses it; `search::odds` gives probabilities"]

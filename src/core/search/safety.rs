@@ -79,7 +79,7 @@ impl HasSpec for Failure {
 impl Failure {
     pub(super) fn new(trigger: Trigger, counterexample: Counterexample, of: &RunSpec) -> Self {
         let spec = of.with(|parts| parts.plain = counterexample.scenario(&parts.plain));
-        Self { trigger, scenario: spec.to_released(), counterexample, spec }
+        Self { trigger, scenario: spec.to_scenario(), counterexample, spec }
     }
 
     /// What goes wrong in the run, as a clause.
@@ -300,7 +300,7 @@ pub(crate) fn safe_policies(
 
 /// The run behind [`SweepResult::wrong`] of a [`sweep`].
 ///
-/// That released field holds a fault plan, which cannot express a crash or a circumstance. If the plan alone does not
+/// That public field holds a fault plan, which cannot express a crash or a circumstance. If the plan alone does not
 /// give the outcome, the run is one of the [`ExtraRuns`].
 pub(crate) fn failure_behind(spec: &RunSpec, swept: &SweepResult) -> Option<Failure> {
     let (plan, kind) = swept.wrong.as_ref()?;

@@ -1,4 +1,4 @@
-//! The searches of a run spec. Each released function of the same name does this for a plain scenario.
+//! The searches of a run spec. Each public function of the same name does this for a plain scenario.
 
 use std::sync::atomic::AtomicBool;
 

@@ -1,4 +1,4 @@
-//! The model's calls and the circumstances of a run spec. A run of a released scenario never gets here.
+//! The model's calls and the circumstances of a run spec. A run of a plain scenario never gets here.
 
 use super::Run;
 use super::agent::Phase;
@@ -78,7 +78,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         if is_due { Some(self.rules?.turn_repeats_at?.max(self.now)) } else { None }
     }
 
-    /// The released events can only show this as a crash that takes no time.
+    /// The public events can only show this as a crash that takes no time.
     #[cold]
     pub(super) fn repeat_turn(&mut self) {
         self.state.shared.has_repeated_turn = true;

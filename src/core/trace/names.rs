@@ -4,7 +4,7 @@
 //! 409 is a *conflict*, and a client that stops if it is refused still retries that.
 //!
 //! A message has a [`noun`], which says only what kind it is, and a name for [what it says](of_message). For example,
-//! "response 2" is a "conflict". The released [`Message::word`] and [`Trace::message_label`] give the noun.
+//! "response 2" is a "conflict". The public [`Message::word`] and [`Trace::message_label`] give the noun.
 
 use crate::model::Strategy;
 use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Response, Trace};

@@ -1,9 +1,9 @@
-//! What happens inside a simulated harness. The released events have no variants for it.
+//! What happens inside a simulated harness. The public events have no variants for it.
 //!
 //! For example, a restarted agent with a pinned key has the steps `Restarts`, `Called`, `Waits` and `Sends`: its model
 //! repeats the call, and its harness waits for the attempt that is in flight before it sends the saved key again.
 //!
-//! A run of a released scenario has no steps.
+//! A run of a plain scenario has no steps.
 
 use serde::Serialize;
 use strum::IntoStaticStr;

@@ -142,7 +142,7 @@ impl Trace {
     fn unused_crash(&self, agent: AgentId, crash: &Crash) -> Option<String> {
         let crashed = |event: &Event| match event.what {
             // A recorded crash is never exactly on time.
-            EventKind::HarnessCrashed { .. } if self.spec.is_released() => event.agent == agent,
+            EventKind::HarnessCrashed { .. } if self.spec.is_plain() => event.agent == agent,
             EventKind::HarnessCrashed { .. } => {
                 let mut steps = steps::at(self, agent, Time::ZERO + crash.at);
                 steps.any(|step| step.what == steps::StepKind::Restarts)

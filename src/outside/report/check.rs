@@ -94,8 +94,8 @@ impl CheckResult {
     pub fn text(&self) -> String {
         let file = &self.file;
         let spec = self.run.spec();
-        // A file without a record, a hash or a circumstance keeps its released line.
-        let facts = if spec.is_released() { self.facts() } else { format!("{} ({})", self.facts(), spec.setup()) };
+        // A file without a record, a hash or a circumstance keeps the line that earlier releases print.
+        let facts = if spec.is_plain() { self.facts() } else { format!("{} ({})", self.facts(), spec.setup()) };
         if !self.passed() {
             return format!("FAIL {file}: {facts}. Why: {}\n", self.why.join("; "));
         }

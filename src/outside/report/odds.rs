@@ -93,7 +93,7 @@ fn policy(strategy: &Strategy) -> String {
     key_and_lookup(&json!(strategy.key), strategy)
 }
 
-/// Like [`policy`], also for the keys that a released strategy cannot hold.
+/// Like [`policy`], also for the keys that a `Strategy` cannot hold.
 pub(crate) fn policy_of(spec: &RunSpec) -> String {
     key_and_lookup(&spec.to_expanded_json()["strategy"]["key"], &spec.settings().strategy)
 }

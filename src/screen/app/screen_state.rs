@@ -73,7 +73,7 @@ impl App {
     }
 
     pub fn evidence_scenario(&self) -> Option<Scenario> {
-        Some(self.evidence.selected_run(self.spec())?.to_released())
+        Some(self.evidence.selected_run(self.spec())?.to_scenario())
     }
 
     /// Whether the current screen can show and hide code.

@@ -301,8 +301,8 @@ impl Grid {
             parts.circumstances.clear();
             match self.keys.get(cell.strategy) {
                 Some(None) => parts.pin_key(),
-                // The released field `strategies` may have been changed, and then states its own key.
-                Some(Some(key)) if key.to_released() == parts.plain.strategy.key => parts.set_key(key.clone()),
+                // The public field `strategies` may have been changed, and then states its own key.
+                Some(Some(key)) if key.to_key_policy() == parts.plain.strategy.key => parts.set_key(key.clone()),
                 Some(Some(_)) | None => parts.set_policy(Policy::of(parts.plain.strategy.clone())),
             }
         })

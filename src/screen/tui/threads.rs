@@ -53,8 +53,8 @@ impl Evidence {
         match self.tab {
             Tab::Search => self.search.open_spec(&faultless, THREADS),
             Tab::Map => self.heat.open(scenario, self.size.unwrap_or(USUAL_SIZE), appearance),
-            Tab::Policies => self.policy.open(&faultless.to_released()),
-            Tab::Odds => self.chance.open(&faultless.to_released()),
+            Tab::Policies => self.policy.open(&faultless.to_scenario()),
+            Tab::Odds => self.chance.open(&faultless.to_scenario()),
         }
     }
 }

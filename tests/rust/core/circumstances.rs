@@ -195,14 +195,14 @@ fn an_edit_of_the_scenario_never_drops_the_record() {
     assert!(edited.key().pin().is_some() && !steps::all(&edited.simulate().unwrap()).is_empty());
 
     let keyless = pinned.with(|parts| parts.set_key(KeySource::None));
-    assert!(keyless.is_released() && keyless.simulate().unwrap().ledger().len() == 2);
+    assert!(keyless.is_plain() && keyless.simulate().unwrap().ledger().len() == 2);
 }
 
 #[test]
-fn only_a_released_scenario_gets_a_drift_for_a_hash() {
+fn only_a_plain_scenario_gets_a_drift_for_a_hash() {
     let hashed = spec(&json!({ "strategy": { "key": "hashed" }, "fault": "lost-ack", "whatIf": ["model-rewords"] }));
     assert_eq!(hashed.settings().strategy.drift, None);
-    let released = RunSpec::of(hashed.to_released());
+    let released = RunSpec::of(hashed.to_scenario());
     assert_eq!((released.key(), released.simulate().unwrap().ledger().len()), (&KeySource::HashedWithId, 2));
 }
 

@@ -26,7 +26,7 @@ pub(crate) fn app(strategy: &str, fault: &str, appearance: Appearance) -> App {
     let strategy = Strategy::preset(strategy).expect("a strategy");
     let fault = Fault::preset(fault).expect("a fault");
     let run = RunSpec::of(Scenario::new(strategy.clone(), fault)).with_column(&strategy);
-    if run.is_released() {
+    if run.is_plain() {
         let scenario = run.plain();
         return open(scenario, appearance);
     }

@@ -1,6 +1,6 @@
 //! Finds the smallest change that would have prevented a run's bad outcome.
 
-#![expect(clippy::disallowed_methods, reason = "released items take released scenarios")]
+#![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
 use std::sync::atomic::AtomicBool;
 

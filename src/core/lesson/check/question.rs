@@ -61,7 +61,7 @@ impl Resolver {
             right: question.options.iter().position(|option| option.right)?,
             ask: question.ask,
             options: question.options,
-            reveal_run: staging.answer_run.as_ref().map(RunSpec::to_released),
+            reveal_run: staging.answer_run.as_ref().map(RunSpec::to_scenario),
             reveal_at,
             reveal_say: question.reveal.say.unwrap_or_default(),
         })

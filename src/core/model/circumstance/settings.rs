@@ -1,4 +1,4 @@
-//! The part of each circumstance that a released scenario can state.
+//! The part of each circumstance that a plain scenario can state.
 //!
 //! A circumstance that changes a setting overrides it. One that is an event happens beside the file's own events,
 //! unless the file states the very same one.

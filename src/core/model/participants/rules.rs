@@ -106,7 +106,7 @@ impl<'a> AgentRules<'a> {
     fn new(parts: &'a Parts, index: usize, spec: &AgentSpec<'_>, table: &mut IdTable<'_>) -> Self {
         let key = parts.key_of(index);
         let strategy = spec.strategy;
-        // The released intent key keeps its first arguments. The check refuses to call that an answer to a rewording.
+        // The key `per-intent` keeps its first arguments. The check refuses to call that an answer to a rewording.
         let new_words = parts.rewording().filter(|_| key.decides_rewording(strategy)).map(Rewording::retry);
         let mut patched = |args: ArgsId, patch: Option<&Map<String, Value>>| {
             let changed = patch.and_then(|patch| table.args[args.index()].1.patched(patch).ok());

@@ -73,7 +73,7 @@ impl RunSpec {
         let mut strategy = self.settings().agent_settings(agent.index()).1.clone();
         let key = self.key_of(agent);
         // A hash or a record overrides what the file's `drift` says about the key.
-        if !key.is_released() {
+        if !key.is_plain() {
             strategy.drift = strategy.drift.map(|drift| Drift { key_follows: key.is_hashed(), ..drift });
         }
         let sentence = |habit: Habit| match habit {
@@ -106,7 +106,7 @@ impl KeySource {
             Self::Hashed | Self::HashedWithId => "hashed key",
             Self::Pinned(_) => "pinned key",
             Self::None | Self::PerAttempt | Self::PerIntent | Self::PerRun | Self::AfterFirst => {
-                self.to_released().words()
+                self.to_key_policy().words()
             }
         }
     }
@@ -127,7 +127,7 @@ impl KeySource {
             Self::Hashed => "The idempotency key is a hash of the tool and the arguments of each call.".to_owned(),
             Self::Pinned(pin) => pin.describe(),
             Self::None | Self::PerAttempt | Self::PerIntent | Self::PerRun | Self::AfterFirst | Self::HashedWithId => {
-                self.to_released().describe().to_owned()
+                self.to_key_policy().describe().to_owned()
             }
         }
     }

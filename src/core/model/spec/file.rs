@@ -1,6 +1,6 @@
-//! The format of a scenario file, which adds `pinned`, `hashed` and `whatIf` to that of a released [`Scenario`].
+//! The format of a scenario file, which adds `pinned`, `hashed` and `whatIf` to that of a [`Scenario`].
 //!
-//! The structs here mirror the released ones. With `#[serde(flatten)]`, errors would lose their positions and their
+//! The structs here mirror the public ones. With `#[serde(flatten)]`, errors would lose their positions and their
 //! suggestions.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -122,7 +122,7 @@ impl From<StrategyFile> for PolicyFile {
         };
         let strategy = Strategy {
             name: file.name,
-            key: file.key.to_released(),
+            key: file.key.to_key_policy(),
             verify: file.verify,
             max_attempts: file.max_attempts,
             timeout: file.timeout,
@@ -238,7 +238,7 @@ impl RunSpec {
     /// Adds what the JSON of the plain scenario lacks.
     fn with_own_fields(&self, mut document: Value) -> Value {
         let Some(parts) = self.parts() else { return document };
-        for agent in parts.owners().into_iter().filter(|agent| !parts.key_of(*agent).is_released()) {
+        for agent in parts.owners().into_iter().filter(|agent| !parts.key_of(*agent).is_plain()) {
             let owner = match agent.checked_sub(1) {
                 Some(index) => &mut document["others"][index],
                 None => &mut document,
@@ -280,7 +280,7 @@ pub(super) fn short_strategy_json(strategy: &Strategy, pin: Pin) -> Value {
 impl Serialize for RunSpec {
     /// Writes a scenario file that gives exactly this run.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.is_released() {
+        if self.is_plain() {
             return self.plain().serialize(serializer);
         }
         self.with_own_fields(json!(self.plain())).serialize(serializer)

@@ -16,7 +16,7 @@ use crate::model::{SimDuration, Strategy, Text};
 pub struct Policy {
     /// When to try again.
     pub strategy: Strategy,
-    /// The source of its key. It takes precedence over the strategy's released `key` field.
+    /// The source of its key. It takes precedence over the strategy's `key` field.
     pub key: KeySource,
 }
 
@@ -54,7 +54,7 @@ pub struct Pin {
 }
 
 impl Policy {
-    /// A released strategy, and nothing else.
+    /// A strategy with the key that it states itself.
     pub fn of(strategy: Strategy) -> Self {
         Self { key: KeySource::of(&strategy).clone(), strategy }
     }
@@ -72,7 +72,7 @@ impl Policy {
         Self { strategy, key: KeySource::Hashed }
     }
 
-    /// Whether a strategy is the released preset that a comparison shows as the recipe, with a record.
+    /// Whether a strategy is the preset that a comparison shows as the recipe, with a record.
     pub fn stands_for_recipe(strategy: &Strategy) -> bool {
         *strategy == Self::recipe().strategy
     }
@@ -80,21 +80,21 @@ impl Policy {
 
 impl From<KeyPolicy> for KeySource {
     fn from(policy: KeyPolicy) -> Self {
-        Self::of_released(policy).clone()
+        Self::of_key_policy(policy).clone()
     }
 }
 
 impl KeySource {
-    /// The key that a released strategy states.
+    /// The key that a strategy states itself.
     pub(super) fn of(strategy: &Strategy) -> &'static Self {
         let follows_arguments = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
         match strategy.key {
             KeyPolicy::PerIntent if follows_arguments => &Self::HashedWithId,
-            policy => Self::of_released(policy),
+            policy => Self::of_key_policy(policy),
         }
     }
 
-    const fn of_released(policy: KeyPolicy) -> &'static Self {
+    const fn of_key_policy(policy: KeyPolicy) -> &'static Self {
         match policy {
             KeyPolicy::None => &Self::None,
             KeyPolicy::PerAttempt => &Self::PerAttempt,
@@ -104,8 +104,8 @@ impl KeySource {
         }
     }
 
-    /// The value of a strategy's released `key` field.
-    pub const fn to_released(&self) -> KeyPolicy {
+    /// The value of a strategy's `key` field.
+    pub const fn to_key_policy(&self) -> KeyPolicy {
         match self {
             Self::None => KeyPolicy::None,
             Self::PerAttempt => KeyPolicy::PerAttempt,
@@ -115,14 +115,14 @@ impl KeySource {
         }
     }
 
-    /// Whether a released strategy can state it.
-    pub(super) const fn is_released(&self) -> bool {
+    /// Whether a [`Strategy`] can state it.
+    pub(super) const fn is_plain(&self) -> bool {
         !matches!(self, Self::Hashed | Self::Pinned(_))
     }
 
     /// Writes as much of this key into a strategy as that type can hold.
     pub(super) fn state_in(&self, strategy: &mut Strategy) {
-        strategy.key = self.to_released();
+        strategy.key = self.to_key_policy();
         match (self, &mut strategy.drift) {
             (Self::HashedWithId, drift) => drift.get_or_insert_with(Drift::unchanged).key_follows = true,
             (Self::PerIntent, Some(drift)) => drift.key_follows = false,
@@ -193,7 +193,7 @@ impl Pin {
 impl RunSpec {
     /// A copy in which the first agent pins its key as the recipe says, if its key is derived from the call.
     pub fn with_record(&self) -> Self {
-        if self.key().to_released() != KeyPolicy::PerIntent {
+        if self.key().to_key_policy() != KeyPolicy::PerIntent {
             return self.clone();
         }
         self.with(Parts::pin_key)

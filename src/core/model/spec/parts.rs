@@ -17,7 +17,7 @@ pub struct Parts {
     pub plain: Scenario,
     /// In the order in which they were added, which does not affect the run.
     pub circumstances: Vec<Circumstance>,
-    /// The keys that a released strategy cannot state, by the index of the agent that owns them.
+    /// The keys that a `Strategy` cannot state, by the index of the agent that owns them.
     keys: BTreeMap<usize, KeySource>,
 }
 
@@ -91,7 +91,7 @@ impl Parts {
     /// The agent owns its policy afterwards.
     pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
         key.state_in(self.own_strategy_mut(agent));
-        if key.is_released() {
+        if key.is_plain() {
             self.keys.remove(&agent);
         } else {
             self.keys.insert(agent, key);
@@ -127,7 +127,7 @@ impl Parts {
         }
     }
 
-    pub(super) fn is_released(&self) -> bool {
+    pub(super) fn is_plain(&self) -> bool {
         self.circumstances.is_empty() && self.keys.is_empty()
     }
 

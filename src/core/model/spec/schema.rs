@@ -7,7 +7,7 @@ use super::Pin;
 use crate::model::circumstance::WhatIfEntry;
 use crate::model::{Scenario, SimDuration};
 
-/// The schema of a released type, in which each scenario also accepts the additional fields and values of a file.
+/// The schema of a public type, in which each scenario also accepts the additional fields and values of a file.
 pub fn schema_of_file<T: JsonSchema>() -> Schema {
     schema_with::<T>(SchemaGenerator::default())
 }

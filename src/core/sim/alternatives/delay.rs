@@ -1,4 +1,4 @@
-//! The delay of an alternative, which the released [`Alternative`] holds only in its words.
+//! The delay of an alternative, which the public [`Alternative`] holds only in its words.
 
 use super::{Alternative, FaultTarget};
 use crate::model::SimDuration;

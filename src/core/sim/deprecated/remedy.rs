@@ -3,7 +3,7 @@
 //! Tries every change of one field, then of two. Results are ranked by outcome, by the number of other faults they
 //! survive, by report time, and finally by field order.
 
-#![expect(clippy::disallowed_methods, reason = "released items take released scenarios")]
+#![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
 use crate::model::strategy::{
     Attempts, Backoff, KeyPolicy, OnExhausted, Reaction, Strategy, SuccessCache, Survival, Verify,

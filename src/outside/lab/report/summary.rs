@@ -46,7 +46,7 @@ pub struct RunSummary {
     pub(super) advice: Option<Advice>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(in crate::lab) suite: Option<SuiteResult>,
-    /// The client's report. The released [`LabResult`] has only its text.
+    /// The client's report. The public [`LabResult`] has only its text.
     #[serde(skip)]
     report: Option<Report>,
     #[serde(skip)]

@@ -132,7 +132,7 @@ impl LessonState {
         self.run_of_beat(self.page().beat)
     }
 
-    /// A released `Lesson` has no staging, and so only scenarios.
+    /// The public `Lesson` has no staging, and so only scenarios.
     pub(super) fn run_of_beat(&self, beat: usize) -> RunSpec {
         let spec = self.staging.get(beat).and_then(lesson::run);
         spec.cloned().unwrap_or_else(|| RunSpec::of(self.lesson.beats[beat].scenario.clone()))

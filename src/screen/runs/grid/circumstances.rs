@@ -14,7 +14,7 @@ use crate::model::Scenario;
 pub(super) struct Circumstances {
     /// Those of the run from which the grid was made, and then those of the questions that were asked about it.
     listed: Vec<Circumstance>,
-    /// Those that a released scenario states inside its strategy. Only the other strategies need them added.
+    /// Those that a plain scenario states inside its strategy. Only the other strategies need them added.
     stated: Vec<Circumstance>,
     /// Whether a question was asked.
     has_question: bool,

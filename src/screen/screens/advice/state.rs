@@ -46,8 +46,8 @@ pub struct AdviceState {
     service: Contract,
     /// The client and the service that the answers describe, under the open run's fault.
     answered: RunSpec,
-    /// The same for the released [`Self::scenario`].
-    released: Scenario,
+    /// The same for the plain [`Self::scenario`].
+    scenario: Scenario,
     /// The retention that the user is typing.
     typed: Option<String>,
     /// The background search. It looks for a fix only on request, because that is slower.
@@ -76,7 +76,7 @@ pub struct Assessment {
 impl Assessment {
     fn of(advice: SpecAdvice) -> Self {
         let shown = advice.counterexample().unwrap_or_else(|| faultless(advice.spec())).simulate().ok();
-        Self { advice: advice.into_released(), shown }
+        Self { advice: advice.into_advice(), shown }
     }
 }
 
@@ -95,7 +95,7 @@ impl AdviceState {
             service: run.settings().contract.clone(),
             // The expectation describes the run before any answer.
             answered: run.with(|parts| parts.plain.expect = None),
-            released: advise::without_fault(&run.to_released()),
+            scenario: advise::without_fault(&run.to_scenario()),
             typed: None,
             told: Task::default(),
             mended: false,
@@ -126,18 +126,18 @@ impl AdviceState {
         });
     }
 
-    /// The background search. The released field keeps its older name.
+    /// The background search. The field is public, so it keeps its older name.
     pub(crate) const fn search(&self) -> &Task<Assessment> {
         &self.told
     }
 
-    /// Whether the user asked for a fix. The released field keeps its older name.
+    /// Whether the user asked for a fix. The field is public, so it keeps its older name.
     pub(crate) const fn is_fix_requested(&self) -> bool {
         self.mended
     }
 
     pub const fn scenario(&self) -> &Scenario {
-        &self.released
+        &self.scenario
     }
 
     /// The client and the service that the answers describe.
@@ -191,7 +191,7 @@ impl AdviceState {
 
     /// The run to play: the counterexample if there is one.
     pub fn open(&mut self) -> Scenario {
-        self.open_run().to_released()
+        self.open_run().to_scenario()
     }
 
     /// [`Self::open`], with the record and the circumstances. The answers stay as they are while that run is open.
@@ -297,7 +297,7 @@ impl AdviceState {
         let all = named_contracts(&self.scenario().contract);
         let now = all.iter().position(|preset| preset.name == self.scenario().contract.name);
         let next = now.map_or(0, |now| wrapping_step(now, all.len(), way));
-        let has_usual_task = self.answered.is_released() && self.answered.plain().task == usual_task(&self.service);
+        let has_usual_task = self.answered.is_plain() && self.answered.plain().task == usual_task(&self.service);
         self.service.clone_from(&all[next]);
         self.set_answers(&self.answered.flattened().with(|parts| {
             parts.plain.contract.clone_from(&all[next]);

@@ -56,7 +56,7 @@ impl Setting {
                 KeySource::Pinned(pin) if pin.sends_once() && offers_send_once(challenge) => Value::SendOnce,
                 KeySource::Pinned(_) => Value::PinnedKey,
                 KeySource::Hashed | KeySource::HashedWithId => Value::HashedKey,
-                other => Value::Key(other.to_released()),
+                other => Value::Key(other.to_key_policy()),
             },
             Self::KeyLifetime => Value::KeyLifetime(run.key().pin().map(|pin| pin.key_lifetime)),
             Self::Lookup => Value::Lookup(strategy.verify),

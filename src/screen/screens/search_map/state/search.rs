@@ -147,7 +147,7 @@ impl Search {
 
     /// The smallest counterexample, once the search is complete.
     pub fn counterexample(&self) -> Option<Scenario> {
-        Some(self.failing_run()?.to_released())
+        Some(self.failing_run()?.to_scenario())
     }
 
     pub(crate) fn failing_run(&self) -> Option<&RunSpec> {

@@ -1,6 +1,6 @@
 //! The former Odds tab: outcome probabilities and costs per strategy.
 
-#![expect(clippy::disallowed_methods, reason = "released items take released scenarios")]
+#![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::model::by_name::Preset;

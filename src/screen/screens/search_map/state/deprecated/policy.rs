@@ -1,6 +1,6 @@
 //! The former Policies tab: a grid of key and lookup settings, with one page per contract.
 
-#![expect(clippy::disallowed_methods, reason = "released items take released scenarios")]
+#![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
 use crate::explain::wording;
 use crate::keys::Direction;

@@ -1,4 +1,4 @@
-//! The bridge to released scenarios, which state a hash, a rewording and a restart inside their strategy.
+//! Converts between a spec and a plain [`Scenario`], which states a hash, a rewording and a restart in its strategy.
 //!
 //! Only this module infers a circumstance from a scenario's fields.
 
@@ -32,16 +32,16 @@ pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
 }
 
 impl Drift {
-    /// A drift that changes no argument. A released strategy needs one to say that its key is hashed.
+    /// A drift that changes no argument. A [`Strategy`] needs one to say that its key is hashed.
     pub(super) fn unchanged() -> Self {
         Self { from_attempt: WholeNumber::new(2), args: serde_json::Map::new(), key_follows: false }
     }
 }
 
 impl RunSpec {
-    /// The released scenario that behaves most like this spec, only for a released type or JSON field that cannot hold
+    /// The plain scenario that behaves most like this spec, only for a public type or JSON field that cannot hold
     /// more. It has a `drift` in place of a hash and a rewording, and does not retry if the record would block that.
-    pub fn to_released(&self) -> Scenario {
+    pub fn to_scenario(&self) -> Scenario {
         let mut scenario = Scenario::clone(self.settings());
         let others = scenario.others.iter_mut().map(|other| other.strategy.as_mut());
         for (agent, strategy) in self.agents().zip(std::iter::once(Some(&mut scenario.strategy)).chain(others)) {
@@ -77,7 +77,7 @@ fn add_drift(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Reword
     }
 }
 
-/// Imitates a rule with the settings of a released scenario, if they can.
+/// Imitates a rule with the settings of a plain scenario, if they can.
 fn approximate(circumstance: &Circumstance, scenario: &mut Scenario) {
     match circumstance {
         Circumstance::NoResponses => lose_responses(scenario),

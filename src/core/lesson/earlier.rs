@@ -5,11 +5,11 @@
 
 use super::BeatStaging;
 use crate::model::circumstance::{Circumstance, Rewording};
-use crate::model::spec::released::rewording_in;
+use crate::model::spec::conversion::rewording_in;
 use crate::model::spec::{Policy, RunSpec};
 
 pub(super) fn add_records(beats: &mut [BeatStaging]) {
-    let runs = beats.iter().filter_map(|beat| beat.run.as_ref()).filter(|run| run.is_released()).map(RunSpec::plain);
+    let runs = beats.iter().filter_map(|beat| beat.run.as_ref()).filter(|run| run.is_plain()).map(RunSpec::plain);
     let mut rewordings: Vec<Rewording> = runs.filter_map(rewording_in).collect();
     rewordings.dedup();
 
@@ -29,7 +29,7 @@ pub(super) fn add_records(beats: &mut [BeatStaging]) {
 fn add_record(run: &mut RunSpec, draws_record: bool, rewordings: &[Rewording]) {
     let scenario = run.plain();
     let is_called_pinned = draws_record || Policy::stands_for_recipe(&scenario.strategy);
-    if !run.is_released() || !is_called_pinned || run.key().decides_rewording(&scenario.strategy) {
+    if !run.is_plain() || !is_called_pinned || run.key().decides_rewording(&scenario.strategy) {
         return;
     }
 
