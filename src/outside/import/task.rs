@@ -165,6 +165,9 @@ impl Task {
 }
 
 /// Splits items in sending order into tasks, and records on each call why it belongs there.
+///
+/// `memberships` has one entry for each item, which names the first item of its task. For example, the entries 0, 1, 0
+/// put the first and the third item in one task, and the second in another.
 pub(super) fn split_into_tasks<T>(
     items: Vec<T>,
     memberships: &[Membership],
@@ -179,7 +182,7 @@ pub(super) fn split_into_tasks<T>(
         call.part = membership.part;
         call.may_have_unfound_retry = membership.may_have_unfound_retry;
 
-        // A membership names its task by the index of the task's first item. If that is this item, the task is new.
+        // An item that names itself is not in `task_of_item` yet, and starts a new task.
         let task = task_of_item.get(membership.task).copied().unwrap_or(tasks.len());
         if task == tasks.len() {
             tasks.push(Vec::new());

@@ -1,4 +1,5 @@
-//! The parts of the lab that only the `lab` command uses. They are functions, because a method of a released type is API.
+//! The parts of the lab that only the `lab` command uses. They are functions, because a method of a public type
+//! would become part of the API.
 
 use serde_json::Value;
 
@@ -7,14 +8,14 @@ use crate::lab::engine::Engine;
 use crate::lab::options::Options;
 use crate::model::json::plain;
 
-/// The options that the released [`Options`] keeps private. The default is what a user of the library gets.
+/// The settings of the command line that [`Options`] keeps private. The default is what a user of the library gets.
 #[derive(Clone, Debug, Default)]
 pub struct CommandOptions {
-    /// `--at-most-once`.
+    /// Whether a task may stay undone, if the client's report is true (`--at-most-once`).
     pub at_most_once: bool,
-    /// `--error-body`.
+    /// The body of injected errors (`--error-body`).
     pub error_body: Option<String>,
-    /// Whether the user gave `--match`. `None` without a command line.
+    /// Whether the user gave `--match`. `None` in the library, whose messages neither blame nor advise that option.
     pub has_match: Option<bool>,
     pub contract: ContractChoice,
 }
@@ -26,11 +27,13 @@ pub enum ContractChoice {
     Omitted,
     /// `--contract keyed`.
     Keyed,
+    /// Any other contract, from either option or from a user of the library.
     #[default]
     Other,
 }
 
 impl CommandOptions {
+    /// Copies these settings into the private fields of `options`.
     pub fn apply_to(self, options: &mut Options) {
         options.at_most_once = self.at_most_once;
         options.error_body = self.error_body;

@@ -11,6 +11,7 @@ use serde_json::Value;
 use super::Proxy;
 use crate::mcp::message::Message;
 
+/// A server need not respond to a cancelled write, so beyond this number the oldest one is forgotten.
 const OPEN_WRITES_MAX: usize = 4_096;
 
 /// The ids of the writes that have no response. A cancelled write stays, because it may still run and respond.
