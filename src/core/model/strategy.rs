@@ -1,11 +1,9 @@
 //! The agent's retry policy, as data.
 
-use std::sync::LazyLock;
-
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::by_name::{Preset, is_usual, present, presets, unnamed};
+use super::by_name::{Preset, is_usual, present, unnamed};
 use super::number::WholeNumber;
 use super::text::Text;
 use super::time::SimDuration;
@@ -13,6 +11,7 @@ use super::time::SimDuration;
 mod backoff;
 mod describe;
 pub(crate) mod habit;
+mod presets;
 mod retry_on;
 
 pub use super::deprecated::{Memo, OnRefused, Trouble};
@@ -274,20 +273,6 @@ pub(super) const fn default_timeout() -> SimDuration {
 
 pub(super) const fn default_backoff() -> Backoff {
     Backoff::fixed(SimDuration::secs(1))
-}
-
-impl Preset for Strategy {
-    const OTHERWISE: &'static str = "an object";
-
-    fn known() -> &'static [Self] {
-        static PRESETS: LazyLock<Vec<Strategy>> =
-            LazyLock::new(|| presets(include_str!("../assets/presets/strategies.json")));
-        &PRESETS
-    }
-
-    fn name(&self) -> &str {
-        &self.name
-    }
 }
 
 impl Strategy {

@@ -180,9 +180,9 @@ impl Names {
     }
 }
 
-/// A strategy's title on a screen. The lesson does not explain "intent", so `pinned-intent-key` is the "pinned key".
+/// A strategy's title on a screen: the one that its preset states, or else its name in words.
 pub fn of_strategy(strategy: &Strategy) -> String {
-    if &*strategy.name == "pinned-intent-key" { "pinned key".to_owned() } else { strategy.title() }
+    strategy.preset_title().map_or_else(|| strategy.title(), str::to_owned)
 }
 
 /// [`Trace::client_name`] on a screen.

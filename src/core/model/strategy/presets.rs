@@ -1,0 +1,47 @@
+//! The built-in strategies.
+//!
+//! An entry of `strategies.json` is a strategy as a user writes it. It may also have a `title`, which screens show in
+//! place of its name. The lesson does not explain "intent", so `pinned-intent-key` has the title "pinned key".
+
+use std::sync::LazyLock;
+
+use serde_json::{Map, Value};
+
+use super::Strategy;
+use crate::model::by_name::{Preset, presets};
+
+struct Presets {
+    strategies: Vec<Strategy>,
+    /// One for each strategy. A [`Strategy`] is public, and cannot gain the field.
+    titles: Vec<Option<String>>,
+}
+
+static PRESETS: LazyLock<Presets> = LazyLock::new(|| {
+    let mut entries: Vec<Map<String, Value>> = presets(include_str!("../../assets/presets/strategies.json"));
+    let titles = entries.iter_mut().map(take_title).collect();
+    Presets { strategies: presets(&Value::from(entries).to_string()), titles }
+});
+
+fn take_title(entry: &mut Map<String, Value>) -> Option<String> {
+    entry.remove("title").map(|title| title.as_str().expect("a preset's title is text").to_owned())
+}
+
+impl Preset for Strategy {
+    const OTHERWISE: &'static str = "an object";
+
+    fn known() -> &'static [Self] {
+        &PRESETS.strategies
+    }
+
+    fn name(&self) -> &str {
+        &self.name
+    }
+}
+
+impl Strategy {
+    /// The title of the preset with this strategy's name, if that has one.
+    pub(crate) fn preset_title(&self) -> Option<&'static str> {
+        let index = PRESETS.strategies.iter().position(|preset| preset.name == self.name)?;
+        PRESETS.titles[index].as_deref()
+    }
+}
