@@ -323,6 +323,19 @@ fn a_person_who_decides_too_early_is_told_to_wait() {
     let fault = json!([{ "call": 1, "request": { "delay": "50m" } }]);
     let folder = Folder::with("person", &json!({ "strategy": strategy, "fault": fault, "whatIf": ["person-decides"] }));
     let (status, output) = folder.run("check mine.json");
-    assert!(status == 1 && output.contains("must first wait 50 min, as long as a request can take"), "{output}");
+    assert!(status == 1 && output.contains("wait as long as a request can take, here 50 min."), "{output}");
     assert!(output.contains("A person decides too early:"), "{output}");
+}
+
+#[test]
+fn explore_gives_one_wait_which_outlasts_the_request_that_it_found() {
+    let strategy = json!({ "key": "pinned", "maxAttempts": 1, "onExhausted": "escalate" });
+    for fault in [json!("none"), json!([{ "call": 1, "request": { "delay": "50m" } }])] {
+        let file = json!({ "strategy": strategy, "fault": fault, "whatIf": ["person-decides"] });
+        let (status, output) = support::run_on_file("explore", &file);
+        assert!(status == 1 && output.contains("the request takes 3,627.999 s to arrive"), "{output}");
+        let advice = "wait as long as a request can take, here 3,627.999 s.\nThat corrects this run.";
+        assert!(output.contains(advice) && output.matches("must first wait").count() == 1, "{output}");
+        assert!(!output.contains("already follows the recipe"), "{output}");
+    }
 }

@@ -1,7 +1,8 @@
 //! The changes that `check`, `explore`, `advise` and Why give for a file.
 //!
-//! They follow from the file's client and service, so they are the same whichever run has failed. They come in the
-//! order in which they can be made:
+//! They follow from the file's client and service, so they are the same whichever run has failed. Only a person's
+//! wait depends on the run, because it must outlast the slowest request. They come in the order in which they can be
+//! made:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change could be
 //!    right only by luck: a retry without a key corrects a lost request, but duplicates after a lost response.
@@ -9,10 +10,10 @@
 //! 3. If the client had to send once, it may then resend.
 
 use super::client::{self, ClientChange};
+use super::person;
 use super::service::{self, ServiceChange};
 use super::trial::{FixChange, applied, corrects, without};
 use crate::model::SimDuration;
-use crate::model::circumstance::Circumstance;
 use crate::model::number::counted;
 use crate::model::spec::{Pin, RunSpec};
 use crate::recipe::lifetime;
@@ -59,6 +60,16 @@ impl Changes {
         changes
     }
 
+    /// The changes for a file of which a search has found a `failing` run, which may have a slower request.
+    pub fn for_failure(file: &RunSpec, failing: &RunSpec) -> Self {
+        let mut changes = Self::of(file);
+        if let Some(wait) = person::needed_wait(&applied(failing, &changes.of_client().collect::<Vec<_>>())) {
+            changes.client.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
+            changes.client.push(ClientChange::LetPersonWait(wait));
+        }
+        changes
+    }
+
     /// The file with the client's changes, against today's service.
     pub fn client_only(&self) -> RunSpec {
         applied(&self.run, &self.of_client().collect::<Vec<_>>())
@@ -74,21 +85,15 @@ impl Changes {
         corrects(failing, &self.of_client().collect::<Vec<_>>())
     }
 
-    /// Whether a run of the file stays wrong after all changes, only because a person decided too early.
-    pub fn is_spoilt_by_person(&self, failing: &RunSpec) -> bool {
-        let undecided =
-            failing.with(|parts| parts.circumstances.retain(|one| !matches!(one, Circumstance::PersonDecides(_))));
-        let all: Vec<FixChange> = self.all().collect();
-        undecided != *failing && !corrects(failing, &all) && corrects(&undecided, &all)
-    }
-
     /// A heading, and what the client can change today.
     pub fn client_lines(&self) -> Vec<FixLine> {
         if self.client.is_empty() {
             return vec![FixLine::Remark("Your client already follows the recipe.".to_owned())];
         }
+        if let [ClientChange::LetPersonWait(_)] = self.client[..] {
+            return self.lines("A person decides too early".to_owned(), self.of_client());
+        }
         let heading = match self.reason_to_send_once() {
-            _ if matches!(self.client[..], [ClientChange::LetPersonWait(_)]) => "A person decides too early".to_owned(),
             Some(SendOnceReason::NoKeys) => "Your service takes no keys, so send once".to_owned(),
             Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry, so send once".to_owned(),
             None => format!("Your client needs {}", counted(self.client.len(), "change")),

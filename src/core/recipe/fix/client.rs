@@ -243,7 +243,7 @@ impl ClientChange {
                 return format!("Raise the timeout to {}, because the service needs {processing}.", timeout.human());
             }
             Self::LetPersonWait(wait) => {
-                return format!("The person must first wait {}, as long as a request can take.", wait.human());
+                return format!("The person must first wait as long as a request can take, here {}.", wait.human());
             }
             Self::StateMaterial => "State the material arguments, so that new words count as a retry.",
             Self::RepeatKeyInSdk => "Make the SDK's retries send the same key.",

@@ -8,6 +8,7 @@ use crate::trace::{Message, Payload};
 
 /// The time that the run's slowest request takes. `None` unless a person chooses "failed" after a shorter wait.
 pub(super) fn needed_wait(run: &RunSpec) -> Option<SimDuration> {
+    let wait = run.person_waits()?;
     let trace = run.simulate().ok()?;
     let chooses_failed = steps::all(&trace)
         .iter()
@@ -18,7 +19,7 @@ pub(super) fn needed_wait(run: &RunSpec) -> Option<SimDuration> {
         Some(message.arrives_at()?.since(sent_at) + run.settings().contract.processing)
     };
     let longest = trace.messages().filter_map(duration).max()?.min(SimDuration::MAX);
-    (chooses_failed && longest > run.person_waits()?).then_some(longest)
+    (chooses_failed && longest > wait).then_some(longest)
 }
 
 pub(super) fn lengthen_wait(parts: &mut Parts, least: SimDuration) {
