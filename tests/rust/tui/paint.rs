@@ -213,12 +213,20 @@ fn assert_sound(buffer: &Buffer, appearance: Appearance) {
         let is_painted = appearance.background().bg.is_some();
         assert!(!is_painted || bg != Color::Reset, "{:?}\n{}", appearance.theme, text(buffer));
         // A block shows colours, not text.
-        if !["▀", "▄", "█"].contains(&symbol) {
+        if !["▀", "█"].contains(&symbol) && !is_top_margin_of_chip(buffer, n) {
             let least = rgb(fg).zip(rgb(bg)).map_or(f64::MAX, |(text, ground)| contrast(text, ground));
             assert!(!is_painted || least >= 4.5, "{:?}: {fg} on {bg}: {least}", appearance.theme);
             colours = Some((fg, bg));
         }
     }
+}
+
+/// Whether a cell is a half block that continues the background of the chip below it. That colour only has to contrast
+/// with the chip's own text.
+fn is_top_margin_of_chip(buffer: &Buffer, index: usize) -> bool {
+    let cell = &buffer.content[index];
+    let below = buffer.content.get(index + usize::from(buffer.area.width));
+    cell.symbol() == "▄" && below.is_some_and(|chip| chip.bg == cell.fg && !["▀", "▄"].contains(&chip.symbol()))
 }
 
 /// The WCAG 2 contrast ratio. Text needs 4.5.
