@@ -602,7 +602,8 @@ fn usage_errors_are_plain_text_and_exit_with_2() {
 #[test]
 fn non_utf8_arguments_exit_with_2() {
     let not_text = OsStr::from_bytes(b"--strategy=\xff\x1b");
-    assert_eq!(run([not_text]).0, 2);
+    let (status, _, err) = run([not_text]);
+    assert!(status == 2 && err.contains("invalid UTF-8"), "{err}");
     let (status, _, err) = run(["check".as_ref(), OsStr::from_bytes(b"\xff\x1b[31m")]);
     assert_eq!(status, 2);
     assert!(err.contains(r"\u{1b}[31m: there is no such file"), "{err}");
@@ -653,11 +654,12 @@ fn user_text_is_sanitised_in_all_output() {
                 assert!(story.lines().all(|line| line.chars().count() < 1_000), "{story}");
             }
         }
-        let (status, ..) = run(["check".as_ref(), "--format".as_ref(), OsStr::new(name)]);
-        assert_eq!(status, 2);
+        let (status, _, err) = run(["check".as_ref(), "--format".as_ref(), OsStr::new(name)]);
+        assert!(status == 2 && err.contains("--format"), "{err}");
         let broken =
             file("hostile-broken", format!("{n}"), json!({name: name, "fault": name, "strategy": name}).to_string());
-        assert_eq!(run(["check".as_ref(), broken.as_os_str()]).0, 2);
+        let (status, _, err) = run(["check".as_ref(), broken.as_os_str()]);
+        assert!(status == 2 && err.contains("allowed: ") && err.contains("(line 1, column "), "{err}");
     }
 }
 
@@ -714,7 +716,8 @@ fn output_files_are_written_atomically() {
     let mine = file("whole", "mine.html", "mine");
     let link = place;
     std::os::unix::fs::symlink("mine.html", &link).unwrap();
-    let (status, ..) = capture(Command::new("sh").args(["-c", script, support::PROGRAM]).arg(&link));
+    let (status, _, err) = capture(Command::new("sh").args(["-c", script, support::PROGRAM]).arg(&link));
+    assert!(err.contains("it cannot be written: File too large"), "{err}");
     assert_eq!((status, fs::read_to_string(&mine).unwrap().as_str()), (2, "mine"));
     fs::set_permissions(&mine, Permissions::from_mode(0o600)).unwrap();
     stdout_of(["export", "--format", "html", "--force", "--out", link.to_str().unwrap()]);

@@ -89,7 +89,9 @@ fn one_existing_file_prevents_every_write() {
 fn a_dangling_symlink_is_not_followed() {
     let directory = empty_directory("symlink");
     std::os::unix::fs::symlink("elsewhere", directory.join("agent.py")).unwrap();
-    assert_eq!(starter("python", &directory).status.code(), Some(2));
+    let output = starter("python", &directory);
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("agent.py: the file already exists"), "{output:?}");
     assert!(!directory.join("elsewhere").exists());
 }
 
@@ -111,7 +113,9 @@ fn without_arguments_it_gives_the_recipe_and_commands_that_work() {
         let mut command = support::program();
         command.args(arguments.split(' ')).current_dir(&directory).output().unwrap()
     };
-    assert_eq!(run("starter python").status.code(), Some(2));
+    let refused = run("starter python");
+    assert_eq!(refused.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("were not provided:\n  <DIR>"), "{refused:?}");
     let output = run("starter");
     assert!(output.status.success() && contents(&directory).is_empty());
     let text = String::from_utf8(output.stdout).unwrap();

@@ -497,7 +497,7 @@ fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command(
     std::fs::write(&file, r#"{"strategy": {"key": "per-intent"}, "fault": "none"}"#).expect("a file");
     assert_eq!(statuses(), [Some(0), Some(1)]);
     let (_, err, status) = retryscope(&args);
-    assert_eq!(status, Some(2), "the file is not overwritten: {err}");
+    assert!(status == Some(2) && err.contains("the file already exists"), "{err}");
     std::fs::remove_file(&file).expect("the file");
     // Without a client-side fix, the CI command comes with a warning.
     let (text, ..) = retryscope(&[

@@ -181,6 +181,7 @@ fn an_incomplete_search_fails() {
     let message = text(&output.stdout);
     assert!(!message.contains("Certificate"), "{message}");
     assert_eq!(output.status.code(), Some(2), "{message}{}", text(&output.stderr));
+    assert!(message.contains("too many events") && message.contains("the search is incomplete"), "{message}");
     std::fs::remove_file(file).unwrap();
 }
 

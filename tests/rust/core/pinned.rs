@@ -119,8 +119,12 @@ fn a_record_changes_no_event_of_the_sixteen_runs() {
 
 #[test]
 fn the_released_reader_refuses_what_it_would_drop() {
-    for file in [file(pinned("23h"), "none", &[]), file(json!({ "key": "none" }), "none", &["agent-restarts"])] {
-        assert!(Scenario::from_json(&file.to_string()).is_err(), "{file}");
+    for (file, field) in [
+        (file(pinned("23h"), "none", &[]), "strategy.key"),
+        (file(json!({ "key": "none" }), "none", &["agent-restarts"]), "whatIf"),
+    ] {
+        let error = Scenario::from_json(&file.to_string()).expect_err(field).to_string();
+        assert!(error.starts_with(field), "{error}");
     }
 }
 

@@ -138,7 +138,8 @@ fn several_calls_are_resolved_together_or_not_at_all() {
     for tool in ["send", "order"] {
         guard.completes(tool, &mail("hi"), &failure("timed out"));
     }
-    assert_eq!(setup.run(&["resolve", "1", "9", "--not-applied"]).0, 2);
+    let (status, _, errors) = setup.run(&["resolve", "1", "9", "--not-applied"]);
+    assert!(status == 2 && errors.contains("there is no call 9"), "{errors}");
     assert_eq!(setup.unresolved().len(), 2);
     let (status, output, _) = setup.run(&["resolve", "1", "2", "--not-applied"]);
     assert_eq!((status, output.lines().count(), setup.unresolved().len()), (0, 2, 0));

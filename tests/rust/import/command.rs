@@ -6,7 +6,7 @@ use std::path::Path;
 use retryscope::import::FILE_BYTES_MAX;
 use serde_json::{Value, json};
 
-use crate::import::harness::{Scratch, assert_contains, calls, fixture, import_json, retryscope, stdout, text};
+use crate::import::harness::{Scratch, assert_contains, assert_refused, calls, fixture, import_json, retryscope, stdout, text};
 use crate::import::spans::{Attempt, log, lost_ack, otlp, span, success, tool};
 
 fn duplicate() -> [Attempt; 2] {
@@ -178,7 +178,8 @@ fn a_selection_without_calls_is_an_error() {
     let reads = otlp(&[span("client", "a1", "GET /pay", 0..1).status(200)]);
     assert_contains(&retryscope(&["import", "-"], reads).stderr, &["found no call that may write in 1 span"]);
     for filter in ["--match", "--trace"] {
-        assert_eq!(retryscope(&["import", "-", "--check", filter, "nothing"], healthy()).status, 2);
+        let output = retryscope(&["import", "-", "--check", filter, "nothing"], healthy());
+        assert_refused(&output, &format!("found no call that {filter} selects"));
     }
     let scratch = Scratch::new("empty");
     assert_contains(&retryscope(&["import", &scratch.path("")], "").stderr, &["the directory has no JSON file"]);
@@ -210,7 +211,8 @@ fn the_scenario_and_the_record_can_be_opened() {
     let fresh = scratch.path("fresh");
     let refused =
         retryscope(&["import", "-", "--out", &fresh, "--scenario-out", &scratch.path("scenario-0")], healthy());
-    assert_eq!((refused.status, Path::new(&fresh).exists()), (2, false));
+    assert_refused(&refused, "scenario-0: the file already exists");
+    assert!(!Path::new(&fresh).exists());
 }
 
 #[test]

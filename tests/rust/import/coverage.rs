@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::import::harness::{Scratch, analyze, assert_contains, retryscope, stdout, tally, text, verdicts};
+use crate::import::harness::{Scratch, analyze, assert_contains, assert_refused, retryscope, stdout, tally, text, verdicts};
 use crate::import::spans::{log, lost_ack, otlp, span, success};
 use crate::support::effort;
 
@@ -64,13 +64,17 @@ fn other_files_are_skipped_in_a_directory_but_refused_by_name() {
     ];
     for (index, contents) in others.iter().enumerate() {
         let path = scratch.write(&format!("p/{index}.json"), contents);
-        assert_eq!(retryscope(&["import", &scratch.path("p"), &path], "").status, 2, "{contents}");
+        assert_refused(&retryscope(&["import", &scratch.path("p"), &path], ""), &format!("{index}.json: "));
     }
     assert_contains(&stdout(&["import", &scratch.path("p"), "--check"], ""), &["Read 3 tool", "Skipped 9 files"]);
 
-    for broken in [r#"{"resourceSpans": [oops]}"#, r#"{"messages": [{"role": "us"#, r#"{"traceEvents": []}"#] {
+    for (broken, message) in [
+        (r#"{"resourceSpans": [oops]}"#, "broken.json: resourceSpans[0]: invalid JSON"),
+        (r#"{"messages": [{"role": "us"#, "broken.json: messages[0]: the file is truncated"),
+        (r#"{"traceEvents": []}"#, "broken.json: found a Chrome or Perfetto trace"),
+    ] {
         scratch.write("p/broken.json", broken);
-        assert_eq!(retryscope(&["import", &scratch.path("p")], "").status, 2, "{broken}");
+        assert_refused(&retryscope(&["import", &scratch.path("p")], ""), message);
     }
     scratch.write("q/empty.json", "");
     assert_contains(&retryscope(&["import", &scratch.path("q")], "").stderr, &["the directory has no log"]);
@@ -101,7 +105,7 @@ fn check_does_not_pass_over_skipped_input() {
     ] {
         let log = format!("{}{extra}\n{}", clean(), lines(&[call("s", 4, "get_order", "[]")]));
         assert_contains(&stdout(&["import", "-"], &log), &["Read 4 tool calls", warning]);
-        assert_eq!(retryscope(&["import", "-", "--check"], &log).status, 2, "{extra}");
+        assert_refused(&retryscope(&["import", "-", "--check"], &log), "the check is incomplete");
         assert_eq!(retryscope(&["import", "-", "--check"], lines(&retried("s")) + &extra).status, 1, "{extra}");
     }
 }

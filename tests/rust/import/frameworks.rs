@@ -3,7 +3,7 @@
 use retryscope::import::{Finding, FindingKind, KeyBehavior};
 use serde_json::json;
 
-use crate::import::harness::{analyze, analyze_with, assert_contains, fixture, retryscope, tally, text, verdicts};
+use crate::import::harness::{analyze, analyze_with, assert_contains, assert_refused, fixture, retryscope, tally, text, verdicts};
 use crate::import::spans::{log, lost_ack, otlp, span, success, tool};
 
 const NO_HTTP: (&str, &str) = ("\"http.", "\"x.");
@@ -147,7 +147,7 @@ fn an_agent_that_is_served_like_a_model_makes_calls_of_its_own() {
 #[test]
 fn match_names_the_tool_of_an_unknown_tracer() {
     let log = agent("langfuse").replace("langfuse.observation.type", "x.step").replace("langfuse.observation", "x");
-    assert_eq!(retryscope(&["import", "-"], &log).status, 2);
+    assert_refused(&retryscope(&["import", "-"], &log), "--match selects other spans");
     let analysis = analyze_with(&log, |options| options.selection.calls = vec!["create_charge".parse().unwrap()]);
     assert_eq!(
         (analysis.findings[0].key, outcomes(&analysis.findings[0])),

@@ -88,6 +88,12 @@ pub(crate) fn assert_contains(text: &str, parts: &[&str]) {
     }
 }
 
+#[track_caller]
+pub(crate) fn assert_refused(output: &Output, message: &str) {
+    assert_eq!(output.status, 2, "{}{}", output.stdout, output.stderr);
+    assert_contains(&output.stderr, &[message]);
+}
+
 pub(crate) fn fixture(name: &str) -> String {
     fs::read_to_string(support::data("logs").join(name)).unwrap()
 }

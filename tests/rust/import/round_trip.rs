@@ -13,7 +13,7 @@ use retryscope::trace::record::to_text;
 use retryscope::trace::{EventKind, Observed, Trace};
 use serde_json::Value;
 
-use crate::import::harness::{analyze, analyze_with, assert_contains, import_json, retryscope, stdout, tally, text};
+use crate::import::harness::{analyze, analyze_with, assert_contains, assert_refused, import_json, retryscope, stdout, tally, text};
 use crate::support::effort;
 use crate::support::generators::{run, sensible};
 
@@ -126,7 +126,7 @@ fn a_record_is_shown_as_it_is() {
     let future = retryscope(&["import", "-"], record.replace("\"version\":1", "\"version\":7"));
     assert_eq!(future.status, 2);
     assert_contains(&future.stderr, &["run.version: found 7, allowed: 1"]);
-    assert_eq!(retryscope(&["import", "-", "--trace", "2"], &record).status, 2);
+    assert_refused(&retryscope(&["import", "-", "--trace", "2"], &record), "found no call that --trace selects");
 }
 
 #[test]

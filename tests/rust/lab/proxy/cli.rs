@@ -74,7 +74,7 @@ fn the_fault_table_works_with_an_upstream() {
     assert!(text.contains("GET /nowhere: the service returned 404"), "{text}");
     assert!(!text.contains("1 of 4"), "no client was started: {text}");
     let (status, _, text) = table(false, &["--count", "POST /orders"]);
-    assert_eq!(status, Some(2), "{text}");
+    assert!(status == Some(2) && text.contains("--count: expected GET and a path"), "{text}");
 }
 
 fn run_lab(url: &str, options: &[&str]) -> std::process::Output {

@@ -72,8 +72,13 @@ fn the_server_is_killed_if_the_lab_cannot_start() {
     let script = format!("echo $$ > {}; exec sleep 600", pid.display());
     let args = ["--mcp-stdio", "--out", out.to_str().expect("UTF-8"), "--", "sh", "-c", &script];
     let mut lab = lab(&dir, &args);
-    let ended = lab.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status().unwrap();
-    assert_eq!(ended.code(), Some(2));
+    // A surviving server would keep a pipe open.
+    let errors = dir.0.join("errors");
+    lab.stdin(Stdio::null()).stdout(Stdio::null()).stderr(fs::File::create(&errors).unwrap());
+    assert_eq!(lab.status().unwrap().code(), Some(2));
+    let errors = fs::read_to_string(errors).unwrap();
+    assert!(errors.contains("out.json: the file already exists"), "{errors}");
+
     // A surviving server would have written its pid by now.
     thread::sleep(Duration::from_millis(300));
     // The file is empty if the server was killed before writing it.
