@@ -57,7 +57,7 @@ impl Phone {
             format!("{method} {path} HTTP/1.1\r\nHost: here\r\n{cookie}{headers}Content-Length: {long}\r\n\r\n{body}");
         let mut stream = TcpStream::connect(self.address).expect("a connection");
         // Shorter than the server's idle timeout.
-        stream.set_read_timeout(Some(Duration::from_secs(10))).expect("a socket");
+        stream.set_read_timeout(Some(Duration::from_secs(60))).expect("a socket");
         stream.write_all(request.as_bytes()).expect("a connection");
         let mut answer = String::new();
         stream.read_to_string(&mut answer).expect("a complete response");

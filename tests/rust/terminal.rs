@@ -10,5 +10,5 @@ mod files;
 mod input;
 mod job_control;
 mod lab;
-mod process;
-mod session;
+pub(crate) mod process;
+pub(crate) mod session;

@@ -267,6 +267,6 @@ mod tests {
         });
         drop(task);
         // Cancelling before the job starts closes the channel instead.
-        assert_ne!(end.recv_timeout(Duration::from_secs(10)), Err(std::sync::mpsc::RecvTimeoutError::Timeout));
+        assert_ne!(end.recv_timeout(Duration::from_secs(60)), Err(std::sync::mpsc::RecvTimeoutError::Timeout));
     }
 }

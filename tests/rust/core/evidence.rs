@@ -1,8 +1,6 @@
 //! Output, input errors and exit codes of `explore`, `odds` and `study`.
 
-use std::io::Read;
-use std::process::{Command, Output, Stdio};
-use std::time::Duration;
+use std::process::{Output, Stdio};
 
 use serde_json::Value;
 
@@ -142,8 +140,12 @@ fn the_study_says_what_is_a_model_and_what_was_measured() {
     assert_eq!(study["parts"].as_array().unwrap().len(), 4);
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn an_interrupted_search_says_that_it_is_partial_and_ends_with_130() {
+    use crate::terminal::process::cpu_ticks;
+    use crate::terminal::session::wait_for;
+
     let args = [
         "explore",
         "--strategy",
@@ -156,14 +158,15 @@ fn an_interrupted_search_says_that_it_is_partial_and_ends_with_130() {
         "8",
         "--force",
     ];
-    let mut search = support::program().args(args).stdout(Stdio::piped()).spawn().unwrap();
-    // Wait until the signal handler is installed.
-    std::thread::sleep(Duration::from_secs(1));
-    let pid = search.id().to_string();
-    assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
-    let mut message = String::new();
-    search.stdout.take().unwrap().read_to_string(&mut message).unwrap();
-    assert_eq!(search.wait().unwrap().code(), Some(130), "{message}");
+    let search = support::program().args(args).stdout(Stdio::piped()).spawn().unwrap();
+    let pid = search.id().cast_signed();
+    // The signal handler is installed within a few ticks of processor time, however busy the machine is.
+    wait_for("the search to run", || cpu_ticks(pid) >= 30);
+    assert!(std::process::Command::new("kill").args(["-INT", &pid.to_string()]).status().unwrap().success());
+
+    let output = search.wait_with_output().unwrap();
+    let message = text(&output.stdout);
+    assert_eq!(output.status.code(), Some(130), "{message}");
     assert!(
         message.contains("PARTIAL") && message.contains("plans so far") && !message.contains("Certificate"),
         "{message}"

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{fs, process, thread};
 
 use serde_json::{Value, json};
@@ -72,6 +72,16 @@ impl Setup {
         let statement = "UPDATE calls SET started_at = started_at - ?1, replay_until = replay_until - ?1, \
             task_expires_at = task_expires_at - ?1, deadline = max(0, deadline - ?1)";
         rusqlite::Connection::open(self.journal()).unwrap().execute(statement, [minutes * 60_000_000]).unwrap();
+    }
+
+    /// Waits until the journal shows that the client of every call has given up or left.
+    pub(crate) fn wait_until_no_client_waits(&self) {
+        let journal = rusqlite::Connection::open(self.journal()).unwrap();
+        let began = Instant::now();
+        while journal.prepare("SELECT 1 FROM calls WHERE deadline != 0").unwrap().exists([]).unwrap() {
+            assert!(began.elapsed() < TIMEOUT, "a client still waits");
+            thread::sleep(Duration::from_millis(5));
+        }
     }
 
     /// The exit status, standard output and standard error of a command.

@@ -121,6 +121,8 @@ fn a_retry_is_asked_again_even_if_the_client_never_cancels() {
     let setup = Setup::new();
     let mut guard = with_unknown_call(&setup, &["--client-timeout", "1s"], &json!({ "elicitation": {} }));
     let (_, dropped) = ask(&mut guard, "hi");
+    // The guard notes the time after it has written the question, and then shares it for half of the timeout.
+    guard.assert_quiet();
     thread::sleep(Duration::from_millis(600));
     guard.call("send", &mail("hi"));
     assert_withdrawn(&guard, &dropped);

@@ -196,10 +196,10 @@ fn a_write_that_finishes_after_the_client_has_left_is_replayed() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
     let (_, request) = guard.forwarded("send", &mail("hi"));
+    let mut other = setup.start(&[]);
     // The client's end is closed first, so that it cannot have received the result.
     guard.process.stdin = None;
-    let mut other = setup.start(&[]);
-    thread::sleep(Duration::from_secs(1));
+    setup.wait_until_no_client_waits();
     guard.respond(&request, &success("sent 1"));
     assert_eq!(guard.close(), Some(0));
     assert_replay(&other.intercepted("send", &mail("hi")), "sent 1");

@@ -54,7 +54,12 @@ fn a_background_job_outlives_a_clean_exit() {
     for redirection in [">/dev/null", ""] {
         let setup = Setup::new();
         let server = format!("(while [ ! -e go ]; do sleep 0.05; done; touch done) {redirection} & cat");
-        let mut guard = setup.program().args(["--", "sh", "-c", &server]).stdin(Stdio::piped()).spawn().unwrap();
+        let mut program = setup.program();
+        program.args(["--", "sh", "-c", &server]).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut guard = program.spawn().unwrap();
+        // The server has little time to exit, so it must have started. It shows that by echoing a message.
+        writeln!(guard.stdin.as_mut().unwrap(), r#"{{"method":"marker"}}"#).unwrap();
+        guard.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
         guard.stdin = None;
         assert_eq!(guard.wait().unwrap().code(), Some(0));
         fs::write(setup.directory.join("go"), "").unwrap();

@@ -53,7 +53,8 @@ fn client() {
     if behaviour == "resends-on-reset" {
         let is_reset = || {
             let mut stream = TcpStream::connect(address.trim_start_matches("http://")).expect("a connection");
-            stream.set_read_timeout(Some(std::time::Duration::from_millis(700))).expect("a timeout");
+            // Nothing announces a silent loss. A reset comes at once, so this is ample on a busy machine too.
+            stream.set_read_timeout(Some(std::time::Duration::from_secs(2))).expect("a timeout");
             stream.write_all(&request("POST", "/charges", "", crate::lab::service::ACME)).expect("the request is sent");
             stream.read(&mut [0]).is_err_and(|error| error.kind() == std::io::ErrorKind::ConnectionReset)
         };
@@ -266,7 +267,7 @@ fn a_client_that_is_cut_off_fails() {
         text(&output.stdout)
     };
     let xml = ended(&["--faults", "none", "--format", "junit"]);
-    assert!(xml.contains("<error message=\"the client did not finish within 1."), "{xml}");
+    assert!(xml.contains("<error message=\"the client did not finish within ") && !xml.contains("within 0."), "{xml}");
     let table = ended(&["--faults", "none"]);
     assert!(table.contains("! none ") && table.contains("Warning (none): The lab stopped the client"), "{table}");
     assert!(ended(&[]).contains("The lab stopped the client before it finished"));

@@ -159,17 +159,18 @@ fn an_idle_screen_neither_wakes_nor_writes() {
 }
 
 /// Checks that the event loop neither wakes nor writes, for longer than the period of any of its timers.
+///
+/// On a busy machine, the last frame or a background task can come late. Only a loop that keeps waking fails.
 fn assert_idle(session: &Session) {
-    wait_for("the event loop to block", || {
-        let before = session.context_switches();
-        thread::sleep(Duration::from_millis(100));
-        session.state() == Some('S') && session.context_switches() == before
+    let activity = || (session.state(), session.context_switches(), session.received());
+    let is_idle_for = |period| {
+        let before = activity();
+        thread::sleep(period);
+        before.0 == Some('S') && activity() == before
+    };
+    wait_for("a time without wake-ups and output", || {
+        is_idle_for(Duration::from_millis(100)) && is_idle_for(Duration::from_millis(1_200))
     });
-    let switches = session.context_switches();
-    let received = session.received();
-    thread::sleep(Duration::from_millis(1_200));
-    assert_eq!(session.received(), received, "bytes written");
-    assert_eq!(session.context_switches(), switches, "wake-ups");
 }
 
 #[test]

@@ -15,6 +15,12 @@ pub(crate) fn stat(process: i32) -> Option<Vec<String>> {
     Some(fields.split_whitespace().map(str::to_owned).collect())
 }
 
+/// The processor time that a process has spent, in ticks of 10 ms.
+pub(crate) fn cpu_ticks(process: i32) -> u64 {
+    let stat = stat(process).expect("a running process");
+    [11, 12].map(|field| stat[field].parse::<u64>().expect("ticks")).iter().sum()
+}
+
 pub(crate) fn parent(process: i32) -> i32 {
     let stat = stat(process).expect("a running process");
     stat[1].parse().expect("a process id")

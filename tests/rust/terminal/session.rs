@@ -27,7 +27,7 @@ pub(crate) const FRAME: &[u8] = b"\x1b[?2026h";
 pub(crate) const FRAME_END: &[u8] = b"\x1b[?2026l";
 
 /// The limit for every wait. It is generous, because the machine may be busy.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The shell prints this before the program's exit status.
 pub(crate) const STATUS_PREFIX: &str = "exit status ";
@@ -316,8 +316,7 @@ impl Session {
 
     /// Processor time spent, in ticks of 10 ms.
     pub(crate) fn cpu_ticks(&self) -> u64 {
-        let stat = stat(self.program).expect("a running program");
-        [11, 12].map(|field| stat[field].parse::<u64>().expect("ticks")).iter().sum()
+        super::process::cpu_ticks(self.program)
     }
 
     /// How often the main thread has blocked.

@@ -166,8 +166,10 @@ fn oversized_requests_and_an_unreachable_service_are_reported() {
     let tunnel = exchange(&lab, b"CONNECT other:443 HTTP/1.1\r\nhost: other\r\nconnection: close\r\n\r\n");
     assert_eq!(tunnel.expect("a response").status, 501);
     assert_eq!((shop.orders(), lab.engine.inspect(|live, _| live.calls())), (0, 0));
-    let closed = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port").local_addr().expect("its address");
-    let lab = in_front_of(closed, "POST /orders", None, setup("none"));
+    // Bound but not listening, so that no other test can take the port.
+    let closed = tokio::net::TcpSocket::new_v4().expect("a socket");
+    closed.bind((Ipv4Addr::LOCALHOST, 0).into()).expect("a port");
+    let lab = in_front_of(closed.local_addr().expect("its address"), "POST /orders", None, setup("none"));
     let response = order(&lab, None).expect("a response");
     assert_eq!(response.status, 502);
     assert!(response.text.contains("the service cannot be reached"), "{}", response.text);

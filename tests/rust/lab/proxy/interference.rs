@@ -21,8 +21,14 @@ fn cause(summary: &RunSummary) -> String {
 fn a_slow_count_is_named_as_the_cause_of_a_timeout() {
     let rows = Arc::new(AtomicUsize::new(0));
     let stored = Arc::clone(&rows);
+    let connection = Arc::new(Mutex::new(()));
+    let impatient_client = Arc::clone(&connection);
     let server = serve(move |request, stream| {
         if request.is_get() {
+            // The count after the impatient client's order lasts until that client has hung up.
+            if stored.load(Ordering::SeqCst) == 2 {
+                drop(impatient_client.lock());
+            }
             thread::sleep(Duration::from_millis(300));
             return respond(stream, 200, "", stored.load(Ordering::SeqCst).to_string());
         }
@@ -31,6 +37,7 @@ fn a_slow_count_is_named_as_the_cause_of_a_timeout() {
     for is_patient in [true, false] {
         let lab = open_proxy(&server.url(), Count::new("GET /count", "").ok(), setup("none"), expecting(1));
         if !is_patient {
+            let _connected = connection.lock().expect("no panic");
             let mut stream = connect(&lab);
             stream.write_all(&request("POST", "/orders", "", ORDER)).expect("the request is sent");
             until(&lab, |_| rows.load(Ordering::SeqCst) == 2);

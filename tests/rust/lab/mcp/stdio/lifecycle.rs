@@ -1,6 +1,5 @@
 //! The stdio proxy with servers that misbehave, written as shell scripts.
 
-use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
@@ -8,6 +7,16 @@ use std::{fs, thread};
 use serde_json::json;
 
 use super::{Lab, PATIENCE, TempDir, acme, lab};
+
+/// A killed process lingers until it is scheduled.
+fn wait_until_gone(pid: &str, name: &str) {
+    let stat = format!("/proc/{}/stat", pid.trim());
+    let began = Instant::now();
+    while fs::read_to_string(&stat).is_ok_and(|stat| !stat.contains(") Z ")) {
+        assert!(began.elapsed() < PATIENCE, "a process survived: {name}");
+        thread::sleep(Duration::from_millis(5));
+    }
+}
 
 /// The client gets an error whether or not its request was intercepted, and shutdown stays quick.
 #[test]
@@ -42,14 +51,7 @@ fn a_server_that_does_not_exit_is_killed() {
             thread::sleep(Duration::from_millis(5));
         }
         assert_eq!(lab.end().0, Some(0));
-        let stat = format!("/proc/{}/stat", fs::read_to_string(&pid).unwrap().trim());
-        // A killed process lingers until it is scheduled.
-        let killed = Instant::now();
-        let is_gone = || fs::read_to_string(&stat).map_or(true, |stat| stat.contains(") Z "));
-        while !is_gone() {
-            assert!(killed.elapsed() < Duration::from_secs(5), "a process survived: {name}");
-            thread::sleep(Duration::from_millis(5));
-        }
+        wait_until_gone(&fs::read_to_string(&pid).unwrap(), name);
     }
 }
 
@@ -82,8 +84,10 @@ fn the_server_is_killed_if_the_lab_cannot_start() {
     // A surviving server would have written its pid by now.
     thread::sleep(Duration::from_millis(300));
     // The file is empty if the server was killed before writing it.
-    let is_left = |pid: String| pid.trim().parse().is_ok_and(|pid: u32| Path::new(&format!("/proc/{pid}")).exists());
-    assert!(!fs::read_to_string(&pid).is_ok_and(is_left), "the server is still there");
+    let pid = fs::read_to_string(&pid).unwrap_or_default();
+    if pid.ends_with('\n') {
+        wait_until_gone(&pid, "the server");
+    }
 }
 
 #[test]
