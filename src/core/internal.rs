@@ -2,10 +2,10 @@
 //!
 //! This module only re-exports. Each item is defined in the module of its subject.
 
+pub use crate::judgement::caveat;
 pub use crate::model::currency::Currency;
 pub use crate::model::effect::argument::Argument;
 pub use crate::trace::key_miss::why_not_deduplicated;
-pub use crate::judgement::caveat;
 
 pub mod advise {
     pub use crate::advise::questionnaire::{
@@ -22,7 +22,7 @@ pub mod challenge {
     pub use crate::challenge::game::{Game, Move, Played, Stop};
     pub use crate::challenge::judge::Submission;
     pub use crate::challenge::monitor::Monitor;
-    pub use crate::challenge::rules::{Exclusion, Goal, ChallengeRules};
+    pub use crate::challenge::rules::{ChallengeRules, Exclusion, Goal};
     pub use crate::challenge::search::Moves;
     pub use crate::challenge::spec::ChallengeSpec;
     pub use crate::challenge::trick::Trick;
@@ -56,7 +56,7 @@ pub mod lesson {
     pub use crate::lesson::check::idle_marks;
     pub use crate::lesson::presentation::*;
     pub use crate::lesson::retelling::quiz_about;
-    pub use crate::lesson::staging::{Bar, Comparison, RecipeDecision, NextStep, Step};
+    pub use crate::lesson::staging::{Bar, Comparison, NextStep, RecipeDecision, Step};
     pub use crate::lesson::template::{OwnLesson, full_text_with_drift};
 }
 
@@ -92,5 +92,5 @@ pub mod steps {
 
 pub mod what_if {
     pub use crate::sim::alternatives::delay::delay_in;
-    pub use crate::what_if::{RunChange, Obstacle, Question};
+    pub use crate::what_if::{Obstacle, Question, RunChange};
 }

@@ -10,12 +10,12 @@
 //! stops a lesson from opening. [`full_text`] writes the built-in lesson about any task.
 
 pub(crate) mod check;
+mod earlier;
 mod form;
 pub mod limits;
 mod moment;
 pub(crate) mod outline;
 pub(crate) mod presentation;
-mod earlier;
 pub(crate) mod retelling;
 pub(crate) mod staging;
 mod style;

@@ -50,7 +50,8 @@ pub(super) fn as_scenario(recipe: &RunSpec) -> Scenario {
     for strategy in scenario.strategies_mut() {
         // The record resends the first arguments.
         strategy.drift = None;
-        // The name appears in JSON output, and must not change. Under a preset's name, the strategy would be written as a string.
+        // The name appears in JSON output, and must not change. Under a preset's name, the strategy would be written as
+        // a string.
         strategy.name = Text::new("mended");
     }
     scenario

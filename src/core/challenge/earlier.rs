@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use super::rules::{Exclusion, ChallengeRules};
+use super::rules::{ChallengeRules, Exclusion};
 use super::spec::ChallengeSpec;
 use super::{Challenge, Kind};
 use crate::lesson::retelling::retell;

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::rules::{Exclusion, Goal, LATENCY_MIN, ChallengeRules, TRICKS_MAX};
+use super::rules::{ChallengeRules, Exclusion, Goal, LATENCY_MIN, TRICKS_MAX};
 use super::spec::ChallengeSpec;
 use super::trick::Trick;
 use super::{Challenge, Kind, two};
@@ -128,8 +128,16 @@ impl RulesFile {
         let par = par.map(|par| par.get() as usize);
         key_lifetimes.sort_unstable();
         key_lifetimes.dedup();
-        let mut rules =
-            ChallengeRules { goal, tricks, par, circumstances, without, best_without, key_lifetimes, ..ChallengeRules::default() };
+        let mut rules = ChallengeRules {
+            goal,
+            tricks,
+            par,
+            circumstances,
+            without,
+            best_without,
+            key_lifetimes,
+            ..ChallengeRules::default()
+        };
         let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
         let available = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
         if available == 0 {

@@ -10,7 +10,7 @@ use super::form::{Beat, ChapterOutline, Future, Outline, ScreenName};
 use super::limits::{self, Limit};
 use super::moment::Moment;
 use super::presentation::versus_run;
-use super::{BeatStaging, Chapter, Finding, Lesson, ResolvedBeat, Talk, Versus, paragraph, earlier, style, template};
+use super::{BeatStaging, Chapter, Finding, Lesson, ResolvedBeat, Talk, Versus, earlier, paragraph, style, template};
 use crate::model::spec::RunSpec;
 use crate::model::spec::file::SpecFile;
 use crate::model::{Fault, Scenario, Strategy, Task, Text, Time, json};

@@ -12,11 +12,11 @@
 //! only keys that a [`Strategy`] can state.
 
 mod check;
+pub(crate) mod conversion;
 mod describe;
 pub(crate) mod file;
 mod key;
 mod parts;
-pub(crate) mod conversion;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
 

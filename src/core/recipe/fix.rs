@@ -91,7 +91,8 @@ fn by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<FixChan
     if needed.is_empty() && !further.is_empty() {
         let is_enough = |change: &FixChange| corrects(run, &[*change]);
         // For a client that has its one key already, a record is the largest of the changes.
-        let is_small = |change: &FixChange| *change != FixChange::Client(ClientChange::PinKey) || !client::has_keys(run);
+        let is_small =
+            |change: &FixChange| *change != FixChange::Client(ClientChange::PinKey) || !client::has_keys(run);
         let small = further.iter().position(|change| is_small(change) && is_enough(change));
         let enough = small.or_else(|| further.iter().position(is_enough));
         needed.push(further.remove(enough.unwrap_or(0)));

@@ -2,7 +2,7 @@
 //!
 //! Each alternative changes the fault plan and simulates again from the start. A trace is never patched.
 //!
-//! For example, the message "response 1" has the [`FaultTarget`] `Response(1)`. The [`AlternativeKind`] `Lost` writes
+//! For example, the message "response 1" has the target `Response(1)`. The alternative `Lost` writes
 //! `{"call": 1, "response": "lose"}` into the plan, and is described as "is lost".
 
 pub(crate) mod delay;

@@ -5,7 +5,7 @@
 
 use super::Run;
 use super::agent::Phase;
-use super::record::{AttemptResult, RecordDecision, OnceCall, PendingAttempt, Record, patience};
+use super::record::{AttemptResult, OnceCall, PendingAttempt, Record, RecordDecision, patience};
 use crate::model::ArgsId;
 use crate::model::participants::rules::RunRules;
 use crate::model::spec::Pin;

@@ -107,7 +107,13 @@ impl Record {
     }
 
     /// Whether a call answers from the record (S4), is blocked by an expired key (S6), waits (S7) or sends (S5, S8).
-    pub(super) fn decide(&self, call: OnceCall, lifetime: SimDuration, patience: SimDuration, now: Time) -> RecordDecision {
+    pub(super) fn decide(
+        &self,
+        call: OnceCall,
+        lifetime: SimDuration,
+        patience: SimDuration,
+        now: Time,
+    ) -> RecordDecision {
         match self.state {
             RecordState::Completed | RecordState::Failed => return RecordDecision::Answer, // S4
             RecordState::Ready => return RecordDecision::Send,                             // S5
@@ -118,7 +124,10 @@ impl Record {
         let expires_at = self.opened_at + lifetime;
         if now >= expires_at {
             // S6
-            return in_flight().map(|attempt| attempt.in_flight_until).max().map_or(RecordDecision::Block, RecordDecision::Wait);
+            return in_flight()
+                .map(|attempt| attempt.in_flight_until)
+                .max()
+                .map_or(RecordDecision::Block, RecordDecision::Wait);
         }
 
         let newest = in_flight().map(|attempt| attempt.started_at).max();

@@ -2,7 +2,7 @@
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, PendingCall, ScheduledEvent, Step};
-use super::store::{StoreDecision, KeyEntry, KeyState, LedgerRow};
+use super::store::{KeyEntry, KeyState, LedgerRow, StoreDecision};
 use crate::model::contract::{KeyRecording, ReadPath, StoredOutcomes};
 use crate::model::fault::{LookupOutcome, OutageResponse, ServiceOutcome};
 use crate::model::{AgentId, SimDuration};

@@ -1,6 +1,6 @@
 //! The code that a page of a lesson talks about.
 
-use retryscope_core::internal::lesson::{RecipeDecision, NextStep, Step};
+use retryscope_core::internal::lesson::{NextStep, RecipeDecision, Step};
 
 use crate::export::markup::{Element, element};
 use crate::tui::code::{Change, CodeLine, CodeView};

@@ -1,7 +1,7 @@
 //! The fix that `explore` and `check` recommend for a failing run.
 
-use retryscope_core::internal::recipe::fix::{Changes, FixLine};
 use retryscope_core::internal::recipe;
+use retryscope_core::internal::recipe::fix::{Changes, FixLine};
 use retryscope_core::internal::spec::RunSpec;
 
 /// The changes for a `file`, one per line, and whether the client's correct its `failing` run. `advise` and the Why

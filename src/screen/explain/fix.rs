@@ -1,7 +1,7 @@
 //! The fix that Why writes and plays.
 
-use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::internal::recipe::{self, fix};
+use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 
 use super::causes::History;
 use crate::model::{Contract, Scenario, Strategy, Text};

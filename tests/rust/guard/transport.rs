@@ -1,5 +1,6 @@
 //! Large messages, and what the server leaves behind.
 
+use std::io::{Read as _, Write as _};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use std::{fs, thread};

@@ -6,7 +6,9 @@ use std::path::Path;
 use retryscope::import::FILE_BYTES_MAX;
 use serde_json::{Value, json};
 
-use crate::import::harness::{Scratch, assert_contains, assert_refused, calls, fixture, import_json, retryscope, stdout, text};
+use crate::import::harness::{
+    Scratch, assert_contains, assert_refused, calls, fixture, import_json, retryscope, stdout, text,
+};
 use crate::import::spans::{Attempt, log, lost_ack, otlp, span, success, tool};
 
 fn duplicate() -> [Attempt; 2] {

@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::import::harness::{Scratch, analyze, assert_contains, assert_refused, retryscope, stdout, tally, text, verdicts};
+use crate::import::harness::{
+    Scratch, analyze, assert_contains, assert_refused, retryscope, stdout, tally, text, verdicts,
+};
 use crate::import::spans::{log, lost_ack, otlp, span, success};
 use crate::support::effort;
 

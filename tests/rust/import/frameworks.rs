@@ -3,7 +3,9 @@
 use retryscope::import::{Finding, FindingKind, KeyBehavior};
 use serde_json::json;
 
-use crate::import::harness::{analyze, analyze_with, assert_contains, assert_refused, fixture, retryscope, tally, text, verdicts};
+use crate::import::harness::{
+    analyze, analyze_with, assert_contains, assert_refused, fixture, retryscope, tally, text, verdicts,
+};
 use crate::import::spans::{log, lost_ack, otlp, span, success, tool};
 
 const NO_HTTP: (&str, &str) = ("\"http.", "\"x.");

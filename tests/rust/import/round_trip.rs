@@ -13,7 +13,9 @@ use retryscope::trace::record::to_text;
 use retryscope::trace::{EventKind, Observed, Trace};
 use serde_json::Value;
 
-use crate::import::harness::{analyze, analyze_with, assert_contains, assert_refused, import_json, retryscope, stdout, tally, text};
+use crate::import::harness::{
+    analyze, analyze_with, assert_contains, assert_refused, import_json, retryscope, stdout, tally, text,
+};
 use crate::support::effort;
 use crate::support::generators::{run, sensible};
 

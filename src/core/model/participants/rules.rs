@@ -9,6 +9,7 @@ use crate::model::strategy::Crash;
 use crate::model::task::Args;
 use crate::model::{Scenario, SimDuration, Time};
 
+/// The keys and circumstances of a run that its scenario cannot state, in the form that the simulator reads.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
 pub(crate) struct RunRules<'a> {

@@ -2,11 +2,11 @@
 
 use super::client::ClientChange;
 use super::service::ServiceChange;
+use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, Parts, Pin, Policy, RunSpec};
 use crate::model::{Strategy, Text};
 use crate::trace::OutcomeKind;
-use crate::judgement::caveat;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FixChange {

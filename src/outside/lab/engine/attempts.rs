@@ -14,11 +14,11 @@ use hyper::http::request::Parts;
 
 use self::suspicions::{Suspicion, Suspicions};
 use super::Engine;
+use super::judgement::Judgement;
 use super::retry::{
     Certainty, Comparison, DefectKind, PathChange, RetryBody, RetryDefect, SentRequest, TaskCount, TaskHints,
 };
 use super::state::State;
-use super::judgement::Judgement;
 use crate::evidence::Expectation;
 use crate::http::Reply;
 use crate::sim::live::Live;

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use super::state::State;
 use super::judgement::Evidence;
+use super::state::State;
 use super::{Engine, Ticket};
 use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Response};
 use crate::sim::live::UpstreamOutcome;

@@ -12,7 +12,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::{RecipeDecision, NextStep, Step};
+use retryscope_core::internal::lesson::{NextStep, RecipeDecision, Step};
 
 use crate::lesson::input::PageInput;
 use crate::lesson::page;
@@ -33,7 +33,13 @@ const GAP: usize = 4;
 /// The colours of the verbs: those of an operation ID, a key, a request and a person.
 const VERB_ROLES: [StyleRole; 4] = [StyleRole::Title, StyleRole::Other, StyleRole::Request, StyleRole::Unknown];
 
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, steps: &[Step], decisions: &[RecipeDecision]) {
+pub(super) fn draw(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    input: &PageInput<'_>,
+    steps: &[Step],
+    decisions: &[RecipeDecision],
+) {
     let appearance = input.view.appearance;
     let area = geometry::centered_columns(area, COLUMNS_MAX);
     let columns = columns_in(area);

@@ -2,8 +2,8 @@
 
 use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, Played, Stop, Trick, deadlines_at};
 use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::recipe::fix::RunFix;
 use retryscope_core::internal::recipe;
+use retryscope_core::internal::recipe::fix::RunFix;
 use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
 
 use super::buttons::{number_of, switch_clause, trick_label};

@@ -6,7 +6,7 @@ use rayon::prelude::*;
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
-use retryscope_core::internal::what_if::{RunChange, Obstacle, Question};
+use retryscope_core::internal::what_if::{Obstacle, Question, RunChange};
 
 use crate::explain::what_if::reason;
 use crate::runs::grid::Grid;

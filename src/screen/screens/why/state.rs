@@ -1,7 +1,7 @@
 //! The state of the Why screen: the causes of a duplicate or of another outcome, and the fix.
 
-use retryscope_core::internal::recipe::fix::fails_over_key;
 use retryscope_core::internal::judgement::Judgement;
+use retryscope_core::internal::recipe::fix::fails_over_key;
 use retryscope_core::internal::spec::RunSpec;
 
 use crate::advise::prevent::Prevention;

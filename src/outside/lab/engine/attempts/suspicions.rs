@@ -6,8 +6,8 @@
 use std::collections::HashSet;
 
 use super::Ending;
-use crate::lab::engine::retry::{Certainty, DefectKind, RetryDefect};
 use crate::lab::engine::judgement::Judgement;
+use crate::lab::engine::retry::{Certainty, DefectKind, RetryDefect};
 use crate::sim::live::Live;
 use crate::trace::Verdict;
 

@@ -13,9 +13,9 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::advise::SpecAdvice;
-use retryscope_core::internal::recipe::fix::FixLine;
 use retryscope_core::internal::lesson::{Step, steps};
 use retryscope_core::internal::recipe;
+use retryscope_core::internal::recipe::fix::FixLine;
 use retryscope_core::lesson::Code;
 
 use crate::explain::code::CodeView;
