@@ -122,7 +122,7 @@ fn a_truncated_last_line_is_skipped_with_a_note() {
     let half = [&whole.as_bytes()[..=first], b"{\"key\":\"\xc3"].concat();
     assert!(open(&half).expect("what stands before").observed().is_some());
     assert!(open(&whole.as_bytes()[..first]).is_ok() && open(&whole.as_bytes()[..first - 1]).is_err());
-    let error = open(whole.replacen("\"at\"", "\"at", 1).as_bytes()).expect_err("a damaged line").to_string();
+    let error = open(whole.replacen("\"at\"", "\"at", 1).as_bytes()).expect_err("a damaged line");
     assert!(error.contains("(line "), "{error}");
     std::fs::remove_file(&file).expect("the file");
 }
