@@ -46,7 +46,7 @@ fn why_blames_the_early_look_and_its_fix_is_to_wait() {
     press(&mut app, "Esc w");
     let shown = words(&text(&paint(&app, (120, 40))));
     assert!(shown.contains("The person looked before request 1 took effect"), "{shown}");
-    assert!(shown.contains("wait 90 s"), "{shown}");
+    assert!(shown.contains("must first wait as long as a request can take, here 90 s."), "{shown}");
 }
 
 #[test]
