@@ -1,11 +1,11 @@
 //! The reader of challenges that have no `rules`.
 //!
-//! Release fcd44bd1 shipped 17 files whose rules were in the program. So that they are graded as before, this module
+//! Version 0.1.1 shipped 17 files whose rules were in the program. So that they are graded as before, this module
 //! recognises them by their name, limit and scenario. No other module does that.
 
 use std::sync::LazyLock;
 
-use super::rules::{Exclusion, Rules};
+use super::rules::{ChallengeRules, Exclusion};
 use super::spec::ChallengeSpec;
 use super::{Challenge, Kind};
 use crate::lesson::retelling::retell;
@@ -26,10 +26,10 @@ pub(super) static ALL: LazyLock<Vec<Challenge>> =
     LazyLock::new(|| FILES.iter().map(|(_, text)| Challenge::from_json(text).expect("a shipped challenge")).collect());
 
 impl ChallengeSpec {
-    /// A released challenge. It has the default rules, unless it is one of the 17.
+    /// A challenge that states no `rules`. It has the default rules, unless it is one of the 17.
     pub fn of(challenge: Challenge) -> Self {
         let mut spec = RunSpec::of(challenge.scenario.clone());
-        let mut rules = Rules { moves: challenge.faults.get(), ..Rules::default() };
+        let mut rules = ChallengeRules { moves: challenge.faults.get(), ..ChallengeRules::default() };
         let Some(number) = number_of(&challenge) else { return Self::new(challenge, spec, rules) };
 
         let rewording = CircumstanceKind::Rewording.usual(&challenge.scenario);
@@ -38,8 +38,8 @@ impl ChallengeSpec {
             1 => rules.best_without = late_or_copied,
             2 => rules.without = vec![Exclusion::Copies],
             3 | 16 => rules.without = late_or_copied,
-            4 => rules = Rules { moves: 2, circumstances: vec![rewording.clone()], ..rules },
-            6 => rules = Rules { without: vec![Exclusion::Copies], best_has_no_lookup: true, ..rules },
+            4 => rules = ChallengeRules { moves: 2, circumstances: vec![rewording.clone()], ..rules },
+            6 => rules = ChallengeRules { without: vec![Exclusion::Copies], best_has_no_lookup: true, ..rules },
             _ => {}
         }
         if challenge.kind == Kind::Mend {

@@ -1,8 +1,8 @@
-//! The format of a challenge file, which adds `rules` and a full scenario file to that of a released [`Challenge`].
+//! The format of a challenge file, which adds `rules` and a full scenario file to that of the public [`Challenge`].
 
 use serde::Deserialize;
 
-use super::rules::{Exclusion, Goal, LATENCY_MIN, Rules, TRICKS_MAX};
+use super::rules::{ChallengeRules, Exclusion, Goal, LATENCY_MIN, TRICKS_MAX};
 use super::spec::ChallengeSpec;
 use super::trick::Trick;
 use super::{Challenge, Kind, two};
@@ -91,11 +91,11 @@ impl ChallengeFile {
     fn resolve(self) -> Result<ChallengeSpec, Errors> {
         let Self { name, kind, ask, faults, hints, notes, moral, rules, scenario } = self;
         let (spec, checked) = scenario.resolve(&Task::default());
-        let challenge = Challenge { name, kind, ask, faults, hints, scenario: spec.to_released() };
+        let challenge = Challenge { name, kind, ask, faults, hints, scenario: spec.to_scenario() };
         challenge.check_texts()?;
         checked.map_err(|errors| errors.under("scenario"))?;
 
-        if rules.is_none() && spec.is_released() {
+        if rules.is_none() && spec.is_plain() {
             challenge.check_solution(0)?;
             return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::of(challenge) });
         }
@@ -106,7 +106,7 @@ impl ChallengeFile {
 }
 
 impl RulesFile {
-    fn resolve(self, challenge: &Challenge, spec: &RunSpec) -> Result<Rules, Errors> {
+    fn resolve(self, challenge: &Challenge, spec: &RunSpec) -> Result<ChallengeRules, Errors> {
         self.check_fields(challenge.kind)?;
         self.check_tricks(challenge.kind, spec)?;
 
@@ -128,8 +128,16 @@ impl RulesFile {
         let par = par.map(|par| par.get() as usize);
         key_lifetimes.sort_unstable();
         key_lifetimes.dedup();
-        let mut rules =
-            Rules { goal, tricks, par, circumstances, without, best_without, key_lifetimes, ..Rules::default() };
+        let mut rules = ChallengeRules {
+            goal,
+            tricks,
+            par,
+            circumstances,
+            without,
+            best_without,
+            key_lifetimes,
+            ..ChallengeRules::default()
+        };
         let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
         let available = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
         if available == 0 {
@@ -171,7 +179,7 @@ impl RulesFile {
         if let Some(index) = (0..self.tricks.len()).find(|index| self.tricks[..*index].contains(&self.tricks[*index])) {
             return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
         }
-        let buttons = Rules { tricks: self.tricks.clone(), ..Rules::default() }.trick_buttons();
+        let buttons = ChallengeRules { tricks: self.tricks.clone(), ..ChallengeRules::default() }.trick_buttons();
         if buttons > TRICKS_MAX {
             return refuse("tricks", &format!("found {buttons} tricks, allowed: at most {TRICKS_MAX}, and \"reword\""));
         }

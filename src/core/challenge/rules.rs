@@ -25,7 +25,7 @@ pub(super) const TRICKS_MAX: usize = 5;
 
 /// A challenge's rules, with their defaults filled in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Rules {
+pub struct ChallengeRules {
     /// The harm that solves a `break` challenge. `None` means either one.
     pub goal: Option<Goal>,
     /// The most faults and circumstances in one run.
@@ -71,7 +71,7 @@ pub enum Exclusion {
     Copies,
 }
 
-impl Rules {
+impl ChallengeRules {
     /// Whether the challenge lists its tricks.
     pub const fn is_level(&self) -> bool {
         !self.tricks.is_empty()
@@ -107,7 +107,7 @@ impl Rules {
         !self.without.contains(&Exclusion::Faults)
     }
 
-    /// Whether the rules offer more than the released challenges did.
+    /// Whether the rules offer circumstances or key lifetimes to choose from.
     pub(super) const fn has_choices(&self) -> bool {
         !self.circumstances.is_empty() || !self.key_lifetimes.is_empty()
     }

@@ -1,9 +1,9 @@
-//! The model's calls and the circumstances of a run spec. A run of a released scenario never gets here.
+//! The model's calls and the circumstances of a run spec. A run of a plain scenario never gets here.
 
 use super::Run;
 use super::agent::Phase;
 use super::record::{OnceCall, Record, Version};
-use crate::model::participants::rules::Rules;
+use crate::model::participants::rules::RunRules;
 use crate::model::spec::KeySource;
 use crate::model::strategy::KeyPolicy;
 use crate::model::{AgentId, Time};
@@ -46,7 +46,7 @@ impl Shared {
 impl<'a, R: Recorder> Run<'a, R> {
     /// The model writes a call, and the harness gives it a key.
     #[cold]
-    pub(super) fn start_by_rules(&mut self, rules: &'a Rules<'a>) {
+    pub(super) fn start_by_rules(&mut self, rules: &'a RunRules<'a>) {
         let own = rules.of(self.id);
         let is_repeat = std::mem::replace(&mut self.operation().has_been_called, true);
         self.agent.args = own.written(self.agent.nth() + 1, is_repeat);
@@ -78,7 +78,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         if is_due { Some(self.rules?.turn_repeats_at?.max(self.now)) } else { None }
     }
 
-    /// The released events can only show this as a crash that takes no time.
+    /// The public events can only show this as a crash that takes no time.
     #[cold]
     pub(super) fn repeat_turn(&mut self) {
         self.state.shared.has_repeated_turn = true;

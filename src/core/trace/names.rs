@@ -4,7 +4,7 @@
 //! 409 is a *conflict*, and a client that stops if it is refused still retries that.
 //!
 //! A message has a [`noun`], which says only what kind it is, and a name for [what it says](of_message). For example,
-//! "response 2" is a "conflict". The released [`Message::word`] and [`Trace::message_label`] give the noun.
+//! "response 2" is a "conflict". The public [`Message::word`] and [`Trace::message_label`] give the noun.
 
 use crate::model::Strategy;
 use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Response, Trace};
@@ -180,9 +180,9 @@ impl Names {
     }
 }
 
-/// A strategy's title on a screen. The lesson does not explain "intent", so `pinned-intent-key` is the "pinned key".
+/// A strategy's title on a screen: the one that its preset states, or else its name in words.
 pub fn of_strategy(strategy: &Strategy) -> String {
-    if &*strategy.name == "pinned-intent-key" { "pinned key".to_owned() } else { strategy.title() }
+    strategy.preset_title().map_or_else(|| strategy.title(), str::to_owned)
 }
 
 /// [`Trace::client_name`] on a screen.

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use retryscope::model::{SimDuration, Strategy};
 use retryscope::trace::{EventKind, Report, Trace};
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
-use retryscope_core::internal::{outcome, steps};
+use retryscope_core::internal::{judgement, steps};
 use serde_json::{Value, json};
 
 use crate::support::generators::times;
@@ -114,7 +114,7 @@ fn nothing_passes_a_file_that_has_no_room_for_an_agent() {
     for word in ["second-worker", "second-operation"] {
         let others = vec![json!({ "startsAt": "1m" }); 7];
         let file = json!({ "strategy": { "key": "pinned" }, "fault": "none", "others": others, "whatIf": [word] });
-        assert_eq!(outcome::of_run(&run(&file)), None);
+        assert_eq!(judgement::of_run(&run(&file)), None);
         assert_eq!(spec(&file).flattened().left_out().len(), 1);
         for (command, expected) in [
             ("run", 0),
@@ -195,14 +195,14 @@ fn an_edit_of_the_scenario_never_drops_the_record() {
     assert!(edited.key().pin().is_some() && !steps::all(&edited.simulate().unwrap()).is_empty());
 
     let keyless = pinned.with(|parts| parts.set_key(KeySource::None));
-    assert!(keyless.is_released() && keyless.simulate().unwrap().ledger().len() == 2);
+    assert!(keyless.is_plain() && keyless.simulate().unwrap().ledger().len() == 2);
 }
 
 #[test]
-fn only_a_released_scenario_gets_a_drift_for_a_hash() {
+fn only_a_plain_scenario_gets_a_drift_for_a_hash() {
     let hashed = spec(&json!({ "strategy": { "key": "hashed" }, "fault": "lost-ack", "whatIf": ["model-rewords"] }));
     assert_eq!(hashed.settings().strategy.drift, None);
-    let released = RunSpec::of(hashed.to_released());
+    let released = RunSpec::of(hashed.to_scenario());
     assert_eq!((released.key(), released.simulate().unwrap().ledger().len()), (&KeySource::HashedWithId, 2));
 }
 

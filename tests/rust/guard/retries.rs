@@ -138,7 +138,8 @@ fn several_calls_are_resolved_together_or_not_at_all() {
     for tool in ["send", "order"] {
         guard.completes(tool, &mail("hi"), &failure("timed out"));
     }
-    assert_eq!(setup.run(&["resolve", "1", "9", "--not-applied"]).0, 2);
+    let (status, _, errors) = setup.run(&["resolve", "1", "9", "--not-applied"]);
+    assert!(status == 2 && errors.contains("there is no call 9"), "{errors}");
     assert_eq!(setup.unresolved().len(), 2);
     let (status, output, _) = setup.run(&["resolve", "1", "2", "--not-applied"]);
     assert_eq!((status, output.lines().count(), setup.unresolved().len()), (0, 2, 0));
@@ -195,10 +196,10 @@ fn a_write_that_finishes_after_the_client_has_left_is_replayed() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
     let (_, request) = guard.forwarded("send", &mail("hi"));
+    let mut other = setup.start(&[]);
     // The client's end is closed first, so that it cannot have received the result.
     guard.process.stdin = None;
-    let mut other = setup.start(&[]);
-    thread::sleep(Duration::from_secs(1));
+    setup.wait_until_no_client_waits();
     guard.respond(&request, &success("sent 1"));
     assert_eq!(guard.close(), Some(0));
     assert_replay(&other.intercepted("send", &mail("hi")), "sent 1");

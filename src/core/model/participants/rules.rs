@@ -9,9 +9,10 @@ use crate::model::strategy::Crash;
 use crate::model::task::Args;
 use crate::model::{Scenario, SimDuration, Time};
 
+/// The keys and circumstances of a run that its scenario cannot state, in the form that the simulator reads.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
-pub(crate) struct Rules<'a> {
+pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Indexed by [`ArgsId`].
     args: Vec<(TaskId, Args)>,
@@ -44,7 +45,7 @@ struct Wordings {
     later: ArgsId,
 }
 
-impl<'a> Rules<'a> {
+impl<'a> RunRules<'a> {
     /// Adds to `table` the arguments that only these rules can produce.
     pub(super) fn new(parts: &'a Parts, settings: &Scenario, table: &mut IdTable<'_>) -> Self {
         let specs = table.agents.clone();
@@ -106,7 +107,7 @@ impl<'a> AgentRules<'a> {
     fn new(parts: &'a Parts, index: usize, spec: &AgentSpec<'_>, table: &mut IdTable<'_>) -> Self {
         let key = parts.key_of(index);
         let strategy = spec.strategy;
-        // The released intent key keeps its first arguments. The check refuses to call that an answer to a rewording.
+        // The key `per-intent` keeps its first arguments. The check refuses to call that an answer to a rewording.
         let new_words = parts.rewording().filter(|_| key.decides_rewording(strategy)).map(Rewording::retry);
         let mut patched = |args: ArgsId, patch: Option<&Map<String, Value>>| {
             let changed = patch.and_then(|patch| table.args[args.index()].1.patched(patch).ok());

@@ -1,7 +1,8 @@
 //! The changes that `check`, `explore`, `advise` and Why give for a file.
 //!
-//! They follow from the file's client and service, so they are the same whichever run has failed. They come in the
-//! order in which they can be made:
+//! They follow from the file's client and service, so they are the same whichever run has failed. Only a person's
+//! wait depends on the run, because it must outlast the slowest request. They come in the order in which they can be
+//! made:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change could be
 //!    right only by luck: a retry without a key corrects a lost request, but duplicates after a lost response.
@@ -9,10 +10,10 @@
 //! 3. If the client had to send once, it may then resend.
 
 use super::client::{self, ClientChange};
+use super::person;
 use super::service::{self, ServiceChange};
-use super::trial::{Change, applied, corrects, without};
+use super::trial::{FixChange, applied, corrects, without};
 use crate::model::SimDuration;
-use crate::model::circumstance::Circumstance;
 use crate::model::number::counted;
 use crate::model::spec::{Pin, RunSpec};
 use crate::recipe::lifetime;
@@ -51,11 +52,21 @@ impl Changes {
         let mut changes =
             Self { run: run.clone(), client: client::recipe(run), service: service::lacking(run).collect() };
         let client_only = changes.client_only();
-        let all: Vec<Change> = changes.all().collect();
+        let all: Vec<FixChange> = changes.all().collect();
 
         // The file's own fault can show a weakness that lies beyond the horizon.
-        let is_needed_here = |change| !corrects(run, &without(&all, Change::Service(change))) && corrects(run, &all);
+        let is_needed_here = |change| !corrects(run, &without(&all, FixChange::Service(change))) && corrects(run, &all);
         changes.service.retain(|change| change.removes_a_risk(&client_only) || is_needed_here(*change));
+        changes
+    }
+
+    /// The changes for a file of which a search has found a `failing` run, which may have a slower request.
+    pub fn for_failure(file: &RunSpec, failing: &RunSpec) -> Self {
+        let mut changes = Self::of(file);
+        if let Some(wait) = person::needed_wait(&applied(failing, &changes.of_client().collect::<Vec<_>>())) {
+            changes.client.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
+            changes.client.push(ClientChange::LetPersonWait(wait));
+        }
         changes
     }
 
@@ -74,21 +85,15 @@ impl Changes {
         corrects(failing, &self.of_client().collect::<Vec<_>>())
     }
 
-    /// Whether a run of the file stays wrong after all changes, only because a person decided too early.
-    pub fn is_spoilt_by_person(&self, failing: &RunSpec) -> bool {
-        let undecided =
-            failing.with(|parts| parts.circumstances.retain(|one| !matches!(one, Circumstance::PersonDecides(_))));
-        let all: Vec<Change> = self.all().collect();
-        undecided != *failing && !corrects(failing, &all) && corrects(&undecided, &all)
-    }
-
     /// A heading, and what the client can change today.
     pub fn client_lines(&self) -> Vec<FixLine> {
         if self.client.is_empty() {
             return vec![FixLine::Remark("Your client already follows the recipe.".to_owned())];
         }
+        if let [ClientChange::LetPersonWait(_)] = self.client[..] {
+            return self.lines("A person decides too early".to_owned(), self.of_client());
+        }
         let heading = match self.reason_to_send_once() {
-            _ if matches!(self.client[..], [ClientChange::LetPersonWait(_)]) => "A person decides too early".to_owned(),
             Some(SendOnceReason::NoKeys) => "Your service takes no keys, so send once".to_owned(),
             Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry, so send once".to_owned(),
             None => format!("Your client needs {}", counted(self.client.len(), "change")),
@@ -104,7 +109,7 @@ impl Changes {
         self.lines("Only the service can remove the remaining risk".to_owned(), self.beyond_client())
     }
 
-    fn lines(&self, heading: String, changes: impl Iterator<Item = Change>) -> Vec<FixLine> {
+    fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<FixLine> {
         let steps = changes.map(|change| FixLine::Step(change.sentence(&self.run)));
         std::iter::once(FixLine::Heading(heading)).chain(steps).collect()
     }
@@ -125,22 +130,22 @@ impl Changes {
         &self.service
     }
 
-    pub(super) fn of_client(&self) -> impl Iterator<Item = Change> {
-        self.client.iter().copied().map(Change::Client)
+    pub(super) fn of_client(&self) -> impl Iterator<Item = FixChange> {
+        self.client.iter().copied().map(FixChange::Client)
     }
 
     /// The changes to the service, and then the one that has to wait for them.
-    pub(super) fn beyond_client(&self) -> impl Iterator<Item = Change> {
-        let service = self.service.iter().copied().map(Change::Service);
+    pub(super) fn beyond_client(&self) -> impl Iterator<Item = FixChange> {
+        let service = self.service.iter().copied().map(FixChange::Service);
         let resend = self.reason_to_send_once().and_then(|_| {
             let changed = applied(&self.run, &self.of_client().chain(service.clone()).collect::<Vec<_>>());
             let lifetime = lifetime::longest(&changed).unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
-            (!lifetime.is_zero()).then_some(Change::Client(ClientChange::Resend(lifetime)))
+            (!lifetime.is_zero()).then_some(FixChange::Client(ClientChange::Resend(lifetime)))
         });
         service.chain(resend)
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = Change> {
+    pub(super) fn all(&self) -> impl Iterator<Item = FixChange> {
         self.of_client().chain(self.beyond_client())
     }
 }
