@@ -193,6 +193,7 @@ function showButton(button, { caption, label, input, isEnabled }) {
   if (button.textContent !== `${caption} ${label}`) {
     button.replaceChildren(Object.assign(document.createElement("small"), { textContent: caption }), ` ${label}`);
   }
+  button.classList.toggle("long", label.length > 20);
   button.disabled = !isEnabled;
   button.onclick = () => tap(input, button);
 }

@@ -67,6 +67,7 @@ Exit status: 0 if the lesson is valid, 1 if it has errors, 2 if the file cannot 
 pub(super) const CHALLENGE: &str = "\
 Examples:
   retryscope challenge
+  retryscope challenge --room --bind 0.0.0.0
   retryscope challenge new > mine.json
   retryscope challenge check mine.json
   retryscope challenge mine.json

@@ -5,9 +5,10 @@ import { matrixPage } from './matrix.mjs';
 import { lessonPage } from './lesson.mjs';
 import { pictures, diagrams } from './still.mjs';
 import { room } from './room.mjs';
+import { seats } from './seats.mjs';
 import { handout } from './handout.mjs';
 
-const CHECKS = [runPages, matrixPage, lessonPage, pictures, diagrams, room, handout];
+const CHECKS = [runPages, matrixPage, lessonPage, pictures, diagrams, room, seats, handout];
 const names = process.argv.slice(2);
 
 await launch();

@@ -91,12 +91,13 @@ export async function open(address, { width = 1440, height = 900, theme = 'dark'
  * Opens a page with its own cookies, by default on an emulated phone. Same-origin requests are allowed.
  * @type {(address: string, options?: object) => Promise<import('playwright-core').Page>}
  */
-export async function phone(address, { width = PHONE.width, height = PHONE.height, theme = 'dark' } = {}) {
+export async function phone(address, { width = PHONE.width, height = PHONE.height, theme = 'dark', losesHost = false } = {}) {
   const own = await context.browser().newContext({ viewport: { width, height }, hasTouch: true, isMobile: width < DESKTOP.width, colorScheme: theme });
   own.setDefaultTimeout(TIMEOUT_MS);
   const page = await own.newPage();
   // The browser logs 429 responses and lost connections, which the page handles.
-  const isWait = (message) => /status of 429|ERR_INTERNET_DISCONNECTED/.test(message.text());
+  const isWait = (message) => /status of 429|ERR_INTERNET_DISCONNECTED/.test(message.text())
+    || (losesHost && /status of 40[34]|net::ERR_/.test(message.text()));
   page.on('console', (message) => { if (['error', 'warning'].includes(message.type()) && !isWait(message)) results.fail('console', message.text()); });
   page.on('pageerror', (error) => results.fail('script', error.message));
   page.on('request', (request) => { if (!request.url().startsWith(address)) results.fail('network', request.url()); });

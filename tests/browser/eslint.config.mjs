@@ -6,5 +6,5 @@ export default [
   { rules: { 'no-undef': 'off' } },
   // These files are joined into one script, so they share their top-level names.
   { files: ['export/*.js'], languageOptions: { sourceType: 'script' }, rules: { 'no-unused-vars': ['error', { vars: 'local' }] } },
-  { files: ['room/*.js'], languageOptions: { sourceType: 'script' } },
+  { files: ['room/*.js', 'seat/*.js'], languageOptions: { sourceType: 'script' } },
 ];

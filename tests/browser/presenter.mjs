@@ -1,5 +1,6 @@
 // The program with `--room`, in a pseudo-terminal of its own.
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS } from './browser.mjs';
@@ -18,11 +19,11 @@ const freePort = () => new Promise((resolve) => {
 });
 
 /**
- * Starts the lesson, or a quiz, on its join screen.
- * @type {(what?: string) => Promise<{address: string, press: (keys: string) => void, end: () => void}>}
+ * Starts the lesson, a quiz or the challenges, on a free port unless one is given. `end` resolves when the program has quit.
+ * @type {(what?: string, givenPort?: string) => Promise<{address: string, press: (keys: string) => void, end: () => Promise<unknown>}>}
  */
-export async function present(what = '') {
-  const port = await freePort();
+export async function present(what = '', givenPort = '') {
+  const port = givenPort || await freePort();
   const command = `stty rows 34 cols 100; exec "${process.env.PROGRAM}" ${what} --room --port ${port}`;
   const terminal = spawn('script', ['-qfec', command, '/dev/null'], { stdio: ['pipe', 'ignore', 'inherit'] });
   const address = `http://127.0.0.1:${port}/`;
@@ -31,7 +32,12 @@ export async function present(what = '') {
       if ((await fetch(address)).ok) break;
     } catch { await sleep(100); }
   }
-  return { address, press: (keys) => terminal.stdin.write(keys), end: () => terminal.stdin.end('qq') };
+  const exited = once(terminal, 'exit');
+  const end = () => {
+    if (!terminal.stdin.writableEnded) terminal.stdin.end('qq');
+    return exited;
+  };
+  return { address, press: (keys) => terminal.stdin.write(keys), end };
 }
 
 /**

@@ -1,6 +1,7 @@
 //! Phone voting: the server's responses, its limits, and the speaker's screen.
 
 mod handout;
+pub(crate) mod seats;
 
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};

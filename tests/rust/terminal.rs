@@ -11,4 +11,5 @@ mod input;
 mod job_control;
 mod lab;
 pub(crate) mod process;
+mod seats;
 pub(crate) mod session;

@@ -20,6 +20,7 @@ mod recorded;
 mod reload;
 mod run_screen;
 mod screens;
+mod seat;
 mod sizes;
 mod stage;
 mod stories;

@@ -12,7 +12,7 @@ use ratatui::layout::{Position, Rect, Size};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Talk;
 
-use super::{App, Role, draw};
+use super::{App, Layer, Role, draw};
 use crate::keys::{self, Action};
 use crate::lesson::state::LessonState;
 use crate::model::{Fault, Scenario, Strategy};
@@ -31,6 +31,10 @@ pub use buttons::SeatButton;
 const UNDO_STEPS_MAX: usize = 30;
 /// The most moves of a game that it keeps. No built-in level has that many.
 const MOVES_MAX: usize = 100;
+
+/// The widths from which all four strategies fit side by side, and What if has a picture beside its list.
+const FOUR_RUNS_COLUMNS: u16 = 58;
+const WHAT_IF_COLUMNS: u16 = 62;
 
 const ANIMATION_FRAME: Duration = Duration::from_millis(125);
 const SEARCH_FRAME: Duration = Duration::from_millis(400);
@@ -160,7 +164,13 @@ impl Seat {
         }
     }
 
+    /// Draws the screen. A table may get more columns than were asked for, which the page makes narrower.
     pub fn frame(&mut self, columns: u16, rows: u16) -> SeatFrame {
+        let columns = match self.app.layer() {
+            Layer::Summary | Layer::Compare => columns.max(FOUR_RUNS_COLUMNS),
+            Layer::WhatIf => columns.max(WHAT_IF_COLUMNS),
+            _ => columns,
+        };
         self.app.resized(Size::new(columns, rows));
         let picture =
             Picture::painted((columns, rows), |frame| self.annotations = draw::draw_annotated(frame, &self.app));

@@ -759,7 +759,7 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
         let later = steps.iter().position(|step| step.starts_with("Only after that")).expect("a later step");
         assert!(steps[..later].iter().any(|step| step.contains("must honour idempotency keys")), "{steps:?}");
         steps.remove(later);
-        assert!(steps[0].starts_with("Pin the call to its operation ID, and send it once."), "{steps:?}");
+        assert!(steps[0].starts_with("Save the call under its operation ID, and send it once."), "{steps:?}");
         assert!(steps.iter().all(|step| !step.contains("esend") && !step.contains("Pin the key")), "{steps:?}");
         let turns_off_sdk = steps.iter().any(|step| step == "Turn off the SDK's retries.");
         assert_eq!(turns_off_sdk, advice.scenario.strategy.transport.is_some(), "{steps:?}");

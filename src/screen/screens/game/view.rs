@@ -40,7 +40,7 @@ const ROOMY_FROM: u16 = 30;
 const ROWS_MAX: u16 = 48;
 /// The prompt keeps this height even if it is shorter, so that the stage stays in place.
 const PROMPT_ROWS: usize = 2;
-const PROMPT_ROWS_MAX: usize = 3;
+const PROMPT_ROWS_MAX: usize = 4;
 
 pub(crate) struct GameInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,

@@ -59,7 +59,7 @@ pub(crate) fn draw(
     write_all(frame, corner, &code);
 
     let height = rest.height.saturating_sub(extent(reach.len()));
-    draw_table(frame, Rect { height, ..table }, appearance, challenges, audience);
+    draw_table(frame, Rect { height, width: table.width.saturating_sub(1), ..table }, appearance, challenges, audience);
     paragraph(frame, lower(rest, height.into()), &reach);
 }
 
@@ -72,7 +72,7 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
     let heading = LineBuilder::new(appearance).pad_to(counts_column).text(StyleRole::Title, HEADINGS.concat());
     write(frame, indented(area), &heading.line());
 
-    list::draw(frame, lower(area, 1), appearance, (challenges.choice, names.len()), |index, _| {
+    let row = |index: usize| {
         let Counts { playing, solved, at_par } = audience.counts(index);
         let mut line = LineBuilder::new(appearance)
             .text(StyleRole::Key, format!("{:>2} ", index + 1))
@@ -85,5 +85,15 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
         // The share of the room that has solved it.
         let filled = (solved * bar_columns).div_ceil(audience.seats().max(1));
         line.text(StyleRole::Good, format!("  {}", appearance.glyph(Glyph::Bar).repeat(filled)).trim_end().to_owned())
-    });
+    };
+
+    let rows = lower(area, 1);
+    if usize::from(rows.height) < 2 * names.len() {
+        list::draw(frame, rows, appearance, (challenges.choice, names.len()), |index, _| row(index));
+        return;
+    }
+    // Blank rows help the back of the room to follow a line.
+    for (index, area) in (0..names.len()).zip(rows.rows().skip(1).step_by(2)) {
+        list::draw_optional(frame, area, appearance, ((index == challenges.choice).then_some(0), 1), |_, _| row(index));
+    }
 }

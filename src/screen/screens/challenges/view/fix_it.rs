@@ -42,7 +42,7 @@ const ROWS_MIN: usize = 20;
 const STAGE_MIN: u16 = 7;
 /// The rows that the stage needs more than the other settings do.
 const COUNTEREXAMPLE_ROWS: usize = 11;
-/// The most rows of the reason why a fix fails.
+/// The rows that the reason why a fix fails gets even on a low screen.
 const CAUSE_ROWS: usize = 3;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
@@ -93,7 +93,8 @@ fn draw_counterexample(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput
     let appearance = input.view.appearance;
     let verdict = format!("Not solved. {} Try another setting.", result::cause(input));
     input.view.announce(Topic::Result, &verdict);
-    let verdict = wrap_to_rows(appearance, &verdict, columns_in(area), CAUSE_ROWS);
+    let rows = usize::from(area.height).saturating_sub(COUNTEREXAMPLE_ROWS + 1).max(CAUSE_ROWS);
+    let verdict = wrap_to_rows(appearance, &verdict, columns_in(area), rows);
     let rest = paragraph(frame, area, &styled(appearance, StyleRole::Bad, verdict).collect::<Vec<_>>());
     let mut settings = Setting::offered_by(input.challenges.chosen_spec());
     if usize::from(rest.height) < settings.len() + COUNTEREXAMPLE_ROWS {

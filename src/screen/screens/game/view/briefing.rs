@@ -24,9 +24,10 @@ const SIDE_BY_SIDE: u16 = 76;
 const ROWS_BELOW: usize = 10;
 /// The same if the code is above the notes, as on a phone. The stage's labels are short there, so it needs more rows.
 const STACKED_ROWS_BELOW: usize = 14;
+const DEADLINE_ROWS_MAX: usize = 3;
 /// The least height of the panel, which holds two notes and three deadlines.
 const PANEL_ROWS: usize = 5;
-/// On a low screen, longer code loses its details, from the top.
+/// On a small screen, longer code loses its details, from the top.
 const CODE_ROWS: usize = 7;
 
 /// Returns the remaining area. `gap` is the number of blank rows after each part.
@@ -41,7 +42,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap
     let rest = lower(rest, gap);
 
     let mut listing = CodeView::of_game(game);
-    while gap == 0
+    while (gap == 0 || area.width < SIDE_BY_SIDE)
         && listing.lines.len() > CODE_ROWS
         && let Some(detail) = listing.lines.iter().position(|line| line.is_detail && !line.is_current)
     {
@@ -76,11 +77,14 @@ fn draw_side(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game: &G
     paragraph(frame, area, &lines);
 }
 
-/// A small screen has at least one row for the current line of the code, and one for the next deadlines. Any spare rows go to
-/// the notes first, and then to the lines around the current one.
+/// A small screen has at least one row for the current line of the code, and one for the next deadlines. Spare rows go to
+/// further deadlines, then to the notes, and then to the lines around the current one.
 fn draw_compact(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game: &Game, listing: &CodeView) -> Rect {
     let columns = columns_in(area);
     let spare = usize::from(area.height).saturating_sub(2 + STACKED_ROWS_BELOW);
+    // Their rows are fixed, so that the stage stays in place.
+    let deadline_rows = (1 + spare.div_ceil(5)).min(DEADLINE_ROWS_MAX);
+    let spare = spare + 1 - deadline_rows;
     let notes: Vec<&str> = game.challenge().notes().iter().map(Text::as_str).collect();
     let mut notes = wrapped(appearance, StyleRole::Text, &notes.join(" "), columns);
     if notes.len() > spare || game.challenge().notes().is_empty() {
@@ -95,8 +99,8 @@ fn draw_compact(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game:
         write_all(frame, rest, shown.map(|index| code_line(appearance, listing, index, area.width)));
     }
     let deadlines = flow(appearance, deadlines(appearance, game), columns);
-    paragraph(frame, lower(rest, code_rows), &deadlines[..deadlines.len().min(1)]);
-    lower(rest, code_rows + 1)
+    paragraph(frame, lower(rest, code_rows), &deadlines[..deadlines.len().min(deadline_rows)]);
+    lower(rest, code_rows + deadline_rows)
 }
 
 fn code_line(appearance: Appearance, listing: &CodeView, index: usize, columns: u16) -> Line<'static> {

@@ -1,0 +1,342 @@
+//! A seat without its server, and the host's list of challenges.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use insta::assert_snapshot;
+use parking_lot::Mutex;
+use proptest::prelude::*;
+use retryscope::tui::ControlFlow;
+use retryscope::tui::app::{App, Overlay, Screen};
+use retryscope::tui::challenges::{Challenges, Progress};
+use retryscope::tui::theme::{Appearance, Theme};
+use retryscope_screen::internal::{Audience, Job, Seat, SeatFrame, SeatInput, SeatTemplate, Spawner, Standing, host};
+
+use crate::tui::game::play;
+use crate::tui::paint::{app, find, paint, press, press_unchecked, screen, text, words};
+
+/// A small phone and a usual one upright, and a phone sideways.
+const PHONES: [(u16, u16); 3] = [(48, 25), (53, 32), (80, 22)];
+
+/// The captions of the buttons that solve each level at par.
+const SOLUTIONS: [&str; 13] = [
+    "Enter,1,Enter",
+    "2,],3",
+    "Enter,1,8",
+    "Idempotency key,Idempotency key,Idempotency key,Enter",
+    "Enter,6,1",
+    "Assumed lifetime,Assumed lifetime,Assumed lifetime,Enter",
+    "Enter,6,Enter",
+    "Idempotency key,Idempotency key,Idempotency key,If all fail,Enter",
+    "1,Enter,1,Enter,Enter",
+    "Enter,9,],]",
+    "2,Enter,Enter,Enter,3,Enter",
+    "7,2,Enter,Enter,Enter,Enter,3",
+    "Enter,Enter,=",
+];
+
+/// A seat whose searches wait until the test runs them.
+struct Phone {
+    seat: Seat,
+    size: (u16, u16),
+    jobs: Arc<Mutex<Vec<Job>>>,
+}
+
+impl Phone {
+    fn new(template: &SeatTemplate, size: (u16, u16)) -> Self {
+        let jobs = Arc::new(Mutex::new(Vec::new()));
+        let queue = Arc::clone(&jobs);
+        Self { seat: Seat::new(template, Theme::Dark, Spawner::new(move |job| queue.lock().push(job))), size, jobs }
+    }
+
+    fn upright() -> Self {
+        Self::new(&SeatTemplate::new(&Challenges::default()), PHONES[1])
+    }
+
+    fn frame(&mut self) -> SeatFrame {
+        self.seat.frame(self.size.0, self.size.1)
+    }
+
+    fn text(&mut self) -> String {
+        self.frame().picture.text()
+    }
+
+    fn keys(&mut self, names: &str) {
+        names.split(' ').for_each(|name| self.seat.input(&SeatInput::Key(name.to_owned())));
+    }
+
+    #[track_caller]
+    fn press(&mut self, caption: &str) {
+        let frame = self.frame();
+        let button = frame.buttons.iter().find(|button| button.caption == caption && button.is_enabled);
+        let button = button.unwrap_or_else(|| panic!("no button {caption}:\n{}", frame.picture.text()));
+        self.seat.input(&button.input);
+    }
+
+    /// Taps the first cell of a text.
+    #[track_caller]
+    fn tap(&mut self, needle: &str) {
+        let cell = find(&self.text(), needle);
+        self.seat.input(&SeatInput::Tap(cell.x, cell.y));
+    }
+
+    /// Runs the searches that are due, and returns their number.
+    fn search(&mut self) -> usize {
+        let jobs = std::mem::take(&mut *self.jobs.lock());
+        let count = jobs.len();
+        jobs.into_iter().for_each(Job::run);
+        self.seat.advance(Duration::ZERO);
+        count
+    }
+}
+
+#[test]
+fn every_level_can_be_won_at_par_with_buttons_and_nothing_is_cut() {
+    let template = SeatTemplate::new(&Challenges::default());
+    for size in PHONES {
+        let mut phone = Phone::new(&template, size);
+        for (index, solution) in SOLUTIONS.iter().enumerate() {
+            assert_eq!(phone.seat.standing().open, Some(index));
+            for caption in solution.split(',') {
+                let frame = phone.frame();
+                let spoken = frame.announcement;
+                let ask = phone.seat.app().challenges().chosen().ask.to_string();
+                assert!(
+                    spoken.goal.contains(&ask) && words(&frame.picture.text()).contains(&ask),
+                    "{size:?} {spoken:?}"
+                );
+                assert!(!(spoken.prompt + &spoken.result).trim().is_empty(), "{}", frame.picture.text());
+                let main = frame.buttons.iter().filter(|button| button.is_main).count();
+                assert!(main <= 6 && frame.buttons.len() - main <= 6, "{:?}", frame.buttons);
+                phone.press(caption);
+                phone.search();
+            }
+
+            let frame = phone.frame();
+            let shown = frame.picture.text();
+            assert_eq!(phone.seat.standing().marks[index], Some(true), "{shown}");
+            let ending = frame.announcement.result.rsplit(' ').next().unwrap();
+            assert!(frame.announcement.result.contains("Solved") && shown.contains(ending), "{shown}");
+            if frame.buttons.iter().any(|button| button.caption == "→") {
+                phone.press("→");
+            } else {
+                phone.press("Esc");
+                phone.press("Enter");
+            }
+        }
+        assert!(phone.text().contains("You have solved them all"));
+    }
+}
+
+#[test]
+fn the_first_level_on_a_phone() {
+    let mut phone = Phone::upright();
+    phone.press("Enter");
+    let frame = phone.frame();
+    let buttons: Vec<_> = frame.buttons.iter().map(|button| format!("{} {}", button.caption, button.label)).collect();
+    assert_snapshot!(format!("{}{buttons:?}\n{:#?}", frame.picture.text(), frame.announcement));
+}
+
+#[test]
+fn a_phone_shows_the_facts_and_the_deadlines_that_a_level_depends_on() {
+    for size in PHONES {
+        let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), size);
+        phone.keys("Esc 5 Enter Enter");
+        let shown = words(&phone.text());
+        let parts =
+            ["keeps it for 60 s.", "A restart takes 27 s.", "00:30 the agent times out", "01:02 the key expires"];
+        assert!(parts.iter().all(|part| shown.contains(part)), "{}", phone.text());
+    }
+}
+
+#[test]
+fn a_tap_selects_an_item_of_a_list_and_a_second_one_opens_it() {
+    let mut phone = Phone::upright();
+    phone.press("Esc");
+    phone.tap("Fix a reworded retry");
+    assert_eq!((phone.seat.standing().open, phone.seat.app().challenges().choice), (None, 3));
+    phone.tap("Fix a reworded retry");
+    phone.tap("report failed");
+    phone.tap("Idempotency key");
+    let shown = phone.text();
+    assert!(shown.contains("[report failed]") && shown.contains("[new each attempt] 2 of 4"), "{shown}");
+
+    phone.press("Esc");
+    phone.press("m");
+    phone.tap("Advice");
+    phone.tap("no, or not sure");
+    assert!(phone.text().contains("(x) no, or not sure"), "{}", phone.text());
+    phone.tap("Client lookup");
+    assert_eq!(phone.seat.app().advising().unwrap().question().label.as_str(), "Client lookup");
+}
+
+#[test]
+fn a_phone_reaches_each_of_the_16_runs_and_asks_what_if() {
+    let mut phone = Phone::upright();
+    phone.press("Esc");
+    phone.press("s");
+    assert!(phone.text().contains("Summary of the 16 runs") && !phone.text().contains("of 4"), "{}", phone.text());
+    phone.press("Enter");
+    let mut runs = std::collections::BTreeSet::new();
+    for index in 0..16 {
+        phone.press(if index % 4 == 0 { "Tab" } else { "f" });
+        phone.press("]");
+        assert!(phone.seat.app().at().as_ms() > 0 && !phone.frame().announcement.prompt.is_empty());
+        phone.keys("Home");
+        let cell = phone.seat.app().grid().chosen;
+        runs.insert((cell.strategy, cell.fault));
+    }
+    assert_eq!(runs.len(), 16);
+
+    phone.press("x");
+    phone.tap("the service is slow");
+    assert!(phone.text().contains("╭ What if") && phone.frame().announcement.goal.starts_with("If the service"));
+    phone.tap("3 the service is slow");
+    assert_eq!(phone.seat.app().screen, Screen::Run);
+}
+
+#[test]
+fn a_setting_skips_a_value_that_is_invalid_on_its_way_round() {
+    let mut phone = Phone::upright();
+    phone.keys("Esc 4 Enter");
+    let mut labels = Vec::new();
+    for _ in 0..3 {
+        phone.press("Lookup");
+        labels.push(phone.frame().buttons[1].label.clone());
+    }
+    assert_eq!(labels, ["by arguments", "no lookup", "by arguments"], "a lookup by key needs a key");
+}
+
+#[test]
+fn a_seat_starts_without_the_hosts_progress() {
+    let progress = Progress::from([("One answer too few".to_owned(), true)]);
+    let phone = Phone::new(&SeatTemplate::new(&Challenges::new(Vec::new(), progress)), PHONES[0]);
+    assert_eq!(phone.seat.standing(), Standing { open: Some(0), marks: vec![None; 13] });
+}
+
+#[test]
+fn no_screen_of_a_seat_offers_what_it_cannot_do() {
+    let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), (120, 40));
+    for keys in ["Enter", "?", "→", "Esc Esc", "m", "Esc s", "Enter", "? →", "Esc w", "Esc y", "= =", "Enter", "Esc ="]
+    {
+        phone.keys(keys);
+        phone.search();
+        let shown = phone.text();
+        assert!(
+            ["Ctrl-S", "esson", "Quiz", "Search", "quit", "Editor"].iter().all(|word| !shown.contains(word)),
+            "{shown}"
+        );
+    }
+    for key in ["q", "l", "e", "n", "o"] {
+        phone.keys(key);
+        assert_eq!(phone.frame().announcement.prompt, "That works only in the installed program.", "{key}");
+    }
+}
+
+#[test]
+fn equal_submissions_are_graded_once_and_a_cancelled_one_never_counts() {
+    let template = SeatTemplate::new(&Challenges::default());
+    let [mut first, mut second, mut third] = [(); 3].map(|()| Phone::new(&template, PHONES[1]));
+    first.keys("Esc 4 Enter Enter");
+    first.seat.stop_searches();
+    assert_eq!(first.search(), 1);
+    assert!(words(&first.text()).contains("The search was stopped") && first.seat.wake().is_none());
+
+    second.keys("Esc 4 Enter Enter");
+    assert_eq!((second.frame().announcement.result.as_str(), second.search()), ("", 1));
+    third.keys("Esc 4 Enter Enter");
+    let result = third.frame().announcement.result;
+    assert!(result.starts_with("Not solved.") && result == second.frame().announcement.result, "{result}");
+    assert_eq!(third.search(), 0);
+
+    third.keys("→ → → Enter");
+    assert_eq!((third.search(), third.seat.standing().marks[3].is_some()), (1, true));
+    assert_eq!(second.seat.standing().marks[3], None);
+}
+
+#[test]
+fn a_seat_keeps_30_steps_of_undo() {
+    let mut phone = Phone::upright();
+    phone.keys("Esc 4 Enter");
+    (0..50).for_each(|_| phone.press("Attempts"));
+    let mut undone = 0;
+    while phone.seat.app().edit().unwrap().refused.is_none() {
+        phone.keys("u");
+        undone += 1;
+    }
+    assert_eq!(undone - 1, 30);
+}
+
+fn any_input() -> impl Strategy<Value = SeatInput> {
+    let named =
+        ["Enter", "Esc", "Tab", "space", "←", "→", "↑", "↓", "Home", "End", "PgUp", "PgDn", "Backspace", "m", "s", "j"];
+    prop_oneof![
+        4 => prop::sample::select(named.to_vec()).prop_map(|name| SeatInput::Key(name.to_owned())),
+        4 => prop::char::range(' ', '~').prop_map(|typed| SeatInput::Key(typed.to_string())),
+        1 => ".{0,3}".prop_map(SeatInput::Key),
+        2 => (0..70_u16, 0..40_u16).prop_map(|(column, row)| SeatInput::Tap(column, row)),
+        1 => any::<(u16, u16)>().prop_map(|(column, row)| SeatInput::Tap(column, row)),
+        1 => prop_oneof![0..6_usize, any::<usize>()].prop_map(SeatInput::Setting),
+    ]
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(24))]
+
+    #[test]
+    fn no_input_leads_a_seat_beyond_its_screens(inputs in prop::collection::vec(any_input(), 150)) {
+        let mut phone = Phone::upright();
+        for input in inputs {
+            phone.seat.input(&input);
+            phone.frame();
+            let app = phone.seat.app();
+            prop_assert!(app.lesson().is_none() && !app.lesson_state().is_quiz() && !app.notes);
+            prop_assert!(!matches!(app.screen, Screen::Evidence | Screen::Cases), "{:?}", app.screen);
+            prop_assert!(app.screen != Screen::Edit || app.challenges().open.is_some());
+            prop_assert!(!matches!(app.overlay, Some(Overlay::Join | Overlay::Blank)));
+        }
+    }
+}
+
+fn projector() -> App {
+    let seat = |open, marks: &[Option<bool>]| Standing { open, marks: marks.to_vec() };
+    let seats = vec![
+        seat(Some(0), &[]),
+        seat(Some(1), &[Some(true)]),
+        seat(Some(1), &[Some(false)]),
+        seat(Some(3), &[Some(true), Some(true), Some(false)]),
+        seat(None, &[Some(true)]),
+    ];
+    let mut app = app("naive-retry", "none", Appearance::default());
+    app.show_challenges(Challenges::default());
+    host(
+        &mut app,
+        Audience::new("http://192.168.100.100:4243".to_owned(), "Join the same network.", move || seats.clone()),
+    );
+    app
+}
+
+#[test]
+fn the_projector_shows_the_address_and_counts_the_seats_of_each_level() {
+    assert_snapshot!(screen(&projector()));
+    for size in [(44, 16), (60, 18), (80, 24), (120, 40), (200, 55)] {
+        let shown = words(&text(&paint(&projector(), size)));
+        let parts = ["5 seats", "http://192.168.100.100:4243", "Playing Solved At par", " 1 4 3 ", "lookup 2 1 1"];
+        assert!(parts.iter().all(|part| shown.contains(part)), "{size:?} {shown}");
+    }
+}
+
+#[test]
+fn the_host_plays_a_level_and_no_single_key_closes_the_room() {
+    let mut app = projector();
+    let board = screen(&app);
+    play(&mut app, "Enter Enter");
+    assert!(words(&screen(&app)).contains("What happens to response 1?"));
+    play(&mut app, "Esc");
+    press_unchecked(&mut app, "Esc");
+    assert_eq!(screen(&app), board);
+
+    assert_eq!(press(&mut app, "q"), ControlFlow::Continue);
+    assert!(screen(&app).contains("Press q again to quit and close the room."));
+    assert_eq!(press_unchecked(&mut app, "q"), ControlFlow::Quit(0));
+}
