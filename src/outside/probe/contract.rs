@@ -13,8 +13,10 @@ use crate::model::{Contract, Scenario, SimDuration, Text};
 impl Report {
     /// A scenario with the measured contract. Its `source.unsaid` lists the assumptions.
     pub fn scenario(&self) -> Scenario {
-        let source = Source { address: Text::new(&self.target), read: Text::new(&today()), unsaid: self.assumptions() };
-        let contract = Contract { name: Text::new("probed"), source: Some(source), ..self.contract() };
+        let measured = self.contract();
+        let unsaid = self.assumptions(&measured);
+        let source = Source { address: Text::new(&self.target), read: Text::new(&today()), unsaid };
+        let contract = Contract { name: Text::new("probed"), source: Some(source), ..measured };
         Scenario { contract, ..record::scenario("probed service", self.observations.of(Check::Replay)[0].first()) }
     }
 
@@ -70,7 +72,7 @@ impl Report {
             && !self.has(check, Defect::Duplicate)
     }
 
-    fn assumptions(&self) -> Vec<Text> {
+    fn assumptions(&self, contract: &Contract) -> Vec<Text> {
         let mut notes = vec!["lookups were not measured; assumed to work without lag".to_owned()];
         for (check, finding) in &self.findings {
             let is_unmeasured = matches!(finding.status, Status::Skipped | Status::Unknown);
@@ -83,9 +85,13 @@ impl Report {
                 (_, None)
                 | (Check::Replay | Check::Concurrent | Check::VolatileHeaders, Some(Defect::Duplicate))
                 | (Check::ChangedBody, Some(Defect::WrongReplay)) => continue,
-                (Check::Disconnect | Check::AfterError | Check::Restart, Some(_)) => {
-                    "failed; approximated as a crash, which explore injects with --outcomes all"
+                (
+                    Check::Disconnect | Check::AfterError | Check::Restart,
+                    Some(Defect::Duplicate | Defect::LostWrite | Defect::StuckKey),
+                ) if contract.recorded != KeyRecording::default() => {
+                    "failed; approximated as a service crash, which explore injects by default"
                 }
+                (_, Some(Defect::Duplicate)) if contract.keys == Keys::Ignored => continue,
                 (_, Some(_)) => "failed in a way that a contract cannot express",
             };
             notes.push(format!("{check}: {note}"));

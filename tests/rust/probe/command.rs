@@ -165,3 +165,16 @@ fn explore_judges_a_policy_against_the_measured_contract() {
         assert_eq!(run.code, code, "{quirk:?} {run:?}");
     });
 }
+
+#[test]
+fn explore_injects_the_crash_that_the_scenario_announces() {
+    for (quirk, has_crash) in [(Quirk::KeysInMemory, true), (Quirk::IgnoresKey, false)] {
+        let service = Service::start(&[quirk]);
+        let options = ["--retention=100ms", "--skip=history,disconnect", "--scenario-out=contract.json"];
+        probe(&service, &[DATA, COUNT, OPTIONAL, &options]);
+        let scenario = fs::read_to_string(service.dir.join("contract.json")).unwrap();
+        assert_eq!(scenario.contains("crash, which explore injects by default"), has_crash, "{scenario}");
+        let run = retryscope(&service, &["explore", "contract.json", "--faults=1", "--format=json"]);
+        assert_eq!(run.json()["counterexample"]["trigger"] == "service-crash", has_crash, "{run:?}");
+    }
+}
