@@ -112,7 +112,8 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
             format!("--finding {}: the import has {}", index + 1, counted(analysis.findings.len(), "finding")).into()
         );
     }
-    let explanation = analysis.run(index).map(Explanation::new);
+    let kind = analysis.findings.get(index).map(|finding| finding.kind);
+    let explanation = analysis.run(index).map(|run| Explanation::new(run, kind));
     save(args, explanation.as_ref())?;
     let has_findings = !analysis.findings.is_empty();
     // With many files, one run would bury the overview.

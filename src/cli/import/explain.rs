@@ -8,7 +8,7 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_outside::internal::numbered_story;
 
 use crate::cli::input;
-use crate::import::ImportedRun;
+use crate::import::{FindingKind, ImportedRun};
 use crate::model::number::counted;
 use crate::model::scenario::{Charges, Expect};
 use crate::report;
@@ -16,19 +16,49 @@ use crate::trace::{EventKind, OutcomeKind, Payload, Trace, Verdict};
 
 pub(super) struct Explanation {
     pub run: ImportedRun,
-    /// The run of the inferred scenario. `None` if the log shows no effects to compare it with.
+    logged: LoggedEffects,
+    /// The run of the inferred scenario. `None` if it cannot be simulated.
     simulated: Option<Trace>,
 }
 
+/// What the log says about the number of effects.
+#[derive(Clone, Copy)]
+enum LoggedEffects {
+    Counted(usize),
+    /// The log allows more than one, but does not show how many.
+    PossibleDuplicate,
+    Unknown,
+}
+
+impl LoggedEffects {
+    fn of(logged: &Trace, finding: Option<FindingKind>) -> Self {
+        match finding {
+            Some(FindingKind::PossibleDuplicate) => Self::PossibleDuplicate,
+            Some(_) => Self::Counted(effect_count(logged)),
+            None if logged.knows_ledger() => Self::Counted(effect_count(logged)),
+            None => Self::Unknown,
+        }
+    }
+
+    /// The number of effects that a simulation should have had, if it misses what the log says.
+    fn missed_by(self, simulated: &Trace) -> Option<usize> {
+        match self {
+            Self::Counted(count) => (count != effect_count(simulated)).then_some(count),
+            Self::PossibleDuplicate => (effect_count(simulated) < 2).then_some(2),
+            Self::Unknown => None,
+        }
+    }
+}
+
 impl Explanation {
-    pub(super) fn new(mut run: ImportedRun) -> Self {
-        let simulated = if run.task_trace.knows_ledger() {
-            RunSpec::of(run.proposal.scenario.clone()).simulate().ok()
-        } else {
-            None
-        };
-        run.proposal.scenario.expect = simulated.as_ref().and_then(|simulated| expectation(&run.task_trace, simulated));
-        Self { run, simulated }
+    /// `finding` is the kind of the run's finding, if it has one.
+    pub(super) fn new(mut run: ImportedRun, finding: Option<FindingKind>) -> Self {
+        let logged = LoggedEffects::of(&run.task_trace, finding);
+        let simulated = RunSpec::of(run.proposal.scenario.clone()).simulate().ok();
+        run.proposal.scenario.expect = simulated
+            .as_ref()
+            .and_then(|simulated| Some(expectation(logged.missed_by(simulated)?, &run.task_trace, simulated)));
+        Self { run, logged, simulated }
     }
 
     /// The run as text. Without timestamps, its events are numbered instead.
@@ -70,17 +100,25 @@ impl Explanation {
 
         let counts = format!("{} in {}", effects(simulated), counted(attempts(simulated), "attempt"));
         let result = if has_report { format!("{counts}, {}", simulated.worst()) } else { counts };
-        let mut text = if is_reproduced {
-            format!("A simulation reproduces the log: {result}.\n")
-        } else {
-            format!("A simulation differs from the log: {result}. The scenario lacks some cause.\n")
+        let missed = self.logged.missed_by(simulated);
+        let mut text = match self.logged {
+            LoggedEffects::Counted(_) if is_reproduced => format!("A simulation reproduces the log: {result}.\n"),
+            LoggedEffects::Counted(_) => {
+                format!("A simulation differs from the log: {result}. The scenario lacks some cause.\n")
+            }
+            LoggedEffects::PossibleDuplicate if missed.is_none() => {
+                format!("A simulation reproduces the possible duplicate: {result}.\n")
+            }
+            LoggedEffects::PossibleDuplicate => {
+                format!("A simulation does not reproduce the possible duplicate: {result}.\n")
+            }
+            LoggedEffects::Unknown => {
+                format!("A simulation gives {result}. The log does not show the effects, so it cannot confirm that.\n")
+            }
         };
-        if self.run.proposal.scenario.expect.is_some() {
-            _ = writeln!(
-                text,
-                "The scenario expects {}, so retryscope check fails until it gives that.",
-                effects(logged)
-            );
+        if let Some(count) = missed {
+            let expected = logged.scenario().task.effect().counted(count);
+            _ = writeln!(text, "The scenario expects {expected}, so retryscope check fails until it gives that.");
         }
         text
     }
@@ -91,13 +129,10 @@ fn effect_count(trace: &Trace) -> usize {
     trace.ledger().iter().filter(|charge| charge.request.is_some()).count()
 }
 
-/// The logged result, if the simulation misses it. Otherwise `check` would pass a policy that caused a duplicate.
-fn expectation(logged: &Trace, simulated: &Trace) -> Option<Expect> {
-    if effect_count(logged) == effect_count(simulated) {
-        return None;
-    }
-    let charges = Charges::nearest(effect_count(logged));
+/// The logged result, for a simulation that misses it. Otherwise `check` would pass a policy that caused a duplicate.
+fn expectation(effects: usize, logged: &Trace, simulated: &Trace) -> Expect {
+    let charges = Charges::nearest(effects);
     let report = logged.tally().reports[0].or(simulated.tally().reports[0]);
     let outcome = OutcomeKind::of(Verdict::of(charges.get()), report);
-    Some(Expect { outcome, charges: Some(charges), agents: Vec::new(), tasks: BTreeMap::new() })
+    Expect { outcome, charges: Some(charges), agents: Vec::new(), tasks: BTreeMap::new() }
 }

@@ -148,8 +148,22 @@ impl Proposal {
         let lookups = faults::of_lookups(task, &self.scenario);
         let fault_count = calls.len();
         calls.truncate(Fault::LONGEST_PLAN);
+        let is_truncated = fault_count > calls.len();
+
+        // A request that arrived very late must land in the simulation too.
+        let last_arrival = task.deliveries().map(|delivery| delivery.arrived_at).max();
+        let last_end = task.calls.iter().filter_map(Call::ended_at).max();
+        let lateness =
+            last_arrival.zip(last_end).map_or(SimDuration::ZERO, |(arrival, end)| rounded(arrival.saturating_sub(end)));
+        if lateness >= self.scenario.horizon && lateness > SimDuration::ZERO {
+            self.scenario.horizon = (lateness + SimDuration::hours(1)).min(SimDuration::MAX);
+        }
+        self.scenario.fault.plan = FaultPlan { calls, lookups, ..FaultPlan::default() };
+        faults::add_stale_lookups(task, &mut self.scenario);
+
+        let FaultPlan { calls, lookups, .. } = &self.scenario.fault.plan;
         let has_all_ends = task.calls.iter().rev().skip(1).all(|call| call.end.is_some());
-        let (certainty, reason) = if fault_count > calls.len() {
+        let (certainty, reason) = if is_truncated {
             let reason =
                 format!("truncated: {} had a fault, and a plan holds {}", counted(fault_count, "call"), calls.len());
             (Certainty::Inferred, reason)
@@ -167,15 +181,6 @@ impl Proposal {
         } else {
             (Certainty::Inferred, "from the part of each call that was logged".into())
         };
-        // A request that arrived very late must land in the simulation too.
-        let last_arrival = task.deliveries().map(|delivery| delivery.arrived_at).max();
-        let last_end = task.calls.iter().filter_map(Call::ended_at).max();
-        let lateness =
-            last_arrival.zip(last_end).map_or(SimDuration::ZERO, |(arrival, end)| rounded(arrival.saturating_sub(end)));
-        if lateness >= self.scenario.horizon && lateness > SimDuration::ZERO {
-            self.scenario.horizon = (lateness + SimDuration::hours(1)).min(SimDuration::MAX);
-        }
-        self.scenario.fault.plan = FaultPlan { calls, lookups, ..FaultPlan::default() };
         self.explain("fault", self.scenario.fault.plan.describe(), certainty, reason);
         if self.scenario.fault.plan.is_empty() {
             self.scenario.fault = Fault::presets()[0].clone();

@@ -128,6 +128,44 @@ fn a_scenario_that_misses_the_duplicate_fails_its_check() {
     assert_contains(&checked.stdout, &["charges=1, expected charges=2"]);
 }
 
+/// Saves the scenario of a log's first finding, which `check` must fail. Returns the output of both commands.
+fn save_and_check(scratch: &Scratch, log: &str) -> (String, String) {
+    let scenario = scratch.path("scenario.json");
+    let imported = stdout(&["import", "-", "--scenario-out", &scenario], log);
+    let checked = retryscope(&["check", &scenario], "");
+    assert_eq!(checked.status, 1, "{imported}\n{}{}", checked.stdout, checked.stderr);
+    std::fs::remove_file(scenario).unwrap();
+    (imported, checked.stdout)
+}
+
+#[test]
+fn the_scenario_of_every_sample_reproduces_its_duplicate() {
+    let scratch = Scratch::new("reproduce");
+    let files = std::fs::read_dir(crate::support::data("logs")).unwrap();
+    let files = files.map(|entry| std::fs::read_to_string(entry.unwrap().path()).unwrap());
+    let transcripts = crate::import::transcript_formats::samples().into_iter().map(|sample| sample.log);
+    let retry = "6000 sent, 6050 answered 200";
+    let firsts = ["0 sent, 20 answered 500", "0 sent, 20 answered 504", "0 sent, 20 broke", "0 sent"];
+    let logs = files.chain(transcripts).chain(firsts.map(|first| calls(&[first, retry])));
+
+    let duplicates: Vec<String> = logs.filter(|log| analyze(log).has_duplicates()).collect();
+    assert!(duplicates.len() > 20, "{}", duplicates.len());
+    for log in duplicates {
+        let (imported, checked) = save_and_check(&scratch, &log);
+        assert_contains(&imported, &["A simulation reproduces"]);
+        assert_contains(&checked, &["duplicate, charges=2"]);
+    }
+}
+
+#[test]
+fn a_possible_duplicate_that_the_simulation_misses_fails_its_check() {
+    let log = keyed_calls(&[("[REDACTED]", "0 sent, 5000 timed-out"), ("[REDACTED]", "6000 sent, 6050 answered 200")]);
+    let (imported, checked) = save_and_check(&Scratch::new("missed"), &log);
+    assert_contains(&imported, &["does not reproduce the possible duplicate", "The scenario expects 2 effects"]);
+    assert_contains(&checked, &["charges=1, expected charges=2"]);
+    assert_contains(&text(fixture("browser.har")), &["The log does not show the effects, so it cannot confirm that."]);
+}
+
 /// As with Celery's `task_acks_late`, `BullMQ` and SQS: the first run succeeded, or is still in progress.
 #[test]
 fn a_redelivered_job_becomes_a_request_that_arrives_again() {

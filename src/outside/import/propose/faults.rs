@@ -1,6 +1,9 @@
 //! Infers the fault of each call and lookup, so that a simulation reproduces the log.
 
+use retryscope_core::internal::spec::RunSpec;
+
 use super::rounded;
+use crate::import::finding::FindingKind;
 use crate::import::input::time::{MILLISECOND_NS, SECOND_NS};
 use crate::import::run::received_response;
 use crate::import::task::{Call, Delivery, Evidence, Found, Lookup, Outcome, Task, is_success};
@@ -9,13 +12,14 @@ use crate::model::fault::{
     self, CallFault, Copies, LookupFault, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome,
 };
 use crate::model::{Fault, Scenario, SimDuration};
-use crate::trace::Report;
+use crate::trace::{EventKind, Payload, Report};
 
 /// Real latencies vary. A difference within this is no fault.
 const JITTER: SimDuration = SimDuration::ms(50);
 
 /// `baseline` gives the normal latency and processing time.
 pub(super) fn of_calls(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
+    let may_be_duplicate = FindingKind::of(task) >= Some(FindingKind::PossibleDuplicate);
     let faults = task.calls.iter().enumerate().filter_map(|(index, call)| {
         let no_fault = CallFault::none(fault::Call::try_from(index as u64 + 1).ok()?);
         let view = CallView {
@@ -24,6 +28,7 @@ pub(super) fn of_calls(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
             next_sent_at: task.calls.get(index + 1).map(|next| next.sent_at),
             first: call.deliveries.first().filter(|first| !first.is_from_response),
             effect_at: call.deliveries.iter().find_map(|delivery| delivery.effects.first()).copied(),
+            may_be_duplicate,
             baseline,
         };
         let fault =
@@ -59,6 +64,42 @@ pub(super) fn of_lookups(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
     faults.take(Fault::LONGEST_PLAN).collect()
 }
 
+/// Makes each simulated lookup stale that would otherwise end the task before the log's last attempt.
+///
+/// [`of_lookups`] needs the time of the effect, which a client's log does not have.
+pub(super) fn add_stale_lookups(task: &Task, scenario: &mut Scenario) {
+    if task.lookups.is_empty() || task.lookups.iter().any(|lookup| lookup.found == Found::Something) {
+        return;
+    }
+    for _ in 0..Fault::LONGEST_PLAN {
+        let Some(stale) = premature_lookup(scenario, task.attempts().len()) else { return };
+        let lookups = &mut scenario.fault.plan.lookups;
+        match lookups.binary_search_by_key(&stale.lookup, |fault| fault.lookup) {
+            Ok(index) => lookups[index] = stale,
+            Err(index) if lookups.len() < Fault::LONGEST_PLAN => lookups.insert(index, stale),
+            Err(_) => return,
+        }
+    }
+}
+
+/// The fault that hides the effect from the first lookup that finds it, if the simulation then lacks an attempt.
+fn premature_lookup(scenario: &Scenario, logged_attempts: usize) -> Option<LookupFault> {
+    let trace = RunSpec::of(scenario.clone()).simulate().ok()?;
+    let attempts = trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));
+    if attempts.count() >= logged_attempts {
+        return None;
+    }
+
+    trace.events().iter().find_map(|event| {
+        let EventKind::Read { lookup, found: Some(_), .. } = event.what else { return None };
+        let Payload::Lookup { number, .. } = trace.message(lookup).payload else { return None };
+        // The read goes back to before the run began.
+        let lag = SimDuration::secs(event.at.as_ms() / 1_000 + 1).min(SimDuration::MAX);
+        let no_fault = LookupFault::none(fault::Call::try_from(u64::from(number)).ok()?);
+        Some(LookupFault { service: LookupOutcome::Lag(lag), ..no_fault })
+    })
+}
+
 struct CallView<'a> {
     task: &'a Task,
     call: &'a Call,
@@ -66,6 +107,8 @@ struct CallView<'a> {
     /// The call's first delivery in the service's log.
     first: Option<&'a Delivery>,
     effect_at: Option<u64>,
+    /// Whether the task is a duplicate or a possible duplicate.
+    may_be_duplicate: bool,
     baseline: &'a Scenario,
 }
 
@@ -78,10 +121,15 @@ impl CallView<'_> {
         self.task.evidence == Evidence::Unobserved || self.task.deliveries().any(|delivery| delivery.is_from_response)
     }
 
+    /// Whether the call had an effect that the log does not show, if the suspected duplicate is real.
+    fn is_suspected_of_effect(&self) -> bool {
+        self.may_be_duplicate && self.is_service_unobserved() && self.call.is_ambiguous()
+    }
+
     fn service(&self) -> ServiceOutcome {
         // The status that the client received counts, even if a gateway sent it.
         match self.call.status().or(self.first.and_then(|first| first.status)) {
-            Some(500..=599) if self.effect_at.is_some() => ServiceOutcome::ErrorAfter,
+            Some(500..=599) if self.effect_at.is_some() || self.is_suspected_of_effect() => ServiceOutcome::ErrorAfter,
             Some(503) => ServiceOutcome::Unavailable,
             Some(500..=599) => ServiceOutcome::ErrorBefore,
             Some(429) => {
@@ -156,6 +204,7 @@ impl CallView<'_> {
             (None, Some(first)) => {
                 first.is_response_lost || (self.next_sent_at.is_some() && first.status.is_some_and(is_success))
             }
+            (None, None) => self.next_sent_at.is_some() && self.is_suspected_of_effect(),
             _ => false,
         };
         if is_lost { MessageDelivery::Lost } else { MessageDelivery::Delivered }
