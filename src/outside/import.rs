@@ -40,6 +40,7 @@ mod task;
 mod tool;
 mod tool_kind;
 mod transcript;
+mod unmatched;
 mod write_kind;
 
 pub use self::memory::RECORDS_MAX;

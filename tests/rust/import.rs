@@ -6,6 +6,7 @@ mod deprecated;
 mod effects;
 mod event_log;
 mod evidence;
+mod filters;
 mod findings;
 mod formats;
 mod frameworks;

@@ -140,7 +140,7 @@ impl FileSink<'_> {
         self.contents.span_formats.insert(format);
         let wanted = self.options.selection.trace.as_deref();
         let is_wanted_in_base64 = || wanted.is_some_and(|id| otlp::hex_id(id.to_owned()) == record.id.trace);
-        if format != Format::Har && !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
+        if !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
             return Ok(());
         }
         record.unify_spelling(self.options);

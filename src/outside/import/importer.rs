@@ -18,6 +18,7 @@ use super::source_file::SourceFile;
 use super::spans::{self, span::Span};
 use super::task::Task;
 use super::transcript::{self, Owners, Transcripts};
+use super::unmatched::{self, ExcludedFiles};
 use crate::model::Text;
 use crate::model::number::counted;
 use crate::trace::Trace;
@@ -114,6 +115,7 @@ struct TaskSearch<'a> {
     file_count: usize,
     builder: AnalysisBuilder,
     limits: Vec<Reached>,
+    excluded: ExcludedFiles,
     /// A retry of one of these may be in another transcript.
     transcript_tasks: Vec<Task>,
     recordings: Vec<Recording>,
@@ -127,6 +129,7 @@ impl<'a> TaskSearch<'a> {
             file_count,
             builder: AnalysisBuilder::default(),
             limits: Vec::new(),
+            excluded: ExcludedFiles::default(),
             transcript_tasks: Vec::new(),
             recordings: Vec::new(),
         }
@@ -135,7 +138,16 @@ impl<'a> TaskSearch<'a> {
     fn add_file(&mut self, index: usize, source: &SourceFile, contents: FileContents) {
         let FileContents { spans, span_count, span_formats, events, transcripts, damaged_lines } = contents;
 
-        let mut add_task = |task| self.builder.add(Task { file: index, ..task });
+        let is_har = span_formats.contains(&Format::Har);
+        self.excluded.without_traces += usize::from(is_har && self.options.selection.trace.is_some());
+        let has_no_requests = transcripts.is_recognised || events.len() > 0;
+        self.excluded.without_requests += usize::from(has_no_requests && self.options.selects_only_requests());
+
+        let mut add_task = |task| {
+            if self.options.selects_task(&task) {
+                self.builder.add(Task { file: index, ..task });
+            }
+        };
         source.record.iter().flat_map(|trace| record::tasks(trace, self.options)).for_each(&mut add_task);
         let mut warnings = Vec::from_iter(events.analyze(self.options, &mut add_task));
 
@@ -147,7 +159,7 @@ impl<'a> TaskSearch<'a> {
         self.builder.warnings.extend(warnings.iter().map(|warning| format!("{}: {warning}", source.name)));
 
         self.builder.summary.spans += span_count;
-        if span_formats.contains(&Format::Har) {
+        if is_har {
             self.analyze_spans(spans);
         } else {
             add_to_recording(&mut self.recordings, spans, self.file_count);
@@ -191,6 +203,8 @@ impl<'a> TaskSearch<'a> {
         for recording in mem::take(&mut self.recordings) {
             self.analyze_spans(recording.spans);
         }
+        self.builder.warnings.extend(self.excluded.warnings());
+        self.builder.warnings.extend(unmatched::warnings(self.options, self.builder.summary.spans > 0));
         self.builder.limits.append(&mut self.limits);
         self.builder
     }

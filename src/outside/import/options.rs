@@ -1,8 +1,12 @@
 //! The options that override the importer's conventions.
 
 use clap::Args;
+use serde_json::Value;
 
+use super::format::Format;
 use super::pattern::Pattern;
+use super::task::Task;
+use super::unmatched::{MatchedValues, OptionValue};
 use crate::model::text::fits;
 
 // Which calls to import. clap would use a doc comment here as the command's description.
@@ -36,13 +40,41 @@ pub struct Options {
     pub read_tools: Vec<String>,
     /// Leaves credentials in findings and runs. By default, those that are recognised are masked.
     pub show_secrets: bool,
+    pub(super) matched: MatchedValues,
 }
 
 impl Options {
     /// Whether the user declared that a tool or command writes. `None` if no pattern matches any of the names.
     pub(super) fn declares_write(&self, names: &[&str]) -> Option<bool> {
-        let matches = |patterns: &[String]| patterns.iter().any(|pattern| names.iter().any(|name| fits(pattern, name)));
-        if matches(&self.write_tools) { Some(true) } else { matches(&self.read_tools).then_some(false) }
+        let matches = |pattern: &String| names.iter().any(|name| fits(pattern, name));
+        if self.matched.any(OptionValue::WriteTool, &self.write_tools, matches) {
+            Some(true)
+        } else {
+            self.read_tools.iter().any(matches).then_some(false)
+        }
+    }
+
+    /// Whether a pattern of `--match` passes the test.
+    pub(super) fn names_call(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
+        self.matched.any(OptionValue::Match, &self.selection.calls, matches)
+    }
+
+    /// Whether `--match` allows a task of an event log or a record.
+    pub(super) fn selects_task(&self, task: &Task) -> bool {
+        if self.selection.calls.is_empty() {
+            return true;
+        }
+        if task.format == Format::EventLog && self.selects_only_requests() {
+            return false;
+        }
+        let arguments: Vec<Value> = task.calls.iter().map(|call| call.argument_map().into()).collect();
+        self.names_call(|pattern| arguments.iter().any(|arguments| pattern.matches_task(&task.operation, arguments)))
+    }
+
+    /// Whether `--match` is given, and has only patterns such as `POST /orders`.
+    pub(super) fn selects_only_requests(&self) -> bool {
+        let patterns = &self.selection.calls;
+        !patterns.is_empty() && patterns.iter().all(|pattern| matches!(pattern, Pattern::Http(..)))
     }
 
     /// Whether `--trace` allows a trace or conversation id.

@@ -64,6 +64,23 @@ impl Pattern {
         }
     }
 
+    /// The pattern as the user would type it.
+    pub(super) fn text(&self) -> String {
+        match self {
+            Self::Http(method, path) => format!("{method} {path}"),
+            Self::Fact(name, value) => format!("{name}={value}"),
+            Self::Name(name) => name.clone(),
+        }
+    }
+
+    /// For an event log or a record, which name an operation only by a text such as `POST /charges`.
+    pub(super) fn matches_task(&self, operation: &str, arguments: &Value) -> bool {
+        match self {
+            Self::Http(..) => fits(&self.text(), operation),
+            Self::Fact(..) | Self::Name(_) => self.matches_tool(operation, arguments),
+        }
+    }
+
     pub(super) fn matches_tool(&self, tool: &str, arguments: &Value) -> bool {
         match self {
             Self::Http(..) => false,

@@ -15,6 +15,7 @@ use super::shell::{self, Source, Writes};
 use super::spans::sql::{self, Statement};
 use super::task::Key;
 use super::tool_kind::ToolKind;
+use super::unmatched::OptionValue;
 use super::write_kind::WriteKind;
 use crate::evidence::arguments::Arguments;
 use crate::evidence::{self, Fingerprint, fields, json_size, payload, spelling, words};
@@ -64,11 +65,12 @@ impl Payload {
             return Self::default();
         }
         let value = Value::Object(fields);
+        let field = |name, option| payload::find_field(&value, name).inspect(|_| options.matched.add(option));
         let key = match &options.selection.key {
-            Some(name) => payload::find_field(&value, name),
+            Some(name) => field(name, OptionValue::KeyAttribute),
             None => payload::find_key(&value),
         };
-        let task_name = options.task_field.as_ref().and_then(|name| payload::find_field(&value, name));
+        let task_name = options.task_field.as_ref().and_then(|name| field(name, OptionValue::TaskField));
         let Value::Object(mut fields) = value else { unreachable!("it was made from an object") };
         if let Some(name) = &options.selection.key {
             remove_field(&mut fields, name);

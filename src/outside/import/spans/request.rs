@@ -16,6 +16,7 @@ use crate::import::pattern::Pattern;
 use crate::import::task::{Key, Outcome, excerpt};
 use crate::import::tool::{Payload, ToolUse, identified_result};
 use crate::import::tool_kind::ToolKind;
+use crate::import::unmatched::OptionValue;
 
 /// The namespaces of attributes that say how a call was made, not what it asks for.
 const TECHNICAL: &str = "http url net network server client user_agent db rpc grpc otel thread code telemetry service \
@@ -297,6 +298,9 @@ fn holds_key(name: &str, options: &Options) -> bool {
 
 fn key_attribute(record: &SpanRecord, options: &Options) -> Key {
     let attribute = record.attributes.iter().filter(|(name, _)| holds_key(name, options)).min_by_key(|(name, _)| name);
+    if attribute.is_some() && options.selection.key.is_some() {
+        options.matched.add(OptionValue::KeyAttribute);
+    }
     attribute.and_then(|(_, value)| text_of(value)).map_or(Key::Absent, |key| Key::new(&key))
 }
 

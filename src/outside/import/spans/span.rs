@@ -14,6 +14,7 @@ use crate::import::memory::{self, CALL_WEIGHT, Usage};
 use crate::import::options::Options;
 use crate::import::pattern::Pattern;
 use crate::import::task::Outcome;
+use crate::import::unmatched::OptionValue;
 use crate::trace::Report;
 
 /// Shares one allocation among equal strings.
@@ -169,6 +170,9 @@ impl Span {
 fn annotations(record: &SpanRecord, options: &Options) -> Annotations {
     let exported_task = record.string(&["retryscope.task.id"]).map(|name| Fingerprint::of((&record.id.trace, name)));
     let named_task = options.task_field.as_ref().and_then(|field| record.text(&[field]));
+    if named_task.is_some() {
+        options.matched.add(OptionValue::TaskField);
+    }
     Annotations {
         task: named_task.map(|name| Fingerprint::of(spelling::unified(&name))).or(exported_task),
         conversation: record.conversation().map(Fingerprint::of),
@@ -180,13 +184,14 @@ fn annotations(record: &SpanRecord, options: &Options) -> Annotations {
 
 fn role(record: &SpanRecord, options: &Options, strings: &mut Interner) -> Role {
     let selection = &options.selection;
-    let matches = |patterns: &[Pattern]| patterns.iter().any(|pattern| pattern.matches_span(record));
+    let matches = |pattern: &Pattern| pattern.matches_span(record);
+    let is_effect = options.matched.any(OptionValue::Effect, &selection.effects, matches);
     let system = record.database().map(Fingerprint::of);
     let is_exported_commit = || record.name.starts_with("commit") && record.attribute(&["retryscope.charge"]).is_some();
-    if matches(&selection.effects) || (selection.effects.is_empty() && is_exported_commit()) {
+    if is_effect || (selection.effects.is_empty() && is_exported_commit()) {
         return if record.has_failed { Role::Other } else { Role::Effect { system } };
     }
-    let is_matched = matches(&selection.calls);
+    let is_matched = options.names_call(matches);
     if !is_matched && let Some(system) = system {
         return statement(record, options).map_or(Role::Other, |statement| Role::Database { system, statement });
     }

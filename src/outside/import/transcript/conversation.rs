@@ -183,7 +183,7 @@ impl Conversation {
         let is_matched = !patterns.is_empty() && {
             let arguments = Value::Object(input.clone());
             let names = [call.name.as_str(), access::base_name(&call.name)];
-            patterns.iter().any(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)))
+            options.names_call(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)))
         };
         let ToolUses { uses, limits } = ToolUse::all(&call.name, input, options);
         if is_matched || patterns.is_empty() {

@@ -85,7 +85,7 @@ impl Runs {
             (None, Some(_)) => return None,
             (None, None) => (Format::LangSmith, None),
         };
-        let is_matched = |name| options.selection.calls.iter().any(|pattern| pattern.matches_tool(name, &Value::Null));
+        let is_matched = |name| options.names_call(|pattern| pattern.matches_tool(name, &Value::Null));
         let kind = kind.map(|kind| match kind {
             "tool" | "TOOL" => RunKind::Tool,
             "llm" | "GENERATION" => RunKind::Model,

@@ -1,0 +1,106 @@
+//! Tracks which options matched something, so that a mistyped one cannot narrow a check unnoticed.
+
+use std::collections::BTreeSet;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use super::options::Options;
+use crate::model::number::counted;
+
+/// One value of an option. A repeatable option has the index of the value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum OptionValue {
+    Match(usize),
+    Effect(usize),
+    WriteTool(usize),
+    KeyAttribute,
+    TaskField,
+}
+
+/// The values that have matched so far. Every reader adds to it through the options that it borrows.
+#[derive(Debug, Default)]
+pub(super) struct MatchedValues(Mutex<BTreeSet<OptionValue>>);
+
+/// A copy of the options is for another import, in which nothing has matched yet.
+impl Clone for MatchedValues {
+    fn clone(&self) -> Self {
+        Self::default()
+    }
+}
+
+impl MatchedValues {
+    fn values(&self) -> MutexGuard<'_, BTreeSet<OptionValue>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn add(&self, value: OptionValue) {
+        self.values().insert(value);
+    }
+
+    /// Whether any of an option's patterns matches. Adds all that do.
+    pub(super) fn any<P>(
+        &self,
+        option: fn(usize) -> OptionValue,
+        patterns: &[P],
+        matches: impl Fn(&P) -> bool,
+    ) -> bool {
+        let mut has_match = false;
+        for (index, _) in patterns.iter().enumerate().filter(|(_, pattern)| matches(pattern)) {
+            self.add(option(index));
+            has_match = true;
+        }
+        has_match
+    }
+}
+
+/// The files that a filter excludes as a whole, because their format lacks what it looks for.
+#[derive(Default)]
+pub(super) struct ExcludedFiles {
+    /// HAR files, under `--trace`.
+    pub without_traces: usize,
+    /// Transcripts and event logs, if `--match` names only HTTP requests.
+    pub without_requests: usize,
+}
+
+impl ExcludedFiles {
+    pub(super) fn warnings(&self) -> impl Iterator<Item = String> {
+        let reasons = [
+            (self.without_traces, "--trace", "HAR has no trace ids"),
+            (self.without_requests, "--match", "transcripts and event logs have no HTTP routes"),
+        ];
+        let excluded = reasons.into_iter().filter(|(count, ..)| *count > 0);
+        excluded
+            .map(|(count, option, reason)| format!("{option} skipped {}, because {reason}.", counted(count, "file")))
+    }
+}
+
+/// A warning for each value that matched nothing. An unused `--read-tool` hides nothing, so it gets none.
+pub(super) fn warnings(options: &Options, has_spans: bool) -> Vec<String> {
+    let matched = options.matched.values();
+    let selection = &options.selection;
+    let mut warnings = Vec::new();
+    let mut check = |value, option: &str, text: &str| {
+        if !matched.contains(&value) {
+            warnings.push(format!("{option} \"{text}\" matches nothing."));
+        }
+    };
+
+    for (index, pattern) in selection.calls.iter().enumerate() {
+        check(OptionValue::Match(index), "--match", &pattern.text());
+    }
+    // A set of spans without any effect has its own warning.
+    if !has_spans || matched.iter().any(|value| matches!(value, OptionValue::Effect(_))) {
+        for (index, pattern) in selection.effects.iter().enumerate() {
+            check(OptionValue::Effect(index), "--effect", &pattern.text());
+        }
+    }
+    for (index, pattern) in options.write_tools.iter().enumerate() {
+        check(OptionValue::WriteTool(index), "--write-tool", pattern);
+    }
+    if let Some(name) = selection.key.as_deref().filter(|name| *name != "none") {
+        check(OptionValue::KeyAttribute, "--key-attribute", name);
+    }
+    if let Some(name) = &options.task_field {
+        check(OptionValue::TaskField, "--task-field", name);
+    }
+    warnings
+}
