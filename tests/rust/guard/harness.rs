@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use std::{fs, process, thread};
 
 use serde_json::{Value, json};
@@ -81,6 +81,16 @@ impl Setup {
         while journal.prepare("SELECT 1 FROM calls WHERE deadline != 0").unwrap().exists([]).unwrap() {
             assert!(began.elapsed() < TIMEOUT, "a client still waits");
             thread::sleep(Duration::from_millis(5));
+        }
+    }
+
+    /// Waits until every client timeout in the journal has expired.
+    pub(crate) fn wait_until_deadlines_pass(&self) {
+        let journal = rusqlite::Connection::open(self.journal()).unwrap();
+        let last_micros: i64 = journal.query_row("SELECT max(deadline) FROM calls", [], |row| row.get(0)).unwrap();
+        let last = UNIX_EPOCH + Duration::from_micros(last_micros.cast_unsigned());
+        while let Ok(left) = last.duration_since(SystemTime::now()) {
+            thread::sleep(left);
         }
     }
 

@@ -75,15 +75,19 @@ fn a_warning_in_another_environment_releases_every_environment_but_the_calls_own
 #[test]
 fn a_late_warning_says_that_it_will_be_repeated() {
     let setup = Setup::new();
-    let mut guard = setup.start(&["--client-timeout", "2s"]);
+    let mut guard = setup.start(&["--client-timeout", "1ms"]);
     let first = guard.times_out("send", &mail("hi"));
     guard.completes("set", &mail("off"), &success("is off"));
     let retry = guard.call("send", &mail("hi"));
     guard.assert_quiet();
-    std::thread::sleep(std::time::Duration::from_millis(2_100));
+    setup.wait_until_deadlines_pass();
     guard.respond(&first, &success("sent"));
 
     assert_error(&guard.result_of(retry), &["once more before the call is sent"]);
+    guard.close();
+
+    // The journal holds the warnings. With a long timeout, the next one is in time on any machine.
+    let mut guard = setup.start(&["--client-timeout", "1h"]);
     assert_error(&guard.intercepted("send", &mail("hi")), &[ONCE]);
     guard.completes("send", &mail("hi"), &success("sent again"));
 }

@@ -5,11 +5,13 @@
 #[cfg(unix)]
 mod unix;
 
-use std::env;
+use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::process::{Output, Stdio};
-use std::thread;
+use std::path::Path;
+use std::process::{self, Output, Stdio};
+use std::time::Duration;
+use std::{env, thread};
 
 use retryscope::lab::child;
 use retryscope::lab::save::RecordFile;
@@ -22,6 +24,10 @@ use crate::support;
 
 /// The environment variable that selects the client's behaviour.
 const BEHAVIOUR: &str = "RETRYSCOPE_TEST_BEHAVIOUR";
+
+/// The environment variables that name a file with the lab's progress, and the run in which a reset must come.
+const PROGRESS_FILE: &str = "RETRYSCOPE_TEST_PROGRESS_FILE";
+const RESET_RUN: &str = "RETRYSCOPE_TEST_RESET_RUN";
 
 /// How many requests a hasty client makes.
 const HASTY: u64 = 500;
@@ -48,13 +54,12 @@ fn client() {
         _ = says("/report", "unknown");
         let printed = "a line\n".repeat(5_000) + "the last\n";
         std::io::stdout().write_all(printed.as_bytes()).expect("it is read");
-        std::process::exit(0);
+        process::exit(0);
     }
     if behaviour == "resends-on-reset" {
         let is_reset = || {
             let mut stream = TcpStream::connect(address.trim_start_matches("http://")).expect("a connection");
-            // Nothing announces a silent loss. A reset comes at once, so this is ample on a busy machine too.
-            stream.set_read_timeout(Some(std::time::Duration::from_secs(2))).expect("a timeout");
+            stream.set_read_timeout(Some(wait_for_reset())).expect("a timeout");
             stream.write_all(&request("POST", "/charges", "", crate::lab::service::ACME)).expect("the request is sent");
             stream.read(&mut [0]).is_err_and(|error| error.kind() == std::io::ErrorKind::ConnectionReset)
         };
@@ -84,6 +89,15 @@ fn client() {
         }
     }
     panic!("out of attempts");
+}
+
+/// A reset that must come is awaited. Nothing announces a silent loss, so other runs give up, and pass whenever they do.
+fn wait_for_reset() -> Duration {
+    let progress = fs::read_to_string(env::var(PROGRESS_FILE).expect("a path")).expect("the lab's progress");
+    // Such as `2 of 19: lost-ack`.
+    let run = progress.lines().rev().find_map(|line| line.split_once(" of ")?.1.split_once(": "));
+    let (_, name) = run.expect("the lab names each run before it starts the client");
+    if name == env::var(RESET_RUN).expect("a name") { PATIENCE } else { Duration::from_secs(2) }
 }
 
 fn pays(address: &str, key: &str) -> bool {
@@ -169,8 +183,10 @@ fn the_table_has_one_row_per_fault() {
 
 #[test]
 fn all_faults_include_resets_unless_lost_is_given() {
-    let runs = |options: &[&str]| {
+    let progress = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("lab-progress-{}", process::id()));
+    let runs = |options: &[&str], reset_run: &str| {
         let mut lab = support::program();
+        lab.env(RESET_RUN, reset_run).env(PROGRESS_FILE, &progress).stderr(File::create(&progress).expect("a file"));
         lab.args(["lab", "--port", "0", "--time-scale", "0.0001", "--faults", "all", "--format", "json"]).args(options);
         lab.arg("--").arg(env::current_exe().expect("this program")).args([
             "--ignored",
@@ -183,8 +199,12 @@ fn all_faults_include_resets_unless_lost_is_given() {
             table["runs"].as_array().expect("runs").iter().filter(|run| run["fault"].to_string().contains("lost-ack"));
         runs.map(|run| (run["fault"].as_str().expect("a name").to_owned(), run["charges"].as_u64())).collect::<Vec<_>>()
     };
-    assert_eq!(runs(&[]), [("lost-ack".to_owned(), Some(1)), ("lost-ack (reset)".to_owned(), Some(2))]);
-    assert_eq!(runs(&["--lost", "reset"]), [("lost-ack".to_owned(), Some(2))]);
+    assert_eq!(
+        runs(&[], "lost-ack (reset)"),
+        [("lost-ack".to_owned(), Some(1)), ("lost-ack (reset)".to_owned(), Some(2))]
+    );
+    assert_eq!(runs(&["--lost", "reset"], "lost-ack"), [("lost-ack".to_owned(), Some(2))]);
+    _ = fs::remove_file(progress);
 }
 
 /// An MCP client that gives up once a response has begun, and resends otherwise.

@@ -1,8 +1,8 @@
 //! An idempotent service as a state machine whose steps are data, so that a test can mutate one of them.
 
 use std::collections::HashMap;
-use std::io::Write as _;
-use std::net::{TcpListener, TcpStream};
+use std::io::{Read as _, Write as _};
+use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
@@ -35,7 +35,8 @@ pub(crate) enum Step {
     /// The same without locking.
     Check,
     Lock,
-    /// Checks and locks the key in two steps, a millisecond apart, and only then reads the body.
+    /// Checks and locks the key in two steps, and only then reads the body. Between the steps, every other open
+    /// connection makes its check.
     ClaimBeforeBody,
     /// Stores a 400 and ends, unless the body is JSON.
     Validate,
@@ -116,6 +117,8 @@ pub(crate) struct Machine {
     style: Style,
     keys: Mutex<HashMap<String, Entry>>,
     next_number: AtomicU64,
+    /// Each connection holds a clone from being accepted until it checks its key in `ClaimBeforeBody`, or ends.
+    unchecked: Arc<()>,
 }
 
 impl Machine {
@@ -123,21 +126,30 @@ impl Machine {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}/orders", listener.local_addr().unwrap());
         let next_number = AtomicU64::new(1);
-        let machine =
-            Arc::new(Self { url, ledger: Mutex::default(), program, style, keys: Mutex::default(), next_number });
+        let machine = Arc::new(Self {
+            url,
+            ledger: Mutex::default(),
+            program,
+            style,
+            keys: Mutex::default(),
+            next_number,
+            unchecked: Arc::default(),
+        });
         let weak = Arc::downgrade(&machine);
         thread::spawn(move || {
             while let (Ok((stream, _)), Some(machine)) = (listener.accept(), weak.upgrade()) {
-                thread::spawn(move || machine.serve(&stream));
+                let unchecked = Arc::clone(&machine.unchecked);
+                thread::spawn(move || machine.serve(&stream, unchecked));
             }
         });
         machine
     }
 
-    fn serve(&self, stream: &TcpStream) {
+    fn serve(&self, stream: &TcpStream, unchecked: Arc<()>) {
         let Some(request) = Request::read_head(stream) else { return };
         let key = request.header("idempotency-key").to_owned();
-        let mut run = Run { machine: self, stream, key, request, result: self.number(), stored: 0 };
+        let mut run =
+            Run { machine: self, stream, key, request, result: self.number(), stored: 0, unchecked: Some(unchecked) };
         if run.request.method == "GET" {
             return run.send(200, "", &json!(self.ledger.lock().len()));
         }
@@ -165,6 +177,7 @@ struct Run<'a> {
     result: u64,
     /// The result that the key had when it was checked.
     stored: u64,
+    unchecked: Option<Arc<()>>,
 }
 
 /// `Err` leaves the current state: for another one, or to end the request.
@@ -230,8 +243,9 @@ impl Run<'_> {
     fn claim_before_body(&mut self) -> Flow {
         let keys = &self.machine.keys;
         let is_free = !keys.lock().contains_key(&self.key);
+        self.unchecked = None;
         if is_free {
-            thread::sleep(Duration::from_millis(1));
+            self.wait_for_other_checks();
             keys.lock().insert(self.key.clone(), Entry { payload: None, result: None });
         }
         match (self.request.read_body(self.stream), is_free) {
@@ -239,6 +253,17 @@ impl Run<'_> {
             (true, false) => self.check(true),
             (false, true) => Err(Some(State::Cancelled)),
             (false, false) => Err(None),
+        }
+    }
+
+    fn wait_for_other_checks(&self) {
+        // Connections are accepted in order, so none is left in the backlog once this empty one has been served.
+        let mut last = TcpStream::connect(self.stream.local_addr().unwrap()).unwrap();
+        last.shutdown(Shutdown::Write).unwrap();
+        _ = last.read(&mut [0]);
+
+        while Arc::strong_count(&self.machine.unchecked) > 1 {
+            thread::sleep(Duration::from_millis(1));
         }
     }
 
