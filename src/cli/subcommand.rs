@@ -93,7 +93,7 @@ pub(super) enum Command {
     /// Create or validate a lesson file
     #[command(subcommand, after_help = examples::LESSON)]
     Lesson(lesson::LessonSubcommand),
-    /// Solve exercises: break a strategy or fix a policy
+    /// Play the network: break a strategy, or fix one
     #[command(after_help = examples::CHALLENGE)]
     Challenge(challenge::ChallengeArgs),
     /// Answer ten questions about your system and get advice

@@ -111,7 +111,7 @@ async function tapLists(page) {
   await item('Advice');
   await item('no, or not sure');
   await tap(page, 'get advice');
-  await says(page, 'goal', 'Your client needs');
+  await says(page, 'goal', 'takes no keys, so send once');
   await checkLayout('the advice', page);
 }
 

@@ -129,7 +129,7 @@ pub enum Command {
     /// Create or validate a lesson file
     #[command(subcommand)]
     Lesson(LessonCommand),
-    /// Solve exercises: break a strategy or fix a policy
+    /// Play the network: break a strategy, or fix one
     Challenge(challenge::ChallengeOptions),
     /// Answer ten questions about your system and get advice
     Advise(Box<advise::AdviseOptions>),

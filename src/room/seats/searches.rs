@@ -9,8 +9,9 @@ use retryscope_screen::internal::{Job, Spawner, contain_panic};
 
 use super::spawn_isolated;
 
-/// The longest that one search may run. Its time in the queue does not count.
+/// The longest that one search may run, alone and while another seat waits. Its time in the queue does not count.
 const SEARCH_MAX: Duration = Duration::from_secs(60);
+const CONTESTED_SEARCH_MAX: Duration = Duration::from_secs(15);
 
 /// The searches of one seat.
 #[derive(Debug, Default)]
@@ -19,12 +20,6 @@ pub(super) struct Account {
     /// The start of its running search. It has one at most, so that no seat can take all threads.
     running_since: Option<Instant>,
     pub(super) has_panicked: bool,
-}
-
-impl Account {
-    pub(super) fn is_overdue(&self, now: Instant) -> bool {
-        self.running_since.is_some_and(|since| now.saturating_duration_since(since) > SEARCH_MAX)
-    }
 }
 
 struct Waiting {
@@ -65,6 +60,15 @@ impl Searches {
         })
     }
 
+    /// Whether a seat's running search has had its time.
+    pub(super) fn is_overdue(&self, account: &Arc<Mutex<Account>>, now: Instant) -> bool {
+        let Some(since) = account.lock().running_since else { return false };
+        let is_of_other_seat =
+            |waiting: &Waiting| !Arc::ptr_eq(&waiting.account, account) && !waiting.job.is_cancelled();
+        let limit = if self.queue.lock().iter().any(is_of_other_seat) { CONTESTED_SEARCH_MAX } else { SEARCH_MAX };
+        now.saturating_duration_since(since) > limit
+    }
+
     fn run_next(&self) {
         let Waiting { job, account } = self.take_next();
         let has_panicked = contain_panic(|| job.run()).is_none();
@@ -89,5 +93,39 @@ impl Searches {
             }
             self.changed.wait(&mut queue);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use retryscope_screen::internal::{Seat, SeatInput, SeatTemplate};
+
+    use super::*;
+    use crate::tui::challenges::Challenges;
+    use crate::tui::theme::Theme;
+
+    /// A seat that has submitted the fourth challenge. The queue has no threads, so the search waits.
+    fn submitter(searches: &Arc<Searches>, used: Duration) -> (Seat, Arc<Mutex<Account>>) {
+        let account = Arc::new(Mutex::new(Account { used, ..Account::default() }));
+        let mut seat = Seat::new(&SeatTemplate::new(&Challenges::default()), Theme::Dark, searches.spawner(&account));
+        for key in ["Esc", "4", "Enter", "Enter", "Enter", "Enter"] {
+            seat.input(&SeatInput::Key(key.to_owned()));
+        }
+        (seat, account)
+    }
+
+    #[test]
+    fn the_seat_that_has_searched_least_goes_first_and_has_less_time_while_another_waits() {
+        let searches = Arc::new(Searches::default());
+        let (greedy, _) = submitter(&searches, Duration::from_secs(9));
+        let (_seat, modest) = submitter(&searches, Duration::from_secs(1));
+        assert_eq!(searches.queue.lock().len(), 2, "a search that was replaced leaves the queue");
+        assert!(Arc::ptr_eq(&searches.take_next().account, &modest));
+
+        let since = modest.lock().running_since.unwrap();
+        let overdue = || [15, 16, 61].map(|secs| searches.is_overdue(&modest, since + Duration::from_secs(secs)));
+        assert_eq!(overdue(), [false, true, true]);
+        drop(greedy);
+        assert_eq!(overdue(), [false, false, true]);
     }
 }

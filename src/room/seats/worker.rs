@@ -125,7 +125,7 @@ impl Seats {
     fn sweep(&mut self, now: Instant) {
         // Dropping a seat cancels its searches.
         self.open.retain(|_, open| open.ticket.is_seat_open());
-        for open in self.open.values_mut().filter(|open| open.account.lock().is_overdue(now)) {
+        for open in self.open.values_mut().filter(|open| self.searches.is_overdue(&open.account, now)) {
             open.seat.stop_searches();
             // The page's frame is out of date.
             open.frame += 1;

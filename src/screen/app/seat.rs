@@ -181,6 +181,10 @@ impl Seat {
         {
             announcement.prompt.clone_from(text);
         }
+        // A screen reader would repeat the progress of a search at every frame.
+        if self.app.challenges().grading.runs().is_some() {
+            "Grading. Esc stops.".clone_into(&mut announcement.prompt);
+        }
         let targets = self.annotations.targets.iter().map(|(area, _)| *area).collect();
         SeatFrame { picture, targets, buttons: buttons::of(&self.app), announcement }
     }

@@ -13,9 +13,9 @@ impl App {
         }
         if let Some(advising) = &mut self.analysis.advising {
             if self.screen == Screen::Advice {
-                advising.start_search_with(&self.spawner)
+                advising.start_search_with(&self.spawner);
             } else {
-                advising.told.leave()
+                advising.told.leave();
             }
         }
         if self.screen == Screen::Evidence && self.lesson().is_none() {

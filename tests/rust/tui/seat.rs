@@ -13,7 +13,7 @@ use retryscope::tui::theme::{Appearance, Theme};
 use retryscope_screen::internal::{Audience, Job, Seat, SeatFrame, SeatInput, SeatTemplate, Spawner, Standing, host};
 
 use crate::tui::game::play;
-use crate::tui::paint::{app, find, paint, press, press_unchecked, screen, text, words};
+use crate::tui::paint::{app, find, paint, press_unchecked, screen, text, words};
 
 /// A small phone and a usual one upright, and a phone sideways.
 const PHONES: [(u16, u16); 3] = [(48, 25), (53, 32), (80, 22)];
@@ -336,7 +336,7 @@ fn the_host_plays_a_level_and_no_single_key_closes_the_room() {
     press_unchecked(&mut app, "Esc");
     assert_eq!(screen(&app), board);
 
-    assert_eq!(press(&mut app, "q"), ControlFlow::Continue);
+    assert_eq!(press_unchecked(&mut app, "q"), ControlFlow::Continue);
     assert!(screen(&app).contains("Press q again to quit and close the room."));
     assert_eq!(press_unchecked(&mut app, "q"), ControlFlow::Quit(0));
 }

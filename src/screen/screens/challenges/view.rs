@@ -198,6 +198,10 @@ fn status(input: &ChallengeInput<'_>, open: &OpenChallenge, columns: usize) -> L
     words.cut(StyleRole::Text, &format!(" This run: {}.", charged(input.view.trace())), columns).line()
 }
 
+fn announce_status(input: &ChallengeInput<'_>, open: &OpenChallenge, status: &str) {
+    input.view.announce(if open.judged.is_some() { Topic::Result } else { Topic::Prompt }, status);
+}
+
 /// The progress of a submission that is being graded.
 fn grading(challenges: &Challenges) -> Option<(StyleRole, String)> {
     let runs = thousands(challenges.grading.runs()?);

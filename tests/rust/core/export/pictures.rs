@@ -124,6 +124,16 @@ fn what_if_list() -> App {
     app
 }
 
+/// The second level, at the moment that decides it.
+fn held_request() -> App {
+    let mut app = screen(&scenario("naive-retry", "none"), None);
+    let [j, two] = ['j', '2'].map(KeyCode::Char);
+    for key in [j, two, KeyCode::Enter, two, KeyCode::Enter, KeyCode::Enter] {
+        app.key(key.into());
+    }
+    app
+}
+
 #[test]
 fn the_pictures_are_up_to_date() {
     let open =
@@ -135,7 +145,7 @@ fn the_pictures_are_up_to_date() {
     let pictures = [
         ("late-commit", animation),
         ("map", still(open(Screen::Map), SIZE, title)),
-        ("compare", still(open(Screen::Compare), (120, 30), "Four strategies under a late commit")),
+        ("game", still(held_request(), (100, 26), "You are the network")),
         ("summary", still(open(Screen::Summary), (100, 24), "The 16 runs")),
         ("what-if", still(what_if_list(), (120, 24), "Twelve questions about one run")),
         ("keys", still(different_keys(), (120, 40), "A reworded retry has a different key")),

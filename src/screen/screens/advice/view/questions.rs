@@ -64,7 +64,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
         let label = LineBuilder::new(appearance).text(StyleRole::Dim, questions[n].label.to_string());
         label.pad_to(label_width + 2).cut(StyleRole::Text, &answer_text_in(&questions[n], advising.spec()), room)
     });
-    rows.into_iter().for_each(|(row, index)| input.add_target(row, Action::Nth(index)));
+    for (row, index) in rows {
+        input.add_target(row, Action::Nth(index));
+    }
     let rest = lower(rest, list_rows);
     let rest = lower(rest, usize::from(verdict.len() < rest.height.into()));
     if advising.knows_client() {

@@ -35,7 +35,9 @@ pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     let appearance = input.appearance;
     let columns = columns_in(area);
     let Some(advice) = advising.completed_advice().map(|results| advising.about_answers(results)) else {
-        paragraph(frame, lower(area, 1), &super::progress(appearance, advising, columns));
+        let progress = super::progress(appearance, advising, columns);
+        input.announce_lines(Topic::Prompt, &progress);
+        paragraph(frame, lower(area, 1), &progress);
         return;
     };
     let (headline, sentences) = sentences(&advice);

@@ -129,7 +129,7 @@ fn draw_form(
         rest = lower(rest, 3);
     }
     let (role, status) = status(input, challenge, open);
-    input.view.announce(if open.judged.is_some() { Topic::Result } else { Topic::Prompt }, &status);
+    challenges::announce_status(input, open, &status);
     // A result is never cut. On a low screen, a short status leaves its rows to the code.
     let usual_rows = if is_low { 1 } else { 3 + usize::from(area.height >= 26) * 2 };
     let status_rows = wrap(&status, columns).len().max(usual_rows);

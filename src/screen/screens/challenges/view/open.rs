@@ -4,7 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use super::{fix_it, given, grading, hint, status, task, title};
+use super::{announce_status, fix_it, given, grading, hint, status, task, title};
 use crate::challenge::{Challenge, Kind, facts};
 use crate::explain::wording;
 use crate::model::strategy::KeyPolicy;
@@ -101,7 +101,7 @@ fn draw_panel(
 
     let columns = columns_in(area);
     let (role, task) = grading(input.challenges).unwrap_or_else(|| task(challenge, open));
-    input.view.announce(if open.judged.is_some() { Topic::Result } else { Topic::Prompt }, &task);
+    announce_status(input, open, &task);
     let lines = match given(input.challenges.chosen_spec()) {
         Some(target) => {
             let rows = usize::from(area.height).saturating_sub(wrap(&task, columns).len());
