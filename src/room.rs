@@ -113,6 +113,10 @@ impl Site for Mutex<Ballot> {
         &PAGE
     }
 
+    fn cookie_name(&self, _port: u16) -> String {
+        "device".to_owned()
+    }
+
     async fn respond(&self, request: Request<Body>, device: Option<Device>, from: IpAddr) -> BufferedResponse {
         let (head, body) = request.into_parts();
         match (&head.method, head.uri.path()) {

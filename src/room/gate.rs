@@ -20,30 +20,31 @@ pub(super) type Rate = (u32, u32);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TokenBucket {
-    tokens: u32,
+    /// It is negative after [`Self::spend`] has taken more than there was.
+    tokens: i64,
     since: Instant,
 }
 
 impl TokenBucket {
-    pub(super) const fn full((burst, _): Rate, now: Instant) -> Self {
-        Self { tokens: burst, since: now }
+    pub(super) fn full((burst, _): Rate, now: Instant) -> Self {
+        Self { tokens: burst.into(), since: now }
     }
 
     /// Takes a token, and returns whether there was one.
     pub(super) fn take(&mut self, (burst, per_second): Rate, now: Instant) -> bool {
         let gained = now.saturating_duration_since(self.since).as_millis() * u128::from(per_second) / 1_000;
         if gained > 0 {
-            self.tokens = self.tokens.saturating_add(u32::try_from(gained).unwrap_or(u32::MAX)).min(burst);
+            self.tokens = self.tokens.saturating_add(i64::try_from(gained).unwrap_or(i64::MAX)).min(burst.into());
             self.since = now;
         }
         let allowed = self.tokens > 0;
-        self.spend(1);
+        self.spend(allowed.into());
         allowed
     }
 
-    /// Takes this many tokens, or all that are left.
-    pub(super) const fn spend(&mut self, tokens: u32) {
-        self.tokens = self.tokens.saturating_sub(tokens);
+    /// Pays for something that has already happened. Any debt delays the next token.
+    pub(super) fn spend(&mut self, tokens: u32) {
+        self.tokens -= i64::from(tokens);
     }
 }
 

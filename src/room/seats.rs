@@ -78,6 +78,11 @@ impl Site for SeatSite {
         &PAGE
     }
 
+    /// Another room on the same computer must not replace the cookie, because that would lose the seat.
+    fn cookie_name(&self, port: u16) -> String {
+        format!("seat-{port}")
+    }
+
     async fn respond(&self, request: Request<Body>, device: Option<Device>, from: IpAddr) -> BufferedResponse {
         match (request.method(), request.uri().path()) {
             (&Method::POST, "/seat") => self.take_turn(request, device, from).await.unwrap_or_else(message_response),

@@ -37,6 +37,9 @@ pub(super) trait Site: Send + Sync + 'static {
     /// The page at `/`.
     fn page(&self) -> &'static Page;
 
+    /// The name of the cookie. A browser sends it to every port of the host's computer.
+    fn cookie_name(&self, port: u16) -> String;
+
     /// Answers a request for any other path. `device` is `None` unless the request has a valid cookie.
     fn respond(
         &self,
@@ -48,6 +51,7 @@ pub(super) trait Site: Send + Sync + 'static {
 
 struct Server<S> {
     site: Arc<S>,
+    cookie_name: String,
     signer: Signer,
     requests: Mutex<AddressLimiter>,
 }
@@ -57,7 +61,8 @@ pub(super) fn start(address: SocketAddr, site: Arc<impl Site>) -> io::Result<Soc
     let listener = listen(address)?;
     let address = listener.local_addr()?;
     let runtime = Builder::new_current_thread().enable_all().build()?;
-    let server = Arc::new(Server { site, signer: Signer::default(), requests: Mutex::default() });
+    let cookie_name = site.cookie_name(address.port());
+    let server = Arc::new(Server { site, cookie_name, signer: Signer::default(), requests: Mutex::default() });
     thread::Builder::new().name("room".to_owned()).spawn(move || {
         // At the connection limit the oldest is dropped, so that stalled downloads cannot keep a vote out.
         let serve = move |stream: TcpStream, from: SocketAddr, _| Arc::clone(&server).serve(stream, from.ip());
@@ -86,7 +91,7 @@ impl<S: Site> Server<S> {
             return message_response(RATE_LIMITED);
         }
 
-        let device = device(request.headers()).filter(|device| self.signer.is_authentic(*device));
+        let device = device(request.headers(), &self.cookie_name).filter(|device| self.signer.is_authentic(*device));
         let mut response = match (request.method(), request.uri().path()) {
             (&Method::GET | &Method::HEAD, "/") => self.page(device.unwrap_or_else(|| self.signer.new_device())),
             (_, "/") => method_not_allowed("GET, HEAD"),
@@ -100,7 +105,7 @@ impl<S: Site> Server<S> {
 
     fn page(&self, device: Device) -> BufferedResponse {
         let mut response = self.site.page().response();
-        let cookie = format!("device={device:032x}; Path=/; HttpOnly; SameSite=Strict");
+        let cookie = format!("{}={device:032x}; Path=/; HttpOnly; SameSite=Strict", self.cookie_name);
         if let Ok(cookie) = HeaderValue::from_str(&cookie) {
             response.headers_mut().insert(SET_COOKIE, cookie);
         }
@@ -109,10 +114,10 @@ impl<S: Site> Server<S> {
 }
 
 /// The unverified device ID from the cookie.
-fn device(headers: &HeaderMap) -> Option<Device> {
+fn device(headers: &HeaderMap, name: &str) -> Option<Device> {
     let cookies = headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
     let mut each = cookies.flat_map(|cookies| cookies.split(';'));
-    each.find_map(|cookie| Device::from_str_radix(cookie.trim().strip_prefix("device=")?, 16).ok())
+    each.find_map(|cookie| Device::from_str_radix(cookie.trim().strip_prefix(name)?.strip_prefix('=')?, 16).ok())
 }
 
 /// Requiring JSON prevents CSRF: forms cannot send it, and cross-origin scripts need a preflight.

@@ -11,15 +11,15 @@ const LIFETIME = 'Assumed lifetime';
 /** A part of the text of each button that solves a level, and then leads to the next. */
 const SOLUTIONS = [
   ['deliver', 'lose', 'deliver', 'next'],
-  ['hold', 'run on', 'release', 'next'],
+  ['hold', 'skip ahead', 'release', 'next'],
   ['deliver', 'lose', 'new words', 'next'],
-  [KEY, KEY, KEY, 'submit', 'levels', 'start'],
+  [KEY, KEY, KEY, 'submit', 'next'],
   ['deliver', 'crash', 'lose', 'next'],
-  [LIFETIME, LIFETIME, LIFETIME, 'submit', 'levels', 'start'],
+  [LIFETIME, LIFETIME, LIFETIME, 'submit', 'next'],
   ['deliver', 'crash', 'Enter', 'next'],
-  [KEY, KEY, KEY, 'If all fail', 'submit', 'levels', 'start'],
+  [KEY, KEY, KEY, 'If all fail', 'submit', 'next'],
   ['lose', 'Enter', 'lose', 'Enter', 'Enter', 'next'],
-  ['deliver', 'second operation', 'run on', 'run on', 'next'],
+  ['deliver', 'second operation', 'skip ahead', 'skip ahead', 'next'],
   ['hold', 'Enter', 'Enter', 'Enter', 'release', 'Enter', 'next'],
   ['start agent', 'hold', 'Enter', 'Enter', 'Enter', 'Enter', 'release', 'next'],
   ['deliver', 'deliver', 'impossible', 'next'],
@@ -72,7 +72,7 @@ async function winEveryLevel(page) {
     const name = `level ${index + 1} at ${page.viewportSize().width} px`;
     await says(page, 'goal', `${index + 1} `);
     for (const button of buttons) {
-      if (button === 'next' || button === 'levels') await says(page, 'result', 'Solved');
+      if (button === 'next') await says(page, 'result', 'Solved');
       await checkLayout(name, page);
       await tap(page, button);
     }

@@ -69,7 +69,7 @@ impl ChallengeSpec {
     }
 
     /// Like [`Self::judge_run`]. It asks for the par only if the run is a solution.
-    pub(super) fn judge_run_against(&self, trace: &Trace, par: impl FnOnce() -> Option<usize>) -> Option<Grade> {
+    pub fn judge_run_against(&self, trace: &Trace, par: impl FnOnce() -> Option<usize>) -> Option<Grade> {
         let moves = self.rules.moves_in(trace.spec());
         let feedback = match self.challenge.kind {
             Kind::Break => {

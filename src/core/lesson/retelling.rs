@@ -8,7 +8,8 @@ use super::{Talk, quizzes};
 use crate::model::{Effect, Task, Text};
 
 /// Phrases that only suit a payment, and their general forms.
-const PAYMENT_PHRASES: [(&str, &str); 4] = [
+const PAYMENT_PHRASES: [(&str, &str); 5] = [
+    ("Make the customer, acme, pay twice", "Cause a second charge"),
     ("acme paid twice", "there were two charges"),
     ("Make acme pay twice", "Cause a second charge"),
     ("make acme pay twice", "cause a second charge"),

@@ -9,7 +9,9 @@ use crate::tui::picture::Picture;
 
 pub(crate) const STYLE: &str = super::STYLE;
 
+/// The height of a usual row, and the size of the type in any row.
 const ROW_HEIGHT: i32 = 24;
+const FONT_SIZE: i32 = 20;
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -48,9 +50,11 @@ enum SentShape {
 pub(crate) struct Stream(HashMap<Shape, usize>);
 
 impl Stream {
-    pub(crate) fn next(&mut self, picture: &Picture) -> Drawing {
+    /// If the picture has fewer rows than the page has room for, they are taller, and their letters are not.
+    pub(crate) fn next(&mut self, picture: &Picture, rows_of_page: u16) -> Drawing {
         let (columns, rows) = picture.size();
-        let format = Format { columns, rows, row_height: ROW_HEIGHT };
+        let row_height = ROW_HEIGHT * i32::from(rows_of_page) / i32::from(rows) / 4 * 4;
+        let format = Format { columns, rows, row_height };
         // The title bar starts every picture, and has no background of its own.
         let background = picture.row(0).next().map(|(.., style)| style.ground).unwrap_or_default();
         let shapes = shapes(picture, format, background, true);
@@ -62,7 +66,7 @@ impl Stream {
             rows,
             width: format.width(),
             height: format.height(),
-            font_size: format.font_size(),
+            font_size: FONT_SIZE,
             background: background.to_string(),
             shapes: sent.collect(),
         };

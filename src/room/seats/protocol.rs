@@ -103,7 +103,7 @@ struct Target {
 }
 
 impl Screen {
-    pub(super) fn new(frame: SeatFrame, stream: &mut Stream) -> Self {
+    pub(super) fn new(frame: SeatFrame, stream: &mut Stream, rows_of_page: u16) -> Self {
         let SeatFrame { picture, targets, buttons, announcement } = frame;
         let target = |area: &Rect| Target {
             column: area.x,
@@ -112,7 +112,12 @@ impl Screen {
             rows: area.height,
             label: text_in(&picture, *area),
         };
-        Self { targets: targets.iter().map(target).collect(), picture: stream.next(&picture), buttons, announcement }
+        Self {
+            targets: targets.iter().map(target).collect(),
+            picture: stream.next(&picture, rows_of_page),
+            buttons,
+            announcement,
+        }
     }
 }
 

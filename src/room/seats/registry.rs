@@ -228,10 +228,17 @@ mod tests {
         let turns: Vec<_> = (0..101).map(|_| room.turn(2, HALL, Purpose::Open, Duration::ZERO).err()).collect();
         assert_eq!(turns[99..], [None, Some(TOO_FAST)]);
 
-        room.turn(3, HALL, Purpose::Open, Duration::from_secs(5)).unwrap();
-        assert_eq!(room.turn(3, HALL, Purpose::Play, Duration::ZERO).err(), Some(OVERWORKED));
-        room.now += Duration::from_secs(1);
-        assert!(room.turn(3, HALL, Purpose::Play, Duration::ZERO).is_ok());
+        // For 100 s, a seat asks for 100 ms of work whenever it can. It gets its burst and a quarter of the time.
+        let step = Duration::from_millis(100);
+        let mut granted = Duration::ZERO;
+        for _ in 0..1_000 {
+            match room.turn(3, HALL, Purpose::Open, step) {
+                Ok(_) => granted += step,
+                Err(reason) => assert_eq!(reason, OVERWORKED),
+            }
+            room.now += step;
+        }
+        assert!((29..=30).contains(&granted.as_secs()), "{granted:?}");
     }
 
     #[test]

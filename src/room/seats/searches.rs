@@ -19,7 +19,16 @@ pub(super) struct Account {
     used: Duration,
     /// The start of its running search. It has one at most, so that no seat can take all threads.
     running_since: Option<Instant>,
+    /// The [`Job::subject`] of that search.
+    subject: Option<usize>,
     pub(super) has_panicked: bool,
+}
+
+impl Account {
+    fn start(&mut self, job: &Job) {
+        self.running_since = Some(Instant::now());
+        self.subject = job.subject;
+    }
 }
 
 struct Waiting {
@@ -62,10 +71,13 @@ impl Searches {
 
     /// Whether a seat's running search has had its time.
     pub(super) fn is_overdue(&self, account: &Arc<Mutex<Account>>, now: Instant) -> bool {
-        let Some(since) = account.lock().running_since else { return false };
-        let is_of_other_seat =
-            |waiting: &Waiting| !Arc::ptr_eq(&waiting.account, account) && !waiting.job.is_cancelled();
-        let limit = if self.queue.lock().iter().any(is_of_other_seat) { CONTESTED_SEARCH_MAX } else { SEARCH_MAX };
+        let Account { running_since: Some(since), subject, .. } = *account.lock() else { return false };
+        // A seat that waits for the same result would only have to start the search again.
+        let is_rival = |waiting: &Waiting| {
+            let has_same_subject = subject.is_some() && waiting.job.subject == subject;
+            !has_same_subject && !Arc::ptr_eq(&waiting.account, account) && !waiting.job.is_cancelled()
+        };
+        let limit = if self.queue.lock().iter().any(is_rival) { CONTESTED_SEARCH_MAX } else { SEARCH_MAX };
         now.saturating_duration_since(since) > limit
     }
 
@@ -88,7 +100,7 @@ impl Searches {
             });
             if let Some((_, index)) = ready.min() {
                 let next = queue.remove(index);
-                next.account.lock().running_since = Some(Instant::now());
+                next.account.lock().start(&next.job);
                 return next;
             }
             self.changed.wait(&mut queue);
@@ -104,28 +116,35 @@ mod tests {
     use crate::tui::challenges::Challenges;
     use crate::tui::theme::Theme;
 
-    /// A seat that has submitted the fourth challenge. The queue has no threads, so the search waits.
-    fn submitter(searches: &Arc<Searches>, used: Duration) -> (Seat, Arc<Mutex<Account>>) {
-        let account = Arc::new(Mutex::new(Account { used, ..Account::default() }));
-        let mut seat = Seat::new(&SeatTemplate::new(&Challenges::default()), Theme::Dark, searches.spawner(&account));
-        for key in ["Esc", "4", "Enter", "Enter", "Enter", "Enter"] {
+    /// A seat that has submitted a challenge three times. The queue has no threads, so the search waits.
+    fn submitter(
+        searches: &Arc<Searches>,
+        template: &SeatTemplate,
+        level: &str,
+        used: u64,
+    ) -> (Seat, Arc<Mutex<Account>>) {
+        let account = Arc::new(Mutex::new(Account { used: Duration::from_secs(used), ..Account::default() }));
+        let mut seat = Seat::new(template, Theme::Dark, searches.spawner(&account));
+        for key in ["Esc", level, "Enter", "Enter", "Enter", "Enter"] {
             seat.input(&SeatInput::Key(key.to_owned()));
         }
         (seat, account)
     }
 
     #[test]
-    fn the_seat_that_has_searched_least_goes_first_and_has_less_time_while_another_waits() {
+    fn the_seat_that_has_searched_least_goes_first_and_has_less_time_while_a_different_search_waits() {
         let searches = Arc::new(Searches::default());
-        let (greedy, _) = submitter(&searches, Duration::from_secs(9));
-        let (_seat, modest) = submitter(&searches, Duration::from_secs(1));
-        assert_eq!(searches.queue.lock().len(), 2, "a search that was replaced leaves the queue");
+        let template = SeatTemplate::new(&Challenges::default());
+        let (rival, _) = submitter(&searches, &template, "6", 9);
+        let _equal = submitter(&searches, &template, "4", 5);
+        let (_seat, modest) = submitter(&searches, &template, "4", 1);
+        assert_eq!(searches.queue.lock().len(), 3, "a search that was replaced leaves the queue");
         assert!(Arc::ptr_eq(&searches.take_next().account, &modest));
 
         let since = modest.lock().running_since.unwrap();
         let overdue = || [15, 16, 61].map(|secs| searches.is_overdue(&modest, since + Duration::from_secs(secs)));
         assert_eq!(overdue(), [false, true, true]);
-        drop(greedy);
+        drop(rival);
         assert_eq!(overdue(), [false, false, true]);
     }
 }

@@ -169,7 +169,8 @@ impl OpenSeat {
         }
         self.frame += 1;
         self.size = turn.size;
-        let screen = Screen::new(self.seat.frame(turn.size.0, turn.size.1), &mut self.stream);
+        let (columns, rows) = turn.size;
+        let screen = Screen::new(self.seat.frame(columns, rows), &mut self.stream, rows);
         Reply { count: self.count, frame: self.frame, wake: self.seat.wake(), screen: Some(screen) }
     }
 }

@@ -106,6 +106,10 @@ impl App {
         let Some(entry) = self.navigation.history.pop() else { return };
 
         let screen = entry.screen;
+        // The list's selection identifies the open challenge, so none may stay open behind the list.
+        if screen == Screen::Challenges {
+            self.close_challenge();
+        }
         self.grid = entry.grid;
         self.screen = screen;
         self.future = entry.future;

@@ -1,6 +1,6 @@
 //! Opens each screen, with the state that it needs.
 
-use super::{App, Modal, Screen};
+use super::{App, Modal, Role, Screen};
 use crate::keys::{Action, Tab};
 use crate::model::Time;
 use crate::runs::grid::{Cell, Sets};
@@ -86,8 +86,11 @@ impl App {
 
     pub(super) fn toggle_challenges(&mut self) {
         self.close_challenge();
-        let task = self.own_task();
-        self.analysis.challenges.adopt_task(&task);
+        // Everyone in a room plays the same challenges.
+        if matches!(self.role, Role::Alone) {
+            let task = self.own_task();
+            self.analysis.challenges.adopt_task(&task);
+        }
         self.toggle(Screen::Challenges);
     }
 

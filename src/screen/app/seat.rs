@@ -21,6 +21,7 @@ use crate::screens::challenges::audience::Standing;
 use crate::screens::challenges::state::{Catalogue, Challenges, Progress};
 use crate::stage::annotations::{Annotations, Announcement};
 use crate::stage::input::StatusMessage;
+use crate::stage::window::SIZE_MIN;
 use crate::theme::{Appearance, Theme};
 use crate::trace::Trace;
 use crate::widgets::picture::Picture;
@@ -32,9 +33,12 @@ const UNDO_STEPS_MAX: usize = 30;
 /// The most moves of a game that it keeps. No built-in level has that many.
 const MOVES_MAX: usize = 100;
 
-/// The widths from which all four strategies fit side by side, and What if has a picture beside its list.
+/// The width from which all four strategies fit side by side.
 const FOUR_RUNS_COLUMNS: u16 = 58;
-const WHAT_IF_COLUMNS: u16 = 62;
+/// The width from which What if has a picture beside its list, and the recipe its steps beside the code.
+const SIDE_BY_SIDE_COLUMNS: u16 = 62;
+/// The height in which a list and its explanation fit.
+const LIST_ROWS: u16 = 24;
 
 const ANIMATION_FRAME: Duration = Duration::from_millis(125);
 const SEARCH_FRAME: Duration = Duration::from_millis(400);
@@ -155,6 +159,11 @@ impl Seat {
     /// Stops the searches that the user has started, because they have had their time.
     pub fn stop_searches(&mut self) {
         let grading = &mut self.app.analysis.challenges.grading;
+        // That search depends only on the host's file, and all seats share its result. The user's searches wait behind it.
+        if grading.is_searching_for_par() {
+            return;
+        }
+
         let was_grading = grading.runs().is_some();
         grading.cancel_submission();
         let was_advising = self.app.analysis.advising.as_mut().is_some_and(|advising| advising.told.stop());
@@ -164,13 +173,29 @@ impl Seat {
         }
     }
 
-    /// Draws the screen. A table may get more columns than were asked for, which the page makes narrower.
-    pub fn frame(&mut self, columns: u16, rows: u16) -> SeatFrame {
-        let columns = match self.app.layer() {
-            Layer::Summary | Layer::Compare => columns.max(FOUR_RUNS_COLUMNS),
-            Layer::WhatIf => columns.max(WHAT_IF_COLUMNS),
-            _ => columns,
+    /// The size at which the screen is drawn. The page fits any size into the same area, so more columns make the letters
+    /// narrower, and fewer rows make each row taller.
+    fn size_for(&self, columns: u16, rows: u16) -> (u16, u16) {
+        let layer = self.app.layer();
+        let columns_min = match layer {
+            Layer::Summary | Layer::Compare => FOUR_RUNS_COLUMNS,
+            Layer::WhatIf => SIDE_BY_SIDE_COLUMNS,
+            Layer::Advice if self.app.shows_advice() => SIDE_BY_SIDE_COLUMNS,
+            _ => 0,
         };
+        // On a phone that is upright, a list has rows to spare, and a finger needs them taller.
+        let rows_max = match layer {
+            _ if columns >= FOUR_RUNS_COLUMNS => rows,
+            Layer::Modal(_) => SIZE_MIN.1,
+            Layer::Challenges | Layer::WhatIf => LIST_ROWS,
+            Layer::Advice if !self.app.shows_advice() => LIST_ROWS,
+            _ => rows,
+        };
+        (columns.max(columns_min), rows.min(rows_max))
+    }
+
+    pub fn frame(&mut self, columns: u16, rows: u16) -> SeatFrame {
+        let (columns, rows) = self.size_for(columns, rows);
         self.app.resized(Size::new(columns, rows));
         let picture =
             Picture::painted((columns, rows), |frame| self.annotations = draw::draw_annotated(frame, &self.app));
@@ -182,7 +207,7 @@ impl Seat {
             announcement.prompt.clone_from(text);
         }
         // A screen reader would repeat the progress of a search at every frame.
-        if self.app.challenges().grading.runs().is_some() {
+        if self.app.layer() == Layer::OpenChallenge && self.app.challenges().grading.runs().is_some() {
             "Grading. Esc stops.".clone_into(&mut announcement.prompt);
         }
         let targets = self.annotations.targets.iter().map(|(area, _)| *area).collect();

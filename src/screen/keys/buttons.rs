@@ -33,9 +33,9 @@ pub(crate) const ADVICE_PAGES: ButtonGroups = ButtonGroups {
 
 pub(crate) const fn of(context: Context) -> ButtonGroups {
     let (main, other): (&[KeyButton], &[KeyButton]) = match context {
-        Context::Game => (&[("Tab", "all settings")], &[("]", "run on"), UNDO, HINT, IMPOSSIBLE, BACK]),
+        Context::Game => (&[("Tab", "all settings")], &[("]", "skip ahead"), UNDO, HINT, IMPOSSIBLE, BACK]),
         Context::GameOver => (&[], &[UNDO, HINT, IMPOSSIBLE, BACK]),
-        Context::FixIt => (&[("Enter", "submit")], &[UNDO, HINT, BACK]),
+        Context::FixIt => (&[("Enter", "submit"), ("PgDn", "next")], &[UNDO, HINT, BACK]),
         Context::Edit => (
             &[PREVIOUS, NEXT, ("Enter", "change"), ("←", "last value"), ("→", "next value"), ("Tab", "view")],
             &[UNDO, HINT, ("=", "submit"), BACK],

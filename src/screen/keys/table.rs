@@ -173,8 +173,9 @@ pub(crate) const BINDINGS: &[Binding] = &[
     key(&[Help], "← PgUp", Action::PageBack, "previous page"),
     // ── The editor, challenges and advice ──
     key(&[Game], DIGITS, Action::Nth(0), "press a numbered button").basic(),
-    key(&[Game], "] PgDn", Action::Event(Forward), "run on to the next timer").basic(),
+    key(&[Game], "] PgDn", Action::Event(Forward), "skip to the next timer").basic(),
     key(&[GameOver], "→", Action::PageForward, "next challenge").basic(),
+    key(&[FixIt], "PgDn", Action::PageForward, "next challenge").footer("next"),
     key(&[GameOver], "space", Action::Play, "watch the fix").basic(),
     key(GAMES, "Home", Action::Start, "start the game again").basic(),
     key(GAMES, "=", Action::Check, "claim that it is impossible").basic().footer("impossible"),

@@ -20,6 +20,12 @@ impl Spawner {
     pub fn new(spawn: impl Fn(Job) + Send + Sync + 'static) -> Self {
         Self(Arc::new(spawn))
     }
+
+    /// The same spawner, for jobs with this [`Job::subject`].
+    pub(crate) fn about(&self, subject: usize) -> Self {
+        let spawn = Arc::clone(&self.0);
+        Self::new(move |job| spawn(Job { subject: Some(subject), ..job }))
+    }
 }
 
 impl fmt::Debug for Spawner {
@@ -30,6 +36,8 @@ impl fmt::Debug for Spawner {
 
 /// The work of a [`Task`]. Dropping it ends the task without a result.
 pub struct Job {
+    /// Jobs with the same subject share one result, so the first one does the work of all.
+    pub subject: Option<usize>,
     work: Box<dyn FnOnce() + Send>,
     is_cancelled: Box<dyn Fn() -> bool + Send>,
 }
@@ -136,7 +144,7 @@ impl<T: Send + 'static> Task<T> {
                 job(&publisher);
             }
         });
-        (spawner.0)(Job { work: run, is_cancelled: Box::new(move || watched.is_stopped()) });
+        (spawner.0)(Job { subject: None, work: run, is_cancelled: Box::new(move || watched.is_stopped()) });
         *self = Self { latest: initial, progress: (0, 1), state: State::Running(work), polls: 0, worker: Some(worker) };
     }
 }

@@ -21,7 +21,7 @@ const LIST_MAX: u16 = 50;
 const HEADLINE_ROWS_MAX: usize = 3;
 /// The least height of a list above its description, and the height of the description from which the list grows.
 const LIST_ROWS: u16 = 5;
-const DESCRIPTION_ROWS: u16 = 12;
+const DESCRIPTION_ROWS: u16 = 10;
 /// The maximum height of a status message.
 const MESSAGE_ROWS: usize = 4;
 

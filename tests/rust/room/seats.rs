@@ -134,6 +134,14 @@ fn an_invalid_turn_is_refused_with_its_reason_and_changes_nothing() {
 }
 
 #[test]
+fn rooms_on_one_computer_have_different_cookies() {
+    let (first, second) = (seats(), seats());
+    let cookies = [room().address(), first.address(), second.address()].map(|address| Phone::joined(address).cookie);
+    let names: std::collections::BTreeSet<_> = cookies.iter().map(|cookie| cookie.split('=').next()).collect();
+    assert_eq!(names.len(), 3, "{cookies:?}");
+}
+
+#[test]
 fn a_page_of_the_other_kind_of_room_gets_the_status_that_makes_it_reload() {
     let mut voter = Phone::joined(room().address());
     let mut seated = Browser::seated(seats().address());

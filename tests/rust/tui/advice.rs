@@ -88,7 +88,7 @@ fn a_service_without_keys_gets_no_question_about_keys_and_is_told_to_send_once()
 fn any_retention_can_be_typed() {
     let mut app = opened();
     press(&mut app, "y =");
-    assert!(screen(&app).contains("another time: press Tab"), "{}", screen(&app));
+    assert!(screen(&app).contains("another time: Tab on a keyboard"), "{}", screen(&app));
     // While typing, q and m are text.
     press(&mut app, "Tab 5 q Enter");
     assert!(flat(&mut app, (60, 18)).contains("Type a whole number and a unit"), "{}", screen(&app));

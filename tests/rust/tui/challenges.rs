@@ -559,6 +559,16 @@ fn the_list_has_every_challenge_and_outside_it_there_is_no_hint() {
 }
 
 #[test]
+fn only_a_solved_fix_leads_to_the_next_challenge() {
+    let mut app = level(4, "Enter");
+    press_in_vain(&mut app, "PgDn");
+    play(&mut app, "→ → → Enter");
+    assert!(screen(&app).contains("PgDn next"), "{}", screen(&app));
+    play(&mut app, "PgDn");
+    assert!(screen(&app).contains("5 A short memory"), "{}", screen(&app));
+}
+
+#[test]
 fn an_unfinished_fix_is_still_there_after_esc() {
     let mut app = level(4, "→ →");
     let before = screen(&app);

@@ -183,7 +183,7 @@ fn each_button_can_be_clicked() {
         let mut runtime = Runtime::new(level(2, ""), |_, _| Ok(String::new()));
         runtime.resized(Size::new(columns, rows));
         let shown = |runtime: &Runtime| text(&drawn((columns, rows), |frame| runtime.draw(frame)));
-        for label in ["1  lose", "u  undo", "2  hold", "let time pass", "run on", "release request 1"] {
+        for label in ["1  lose", "u  undo", "2  hold", "let time pass", "skip ahead", "release request 1"] {
             assert!(runtime.wants_mouse());
             runtime.click(find(&shown(&runtime), label));
         }

@@ -117,12 +117,7 @@ fn every_level_can_be_won_at_par_with_buttons_and_nothing_is_cut() {
             assert_eq!(phone.seat.standing().marks[index], Some(true), "{shown}");
             let ending = frame.announcement.result.rsplit(' ').next().unwrap();
             assert!(frame.announcement.result.contains("Solved") && shown.contains(ending), "{shown}");
-            if frame.buttons.iter().any(|button| button.caption == "→") {
-                phone.press("→");
-            } else {
-                phone.press("Esc");
-                phone.press("Enter");
-            }
+            phone.press(&frame.buttons.iter().find(|button| button.label == "next").unwrap().caption);
         }
         assert!(phone.text().contains("You have solved them all"));
     }
@@ -162,6 +157,8 @@ fn a_tap_selects_an_item_of_a_list_and_a_second_one_opens_it() {
     assert!(shown.contains("[report failed]") && shown.contains("[new each attempt] 2 of 4"), "{shown}");
 
     phone.press("Esc");
+    phone.tap("more below");
+    assert!(phone.text().contains("The missing charge"), "{}", phone.text());
     phone.press("m");
     phone.tap("Advice");
     phone.tap("no, or not sure");
@@ -255,6 +252,29 @@ fn equal_submissions_are_graded_once_and_a_cancelled_one_never_counts() {
 }
 
 #[test]
+fn work_on_one_level_is_never_graded_as_another_and_survives_other_screens() {
+    let mut phone = Phone::upright();
+    phone.keys("Esc 4 Enter → → → s ← ↑ Enter Esc Esc Esc");
+    assert_eq!((phone.seat.app().screen, phone.seat.standing().open), (Screen::Challenges, None));
+    phone.keys("8 j j Enter Enter");
+    phone.search();
+    assert_eq!(phone.seat.standing().marks, [None; 13], "{}", phone.text());
+
+    // Advice plays a run about another kind of task.
+    phone.keys("Esc y p p p p space j 4 Enter");
+    assert!(phone.text().contains("[pinned key]") && phone.text().contains("acme"), "{}", phone.text());
+}
+
+#[test]
+fn a_screen_reader_hears_of_grading_once_and_only_in_its_challenge() {
+    let mut phone = Phone::upright();
+    phone.keys("Esc 4 Enter Enter");
+    assert_eq!(phone.frame().announcement.prompt, "Grading. Esc stops.");
+    phone.keys("s Enter");
+    assert!(phone.frame().announcement.prompt.starts_with("Attempt 1"), "{:?}", phone.frame().announcement);
+}
+
+#[test]
 fn a_seat_keeps_30_steps_of_undo() {
     let mut phone = Phone::upright();
     phone.keys("Esc 4 Enter");
@@ -293,6 +313,7 @@ proptest! {
             prop_assert!(app.lesson().is_none() && !app.lesson_state().is_quiz() && !app.notes);
             prop_assert!(!matches!(app.screen, Screen::Evidence | Screen::Cases), "{:?}", app.screen);
             prop_assert!(app.screen != Screen::Edit || app.challenges().open.is_some());
+            prop_assert!(app.screen != Screen::Challenges || app.challenges().open.is_none());
             prop_assert!(!matches!(app.overlay, Some(Overlay::Join | Overlay::Blank)));
         }
     }
@@ -321,7 +342,7 @@ fn the_projector_shows_the_address_and_counts_the_seats_of_each_level() {
     assert_snapshot!(screen(&projector()));
     for size in [(44, 16), (60, 18), (80, 24), (120, 40), (200, 55)] {
         let shown = words(&text(&paint(&projector(), size)));
-        let parts = ["5 seats", "http://192.168.100.100:4243", "Playing Solved At par", " 1 4 3 ", "lookup 2 1 1"];
+        let parts = ["5 seats", "http://192.168.100.100:4243", "Playing Solved Par", " 1 4 3 ", "lookup 2 1 1"];
         assert!(parts.iter().all(|part| shown.contains(part)), "{size:?} {shown}");
     }
 }

@@ -96,7 +96,7 @@ fn every_screen_states_its_point_in_a_headline() {
         ("s z", "runs end in a duplicate"),
         ("o", "It happens:"),
         ("j", "Break a strategy, fix one,"),
-        ("j Enter", "Make acme pay twice."),
+        ("j Enter", "Make the customer, acme, pay twice."),
         ("j 4 Enter", "Prevent that"),
         ("i", "2 charges: duplicate, reported completed."),
         ("e ← ←", "fault combinations end in a duplicate"),

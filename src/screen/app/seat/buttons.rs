@@ -34,7 +34,11 @@ pub(super) fn of(app: &App) -> Vec<SeatButton> {
     let of_key = |(key, label): &KeyButton| {
         let action = keys::named(context, key).map(|binding| binding.action);
         let is_enabled = action.is_some_and(|action| is_available(app, action));
-        let label = if action == Some(Action::Close) { escape_label(app).unwrap_or(label) } else { label };
+        let label = match action {
+            Some(Action::Close) => escape_label(app).unwrap_or(label),
+            Some(Action::Play) if app.player.playing => "pause",
+            _ => label,
+        };
         SeatButton { is_enabled, ..SeatButton::main(key, label) }
     };
 
@@ -46,6 +50,10 @@ pub(super) fn of(app: &App) -> Vec<SeatButton> {
 }
 
 fn is_available(app: &App, action: Action) -> bool {
+    // The way on takes the place of "submit".
+    if action == Action::Open && app.context_of_keys() == Context::FixIt {
+        return app.refusal(Action::PageForward).is_some();
+    }
     let has_nowhere_to_go = action == Action::Close && app.context() == Context::Run && app.destination().is_none();
     app.overlay.is_some() || (app.refusal(action).is_none() && !has_nowhere_to_go)
 }

@@ -34,6 +34,7 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
         }
         Action::Check => submit(challenges, edit, spawner),
         _ if challenges.game().is_some() => act_in_game(challenges, action),
+        Action::PageForward => Reply::Go(Target::NextChallenge),
         Action::Open if challenges.shows_fix_it() => submit(challenges, edit, spawner),
         _ if challenges.shows_fix_it() => act_in_fix_it(challenges, edit, action),
         _ => editor::act(edit, action),
@@ -51,9 +52,12 @@ pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
     }
 }
 
-/// The reason if an action is unavailable in the game on screen.
+/// The reason if an action is unavailable in the game or the fix on screen.
 pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'static str> {
-    let state = challenges.game()?;
+    let Some(state) = challenges.game() else {
+        let is_solved = challenges.open.as_ref()?.is_solved();
+        return (action == Action::PageForward && !is_solved).then_some(game::NOT_SOLVED);
+    };
     match action {
         Action::Tab(_) if challenges.chosen_spec().rules().is_level() => Some("This level is played with its buttons."),
         Action::Check if challenges.chosen().kind == Kind::Read => Some("A diagnosis always has a solution."),

@@ -196,7 +196,7 @@ impl Value {
             Self::KeyLifetime(Some(_)) => {
                 "The harness assumes that the service keeps keys this long. After that, it asks a person."
             }
-            Self::Lookup(Verify::None) => "The agent retries without checking the ledger.",
+            Self::Lookup(Verify::None) => "The agent never checks the ledger.",
             Self::Lookup(Verify::ByKey) => "Before a retry, the agent looks up the charge by its key.",
             Self::Lookup(_) => "Before a retry, the agent looks for a charge with the same arguments.",
             Self::Attempts(_) => "The most times that the agent sends the request.",

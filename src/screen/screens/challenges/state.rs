@@ -294,7 +294,12 @@ impl Challenges {
             let chosen = placing.in_flight().map_or(MessageId::from_index(0), |message| message.id);
             *placing = WhatIf::of_all(trace, chosen);
         }
-        self.record_grade(self.chosen_spec().judge_run(trace))
+        let challenge = self.chosen_spec();
+        let grade = match self.grading.par {
+            Some(par) => challenge.judge_run_against(trace, || Some(par)),
+            None => challenge.judge_run(trace),
+        };
+        self.record_grade(grade)
     }
 
     /// Records a grade. Returns whether progress improved and needs saving.

@@ -23,7 +23,7 @@ use retryscope_core::internal::spec::HasSpec as _;
 
 use super::state::{Challenges, OpenChallenge};
 use crate::challenge::{Challenge, Kind, facts};
-use crate::keys::Action;
+use crate::keys::{Action, Direction};
 use crate::model::Text;
 use crate::model::number::{counted, thousands};
 use crate::model::text::width;
@@ -116,6 +116,11 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenge
             let kind = challenge.kind.word();
             if has_kinds { words.pad_to(room - kind.len()).text(StyleRole::Dim, kind) } else { words }
         });
+    if let Some((last_row, last)) = drawn.last().filter(|_| drawn.len() < rows.len()) {
+        // The count of hidden rows turns the page.
+        let direction = if last + 1 < rows.len() { Direction::Right } else { Direction::Left };
+        input.add_target(Rect { y: last_row.bottom(), ..*last_row }.intersection(area), Action::Move(direction));
+    }
     for (row, n) in drawn {
         if let Row::Challenge { index, .. } = rows[n] {
             input.add_target(row, if n == selected { Action::Open } else { Action::Nth(index) });
@@ -161,7 +166,7 @@ fn rules(spec: &ChallengeSpec) -> String {
     }
     let tricks = counted(rules.moves, "trick");
     if rules.is_level() {
-        let par = rules.par.map(|par| format!(" Par is {par}.")).unwrap_or_default();
+        let par = rules.par.map(|par| format!(" The fewest that win, or par, is {par}.")).unwrap_or_default();
         return format!("You have {tricks}.{par}");
     }
     format!("You have {tricks}, with {faults}.")

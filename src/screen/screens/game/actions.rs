@@ -10,6 +10,8 @@ use crate::screens::reply::{Reply, SaveRequest, Target};
 use crate::sim::TooManyEvents;
 use crate::stage::input::StatusMessage;
 
+pub(crate) const NOT_SOLVED: &str = "This challenge is not solved yet. Esc goes back to the list.";
+
 /// A result has other keys than a stop, so that one key too many never skips it.
 pub(crate) fn context(state: &GameState) -> Context {
     if state.phase() == Phase::Playing { Context::Game } else { Context::GameOver }
@@ -40,7 +42,7 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
         Action::Undo | Action::Remove | Action::Start if !state.can_undo() => "You have not made a move yet.",
         Action::Redo if !state.can_redo() => "There is no move to redo.",
         Action::Play if state.fix().is_none() => "There is no fix to watch.",
-        Action::PageForward if !state.is_solved() => "This challenge is not solved yet. Esc goes back to the list.",
+        Action::PageForward if !state.is_solved() => NOT_SOLVED,
         Action::Hint | Action::Check if state.is_solved() => "This challenge is solved.",
         Action::Check if !state.has_finished() => "Try first: play one game to its end.",
         _ => return None,

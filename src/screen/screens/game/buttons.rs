@@ -31,7 +31,7 @@ pub(crate) fn of(state: &GameState) -> Vec<Button> {
         Phase::Playing => {
             buttons.extend(game.moves().into_iter().map(|made| of_move(game, made)));
             if state.can_undo() && matches!(game.stop(), Stop::Message(_)) {
-                buttons.push(control("]", "run on", Action::Event(Forward)));
+                buttons.push(control("]", "skip ahead", Action::Event(Forward)));
             }
         }
         Phase::Lost => buttons.extend(state.can_undo().then(|| control("Home", "try again", Action::Start))),

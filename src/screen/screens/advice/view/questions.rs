@@ -104,7 +104,7 @@ fn choices(appearance: Appearance, question: &Question, advising: &AdviceState, 
         choices.push(match (typed, given_in(question, advising.spec())) {
             (Some(typed), _) => choice(&format!("a time such as 5m: {typed}_"), true),
             (None, None) => choice(&format!("{current} (Tab to change)"), true),
-            (None, Some(_)) => choice("another time: press Tab", false),
+            (None, Some(_)) => choice("another time: Tab on a keyboard", false),
         });
     }
     choices

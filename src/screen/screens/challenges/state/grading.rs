@@ -59,6 +59,14 @@ impl Grading {
         self.par_search.is_some()
     }
 
+    /// Like [`Self::awaits_par`], but false as soon as the search has ended, even if nobody has taken its result.
+    pub(crate) fn is_searching_for_par(&mut self) -> bool {
+        self.par_search.as_mut().is_some_and(|search| {
+            search.task.poll();
+            search.task.is_running()
+        })
+    }
+
     pub(crate) const fn is_running(&self) -> bool {
         self.par_search.is_some() || self.submission.is_some()
     }
@@ -102,7 +110,7 @@ impl<T: Clone + Send + 'static> Search<T> {
         let watched = challenge.watched_by(Arc::clone(&monitor));
         let own_monitor = Arc::clone(&monitor);
         let mut task = Task::default();
-        task.start_with(spawner, None, move |publisher| {
+        task.start_with(&spawner.about(Arc::as_ptr(&slot).addr()), None, move |publisher| {
             let mut known = slot.lock();
             let result = known.clone().unwrap_or_else(|| search(&watched));
             // A cancelled search has an incomplete result, which could pass a wrong fix.

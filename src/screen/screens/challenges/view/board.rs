@@ -3,9 +3,9 @@
 //! ```text
 //! ─ Challenges ──────────────────────────────────────────── 24 seats ─
 //!   Play in your browser: http://192.168.1.20:4243
-//!                          Playing Solved At par    █▀▀▀█ ▄▀▄ █▀▀▀█
-//! ▸ 1 Break naive retry          3     21     18    █ ▀ █ ▀█▀ █ ▀ █
-//!   2 Break the lookup          12      9      7    ▀▀▀▀▀ █ █ ▀▀▀▀▀
+//!                          Playing  Solved  Par    █▀▀▀█ ▄▀▄ █▀▀▀█
+//! ▸ 1 Break naive retry          3      21   18    █ ▀ █ ▀█▀ █ ▀ █
+//!   2 Break the lookup          12       9    7    ▀▀▀▀▀ █ █ ▀▀▀▀▀
 //! ```
 
 use ratatui::Frame;
@@ -18,20 +18,23 @@ use crate::screens::challenges::audience::{Audience, Counts};
 use crate::screens::challenges::state::Challenges;
 use crate::stage::chrome;
 use crate::stage::input::ViewInput;
-use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry::{self, split};
 use crate::widgets::lines::{
     LineBuilder, best_fit, columns_in, extent, indented, lower, paragraph, wrapped, write, write_all,
 };
 use crate::widgets::{list, qr_code};
 
-const HEADINGS: [&str; 3] = [" Playing", " Solved", " At par"];
+/// In a wider terminal, the QR code would be far from the table.
+const COLUMNS_MAX: u16 = 124;
+const HEADINGS: [&str; 3] = [" Playing", "  Solved", "  Par"];
 const COUNT_COLUMNS: usize = HEADINGS[0].len() + HEADINGS[1].len() + HEADINGS[2].len();
 /// A challenge's number and a space.
 const NUMBER_COLUMNS: usize = 3;
 /// Names are cut to this width to make room for the QR code.
-const NAME_COLUMNS_MIN: usize = 18;
-const BAR_COLUMNS_MAX: usize = 30;
+const NAME_COLUMNS_MIN: usize = 20;
+/// The selection's marker, and a column at each side of the table.
+const MARGIN_COLUMNS: usize = 3;
 
 pub(crate) fn draw(
     frame: &mut Frame<'_>,
@@ -41,7 +44,8 @@ pub(crate) fn draw(
     input: &ViewInput<'_>,
 ) {
     let appearance = input.appearance;
-    let body = geometry::content(chrome::page(frame, area, input, "Challenges", &counted(audience.seats(), "seat")));
+    let body = chrome::page(frame, area, input, "Challenges  you are the network", &counted(audience.seats(), "seat"));
+    let body = geometry::centered_columns(body, COLUMNS_MAX);
     let address = &audience.address;
     let headlines = [format!("Play in your browser: {address}"), format!("Play at {address}"), address.clone()];
     let headline = best_fit(appearance, &headlines, columns_in(body) - 2);
@@ -49,7 +53,7 @@ pub(crate) fn draw(
     let table_rows = challenges.each().len() + 1;
 
     // The largest code that fits beside the table, with a row for the headline.
-    let table_columns_min = NUMBER_COLUMNS + NAME_COLUMNS_MIN + COUNT_COLUMNS + 3;
+    let table_columns_min = NUMBER_COLUMNS + NAME_COLUMNS_MIN + COUNT_COLUMNS + MARGIN_COLUMNS;
     let fits = |code: &Vec<Line<'_>>| {
         code[0].width() + table_columns_min <= columns_in(body) && code.len() + reach.len() < body.height.into()
     };
@@ -68,7 +72,7 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
     let room = usize::from(area.width).saturating_sub(2 + COUNT_COLUMNS);
     let longest = names.iter().map(|name| width(name)).max().unwrap_or(0);
     let counts_column = room.min(NUMBER_COLUMNS + longest);
-    let bar_columns = (room - counts_column).saturating_sub(2).min(BAR_COLUMNS_MAX);
+    let [area, _] = split(area, extent(counts_column + COUNT_COLUMNS + 2));
     let heading = LineBuilder::new(appearance).pad_to(counts_column).text(StyleRole::Title, HEADINGS.concat());
     write(frame, indented(area), &heading.line());
 
@@ -82,9 +86,7 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
         for ((count, role), heading) in cells.into_iter().zip(HEADINGS) {
             line = line.text(if count == 0 { StyleRole::Dim } else { role }, format!("{count:>0$}", heading.len()));
         }
-        // The share of the room that has solved it.
-        let filled = (solved * bar_columns).div_ceil(audience.seats().max(1));
-        line.text(StyleRole::Good, format!("  {}", appearance.glyph(Glyph::Bar).repeat(filled)).trim_end().to_owned())
+        line
     };
 
     let rows = lower(area, 1);

@@ -194,13 +194,14 @@ fn status(input: &ChallengeInput<'_>, challenge: &Challenge, open: &OpenChalleng
     if grade.score.is_some() {
         let done = input.view.appearance.glyph(Glyph::Done);
         let not_tested = format!("Not tested: {}.", input.challenges.chosen_spec().untested(input.view.spec()));
-        let verdict = if grade.at_par { "Solved!" } else { "Solved, but there is a better fix." };
+        let verdict = match input.challenges.chosen_spec().moral() {
+            Some(moral) if grade.at_par => format!("Solved! {moral}"),
+            None if grade.at_par => "Solved!".to_owned(),
+            _ => "Solved, but there is a better fix.".to_owned(),
+        };
         // The comparison with the best solution takes the room of the next step.
         let next = if grade.at_par { format!(" For real code, run {}.", recipe::COMMAND) } else { String::new() };
-        return (
-            StyleRole::Good,
-            format!("{done} {verdict} {} {not_tested}{next} Esc returns to the list.", grade.told),
-        );
+        return (StyleRole::Good, format!("{done} {verdict} {} {not_tested}{next}", grade.told));
     }
     (StyleRole::Bad, format!("Not solved. {}", grade.told))
 }

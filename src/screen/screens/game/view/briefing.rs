@@ -82,7 +82,7 @@ fn draw_side(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game: &G
 fn draw_compact(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game: &Game, listing: &CodeView) -> Rect {
     let columns = columns_in(area);
     let spare = usize::from(area.height).saturating_sub(2 + STACKED_ROWS_BELOW);
-    // Their rows are fixed, so that the stage stays in place.
+    // Their rows are set aside, so that the code stays the same from stop to stop.
     let deadline_rows = (1 + spare.div_ceil(5)).min(DEADLINE_ROWS_MAX);
     let spare = spare + 1 - deadline_rows;
     let notes: Vec<&str> = game.challenge().notes().iter().map(Text::as_str).collect();
@@ -98,9 +98,10 @@ fn draw_compact(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game:
         let shown = list::window(current.unwrap_or(0), listing.lines.len(), extent(code_rows));
         write_all(frame, rest, shown.map(|index| code_line(appearance, listing, index, area.width)));
     }
-    let deadlines = flow(appearance, deadlines(appearance, game), columns);
-    paragraph(frame, lower(rest, code_rows), &deadlines[..deadlines.len().min(deadline_rows)]);
-    lower(rest, code_rows + deadline_rows)
+    let mut deadlines = flow(appearance, deadlines(appearance, game), columns);
+    deadlines.truncate(deadline_rows);
+    paragraph(frame, lower(rest, code_rows), &deadlines);
+    lower(rest, code_rows + deadlines.len().max(1))
 }
 
 fn code_line(appearance: Appearance, listing: &CodeView, index: usize, columns: u16) -> Line<'static> {
