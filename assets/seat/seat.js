@@ -134,6 +134,7 @@ function leave(status, reason) {
 /** @param {string} reason An empty one removes the notice. */
 function notify(reason) {
   byId("notice").hidden = !reason;
+  for (const id of ["stage", "buttons"]) byId(id).inert = Boolean(reason);
   setText(byId("reason"), reason);
   if (reason) byId("seat").setAttribute("aria-busy", "false");
 }

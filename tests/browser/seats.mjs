@@ -127,7 +127,10 @@ async function useKeys(page) {
   check('keys in quick succession all count', (await page.textContent('#result')).includes('release request 1'));
   await press(page, 'q');
   same('a seat cannot quit', await page.textContent('#prompt'), 'That works only in the installed program.');
-  await press(page, 'Shift+Tab', 'Enter');
+  await press(page, 'Shift+Tab');
+  same('Shift-Tab reaches the buttons', await page.evaluate(() => document.activeElement.tagName), 'BUTTON');
+  await page.locator('#buttons button', { hasText: 'levels' }).focus();
+  await press(page, 'Enter');
   await says(page, 'goal', '2 of 13 solved');
 }
 
