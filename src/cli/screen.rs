@@ -79,6 +79,7 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
         Some((file, Kind::Challenge)) => {
             return challenge::run(&ChallengeArgs {
                 files: vec![file.into()],
+                room: args.room.room.then(|| args.room.clone()),
                 display: args.display.clone(),
                 ..Default::default()
             });

@@ -7,6 +7,7 @@ use retryscope::tui::challenges::Challenges;
 use serde_json::{Value, json};
 
 use super::{Phone, Response, room};
+use crate::support;
 
 const JSON: &str = "Content-Type: application/json\r\n";
 
@@ -131,6 +132,22 @@ fn an_invalid_turn_is_refused_with_its_reason_and_changes_nothing() {
     assert_eq!(browser.phone.ask("GET", "/lesson.html", "", "").status, 404);
     browser.reload();
     assert_eq!((&browser.reply["count"], room.standings().len()), (&json!(0), 1));
+}
+
+#[test]
+fn without_a_terminal_a_room_is_refused_and_so_is_an_address_without_a_room() {
+    let file = support::repository("assets/level-starter.json");
+    let file = file.to_str().unwrap();
+    for (args, error) in [
+        (&["challenge", "--room"][..], "--room needs a terminal"),
+        (&["challenge", "--room", file], "--room needs a terminal"),
+        (&[file, "--room"], "--room needs a terminal"),
+        (&["challenge", "--port", "0"], "--room"),
+    ] {
+        let output = support::program().args(args).output().unwrap();
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.code() == Some(2) && stderr.contains(error), "{args:?}: {stderr}");
+    }
 }
 
 #[test]
