@@ -12,6 +12,7 @@ use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::theme::{Appearance, Theme};
 use retryscope_screen::internal::{Audience, Job, Seat, SeatFrame, SeatInput, SeatTemplate, Spawner, Standing, host};
 
+use crate::support::effort;
 use crate::tui::game::play;
 use crate::tui::paint::{app, find, paint, press_unchecked, screen, text, words};
 
@@ -301,7 +302,7 @@ fn any_input() -> impl Strategy<Value = SeatInput> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(ProptestConfig::with_cases(effort::count(60)))]
 
     #[test]
     fn no_input_leads_a_seat_beyond_its_screens(inputs in prop::collection::vec(any_input(), 150)) {
