@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 /// The keys that win the first level and start it again. Each seat presses one a second, for 20 s.
 const MOVES: [&str; 4] = ["Enter", "1", "Enter", "Home"];
 const SECONDS: u32 = 20;
-const HOST_KEY_INTERVAL: Duration = Duration::from_millis(97);
+const HOST_KEY_INTERVAL: Duration = Duration::from_millis(23);
 
 fn main() {
     let mut host = Host::start();

@@ -7,6 +7,9 @@ use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus};
 
 use process_wrap::std::{ChildWrapper, CommandWrap, JobObject, KillOnDrop};
 
+/// Does nothing on Windows.
+pub const fn lower_thread_priority() {}
+
 /// A command that runs `script` in the system shell.
 pub fn shell(script: &str) -> Command {
     let mut command = Command::new("cmd");

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
+use retryscope_platform::process::lower_thread_priority;
 use retryscope_screen::internal::{Job, Spawner, contain_panic};
 
 use super::spawn_isolated;
@@ -49,6 +50,8 @@ impl Searches {
         for _ in 0..threads {
             let searches = Arc::clone(&searches);
             spawn_isolated("seat search", move || {
+                // The host's keys and the seats' moves go first.
+                lower_thread_priority();
                 loop {
                     searches.run_next();
                 }
