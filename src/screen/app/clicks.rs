@@ -1,14 +1,12 @@
-//! Mouse clicks.
+//! Clicks of the mouse and taps in a seat. Both go to the targets that the views add while they draw.
 
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::Position;
 
-use super::{App, Layer, Screen};
+use super::{App, Layer, Screen, draw};
 use crate::keys::Action;
 use crate::model::Time;
 use crate::screens::game::state::GameState;
-use crate::screens::{game, run, summary};
 use crate::stage::input::Click;
-use crate::stage::window::SIZE_MIN;
 
 impl App {
     /// Whether the screen has clickable parts. Elsewhere the mouse is left to the terminal, for selecting text.
@@ -24,26 +22,14 @@ impl App {
 
     /// Handles a left click on a cell.
     pub(crate) fn click_at(&mut self, position: Position) {
-        let area = Rect::from((Position::ORIGIN, self.evidence.size.unwrap_or_default()));
-        if !self.is_clickable() || area.width < SIZE_MIN.0 || area.height < SIZE_MIN.1 {
-            return;
-        }
-
-        let view = self.view_input(area);
-        let page = self.page_input(&view);
-        let click = if let Some(state) = self.game() {
-            game::view::click_at(area, &view, state, position)
-        } else if self.screen == Screen::Summary {
-            summary::view::click_at(area, &page, position)
-        } else {
-            run::view::click_at(area, &self.run_input(&page), position)
-        };
-        if let Some(click) = click {
+        let size = self.evidence.size.unwrap_or_default();
+        let (_, annotations) = draw::annotated(self, (size.width, size.height));
+        if let Some(click) = annotations.target_at(position) {
             self.click(click);
         }
     }
 
-    fn click(&mut self, click: Click) {
+    pub(super) fn click(&mut self, click: Click) {
         match click {
             Click::Action(action) => _ = self.apply(Some(action)),
             Click::Seek(at) => {

@@ -1,5 +1,7 @@
 //! Rendering, as a pure function of the state.
 
+use std::cell::RefCell;
+
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -18,11 +20,12 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
     draw_in_normal_size(frame, app, &app.view_input(frame.area()));
 }
 
-/// Like [`draw`], for a seat.
-pub(super) fn draw_annotated(frame: &mut Frame<'_>, app: &App) -> Annotations {
-    let view = app.view_input(frame.area());
-    draw_in_normal_size(frame, app, &view);
-    view.annotations.unwrap_or_default().into_inner()
+/// Draws off the screen, and also returns the frame's targets and announcements.
+pub(super) fn annotated(app: &App, size: (u16, u16)) -> (Picture, Annotations) {
+    let area = Rect::new(0, 0, size.0, size.1);
+    let view = ViewInput { annotations: Some(RefCell::default()), ..app.view_input(area) };
+    let picture = Picture::painted(size, |frame| _ = draw_in_normal_size(frame, app, &view));
+    (picture, view.annotations.unwrap_or_default().into_inner())
 }
 
 /// Like [`draw`], with the headline in double size if the terminal, the user and its length allow that. Returns the upper

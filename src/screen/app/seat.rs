@@ -20,7 +20,7 @@ use crate::runs::task::{AnyTask as _, Spawner};
 use crate::screens::challenges::audience::Standing;
 use crate::screens::challenges::state::{Catalogue, Challenges, Progress};
 use crate::stage::annotations::{Annotations, Announcement};
-use crate::stage::input::StatusMessage;
+use crate::stage::input::{Click, StatusMessage};
 use crate::stage::window::SIZE_MIN;
 use crate::theme::{Appearance, Theme};
 use crate::trace::Trace;
@@ -118,10 +118,8 @@ impl Seat {
             SeatInput::Key(ref name) => _ = keys::with_name(name).map(|key| self.app.key(key)),
             SeatInput::Setting(row) => _ = self.app.apply(Some(Action::NextValue(row))),
             SeatInput::Tap(column, row) => {
-                let position = Position::new(column, row);
-                match self.annotations.action_at(position) {
-                    Some(action) => _ = self.app.apply(Some(action)),
-                    None => self.app.click_at(position),
+                if let Some(click) = self.annotations.target_at(Position::new(column, row)) {
+                    self.app.click(click);
                 }
             }
         }
@@ -197,8 +195,8 @@ impl Seat {
     pub fn frame(&mut self, columns: u16, rows: u16) -> SeatFrame {
         let (columns, rows) = self.size_for(columns, rows);
         self.app.resized(Size::new(columns, rows));
-        let picture =
-            Picture::painted((columns, rows), |frame| self.annotations = draw::draw_annotated(frame, &self.app));
+        let (picture, annotations) = draw::annotated(&self.app, (columns, rows));
+        self.annotations = annotations;
 
         let mut announcement = std::mem::take(&mut self.annotations.announcement);
         if let Some(StatusMessage::Problem(text) | StatusMessage::News(text) | StatusMessage::Elsewhere(text)) =
@@ -210,7 +208,8 @@ impl Seat {
         if self.app.layer() == Layer::OpenChallenge && self.app.challenges().grading.runs().is_some() {
             "Grading. Esc stops.".clone_into(&mut announcement.prompt);
         }
-        let targets = self.annotations.targets.iter().map(|(area, _)| *area).collect();
+        let items = self.annotations.targets.iter().filter(|(_, click)| matches!(click, Click::Action(_)));
+        let targets = items.map(|(area, _)| *area).collect();
         SeatFrame { picture, targets, buttons: buttons::of(&self.app), announcement }
     }
 

@@ -1,13 +1,13 @@
-//! What a seat needs to know about a frame, beyond its cells. Views add to it while they draw, so it follows their layout.
+//! The targets and the announcements of a frame. Views add them while they draw, so they follow the layout.
 
 use ratatui::layout::{Position, Rect};
 
-use crate::keys::Action;
+use super::input::Click;
 
 #[derive(Debug, Default)]
 pub(crate) struct Annotations {
-    /// The rows and values that can be tapped.
-    pub(crate) targets: Vec<(Rect, Action)>,
+    /// The areas that can be clicked or tapped. If two overlap, the first counts.
+    pub(crate) targets: Vec<(Rect, Click)>,
     pub(crate) announcement: Announcement,
 }
 
@@ -41,7 +41,7 @@ impl Annotations {
         text.push_str(sentence);
     }
 
-    pub(crate) fn action_at(&self, position: Position) -> Option<Action> {
-        self.targets.iter().find(|(area, _)| area.contains(position)).map(|(_, action)| *action)
+    pub(crate) fn target_at(&self, position: Position) -> Option<Click> {
+        self.targets.iter().find(|(area, _)| area.contains(position)).map(|(_, click)| *click)
     }
 }

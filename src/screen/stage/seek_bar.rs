@@ -8,6 +8,7 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use retryscope_core::lesson::Pane;
 
+use super::input::{Click, ViewInput};
 use super::scene::Scene;
 use crate::model::{SimDuration, TICK, Time};
 use crate::runs::clock::events_until;
@@ -58,10 +59,13 @@ impl Scale {
     }
 }
 
-pub(crate) fn draw(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
+pub(crate) fn draw(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, scene: &Scene<'_>) {
     let Some(scale) = Scale::new(row, scene.until) else { return };
     let appearance = scene.appearance;
     let area = scale.area;
+    input.add_targets(
+        area.columns().filter_map(|cell| Some((cell, Click::Seek(time_at(row, scene, cell.as_position())?)))),
+    );
     let title = if scene.is_focused(Pane::Ladder) {
         appearance.filled(StyleRole::Key)
     } else {
@@ -90,7 +94,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
 }
 
 /// The time that a click seeks to: that of the cell's last event, or else a whole tick.
-pub(crate) fn time_at(row: Rect, scene: &Scene<'_>, position: Position) -> Option<Time> {
+fn time_at(row: Rect, scene: &Scene<'_>, position: Position) -> Option<Time> {
     let scale = Scale::new(row, scene.until).filter(|scale| scale.area.contains(position))?;
     let cell = position.x - scale.area.x;
     let start = scale.time(cell);

@@ -1,12 +1,11 @@
 //! A question without a picture, as in the quiz. Its last sentence is the situation, and any before it are the premise.
 
 use ratatui::Frame;
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::Rect;
 
 use super::{NOTE_ROWS, notes_below, question};
 use crate::lesson::input::PageInput;
 use crate::stage::chrome;
-use crate::stage::input::Click;
 use crate::theme::StyleRole;
 use crate::widgets::geometry;
 use crate::widgets::lines::{columns_in, indented, lower, write_all};
@@ -40,11 +39,7 @@ fn compose(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
 pub(crate) fn draw(frame: &mut Frame<'_>, screen: Rect, input: &PageInput<'_>) {
     let (text, area) = compose(screen, input);
     write_all(frame, area, text.lines());
+    input.view.add_buttons(area, &text);
     let body = chrome::page(frame, screen, input.view, &input.lesson.title(), "");
     notes_below(frame, body, input, NOTE_ROWS);
-}
-
-pub(crate) fn click_at(screen: Rect, input: &PageInput<'_>, position: Position) -> Option<Click> {
-    let (text, area) = compose(screen, input);
-    area.contains(position).then(|| text.action_at(position.y - area.y)).flatten().map(Click::Action)
 }

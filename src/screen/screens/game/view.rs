@@ -18,7 +18,7 @@ mod debrief;
 
 use button_rows::ButtonRows;
 use ratatui::Frame;
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::challenge::{Game, Move, Stop};
 
@@ -26,7 +26,7 @@ use super::state::{GameState, Phase};
 use super::words;
 use crate::challenge::{Grade, Kind, facts};
 use crate::stage::annotations::Topic;
-use crate::stage::input::{Click, ViewInput};
+use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
 use crate::stage::{chrome, preview};
 use crate::theme::StyleRole;
@@ -56,7 +56,6 @@ pub(crate) struct GameInput<'a> {
 }
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
-    let appearance = input.view.appearance;
     let body = content(chrome::page(frame, area, input.view, &input.title, &score(input, area)));
     let gap = usize::from(body.height >= ROOMY_FROM);
 
@@ -64,7 +63,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
         .view
         .announce(Topic::Goal, &format!("{}. Goal: {}", input.title, input.state.game().challenge().challenge().ask));
     let buttons = ButtonRows::at_bottom_of(body, input.state, input.view);
-    buttons.draw(frame, appearance);
+    buttons.draw(frame, input.view);
     let rest = Rect { height: buttons.top().saturating_sub(body.y + extent(gap)), ..body };
     if input.state.is_solved() {
         let stage = debrief::draw(frame, lower(rest, gap), input, gap);
@@ -78,11 +77,6 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let stage = Rect { height: rest.height.saturating_sub(extent(prompt.len().max(PROMPT_ROWS) + gap)), ..rest };
     draw_stage(frame, stage, input);
     paragraph(frame, lower(rest, usize::from(rest.height).saturating_sub(prompt.len())), &prompt);
-}
-
-pub(crate) fn click_at(area: Rect, view: &ViewInput<'_>, state: &GameState, position: Position) -> Option<Click> {
-    let [_, body, _] = chrome::parts(area, view);
-    ButtonRows::at_bottom_of(content(body), state, view).action_at(position).map(Click::Action)
 }
 
 fn content(body: Rect) -> Rect {

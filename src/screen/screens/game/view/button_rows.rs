@@ -1,4 +1,4 @@
-//! Places the buttons in as few rows as they need. Drawing and clicking use the same places.
+//! Places the buttons in as few rows as they need.
 
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
@@ -52,12 +52,10 @@ impl ButtonRows {
         self.top
     }
 
-    pub(super) fn action_at(&self, position: Position) -> Option<Action> {
-        self.placed.iter().find(|(place, _)| place.contains(position)).map(|(_, button)| button.action)
-    }
-
-    pub(super) fn draw(&self, frame: &mut Frame<'_>, appearance: Appearance) {
+    pub(super) fn draw(&self, frame: &mut Frame<'_>, view: &ViewInput<'_>) {
+        let appearance = view.appearance;
         for (place, button) in &self.placed {
+            view.add_target(*place, button.action);
             let line = LineBuilder::new(appearance)
                 .styled_text(format!(" {} ", key(button, appearance)), appearance.filled(StyleRole::Key))
                 .text(if button.is_move { StyleRole::Title } else { StyleRole::Text }, format!(" {}", button.label));
