@@ -56,7 +56,7 @@ pub mod lesson {
     pub use crate::lesson::check::idle_marks;
     pub use crate::lesson::presentation::*;
     pub use crate::lesson::retelling::quiz_about;
-    pub use crate::lesson::staging::{Bar, Comparison, NextStep, RecipeDecision, Step};
+    pub use crate::lesson::staging::{Bar, Comparison, NextStep, PageStop, RecipeDecision, Step, StopPoint};
     pub use crate::lesson::template::{OwnLesson, full_text_with_drift};
 }
 

@@ -20,6 +20,8 @@ use crate::terminal::{self, Extensions, Program};
 pub use crate::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
 pub use crate::lesson::quiz_score::{QuestionScore, question_scores, total_share};
 pub use crate::lesson::voting::quiz_rounds;
+pub use crate::runs::pace::Pace;
+pub use crate::runs::schedule::{FRAME, Position, Schedule, Span, Stop};
 pub use crate::runs::task::{Job, Spawner};
 pub use crate::screens::challenges::audience::{Audience, Standing};
 pub use crate::screens::game::buttons::Button;

@@ -3,6 +3,9 @@
 mod marks;
 mod question;
 mod staging;
+mod stop;
+
+use stop::StoppingPage;
 
 use super::presentation::hides_picture;
 
@@ -195,6 +198,8 @@ impl Resolver {
         let at = self.instant(format!("{path}.at"), beat.at, run);
         let question = beat.question.map(|question| self.reveal(path, question, run, at, &mut staging));
         let Some(at) = at else { return };
+        let page = StoppingPage { screen: beat.screen, staging: &staging.page, run, end: at };
+        staging.page.stop = self.stop(path, beat.stop.as_ref(), page);
         if question == Some(None) {
             return;
         }

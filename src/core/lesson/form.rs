@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use strum::Display;
 
-use super::moment::Moment;
+use super::moment::{Moment, NthEvent};
 use super::staging::{Bar, Comparison};
 use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, Versus, View, count};
 use crate::model::by_name::present;
@@ -88,6 +88,25 @@ pub(super) struct Beat {
     pub(super) compare: Option<Comparison>,
     #[serde(default, deserialize_with = "present")]
     pub(super) fix: Option<Text>,
+    #[serde(default, deserialize_with = "present")]
+    pub(super) setup: Option<Text>,
+    #[serde(default, deserialize_with = "present")]
+    pub(super) stop: Option<StopForm>,
+    #[serde(default)]
+    pub(super) lanes: bool,
+}
+
+/// A stop has either `at` or `before`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct StopForm {
+    /// Stops after everything that happens at this moment.
+    #[serde(default, deserialize_with = "present")]
+    pub(super) at: Option<Moment>,
+    /// Stops at the time of this event, just before it happens.
+    #[serde(default, deserialize_with = "present")]
+    pub(super) before: Option<NthEvent>,
+    pub(super) say: Text,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize, Display)]
@@ -161,6 +180,10 @@ pub(super) struct Reveal {
     pub(super) focus: Vec<Pane>,
     #[serde(default, deserialize_with = "present")]
     pub(super) code: Option<Code>,
+    #[serde(default, deserialize_with = "present")]
+    pub(super) stop: Option<StopForm>,
+    #[serde(default)]
+    pub(super) lanes: bool,
 }
 
 const fn at_the_end() -> Moment {

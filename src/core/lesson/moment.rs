@@ -8,6 +8,7 @@ use crate::model::number::WholeNumber;
 use crate::model::{Time, json};
 use crate::sim::EVENTS_MAX;
 use crate::trace::event::any_event;
+use crate::trace::steps::{self, StepKind};
 use crate::trace::{Delivery, Event, EventKind, Message, Payload, Trace};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -16,10 +17,7 @@ pub(super) enum Moment {
     Start,
     End,
     Time(Time),
-    Event {
-        kind: LessonEvent,
-        nth: Nth,
-    },
+    Event(NthEvent),
 }
 
 /// Which occurrence of an event, counted from 1.
@@ -55,6 +53,10 @@ pub(super) enum LessonEvent {
     LookupTimedOut,
     Reported,
     Ended,
+    /// The harness answers a call from its memory, and sends nothing.
+    CallSkipped,
+    /// A person who has read the ledger resolves an unknown outcome.
+    PersonDecides,
 }
 
 impl LessonEvent {
@@ -90,9 +92,10 @@ impl LessonEvent {
             EventKind::LookupTimedOut { .. } => Some(Self::LookupTimedOut),
             EventKind::Paused { .. } => Some(Self::Paused),
             EventKind::Reported(_) => Some(Self::Reported),
+            EventKind::Remembered => Some(Self::CallSkipped),
             EventKind::Ended { .. } => Some(Self::Ended),
             any_event!(Stood | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed | NothingToRead)
-            | any_event!(Remembered | Resending | HarnessCrashed | HarnessResumed) => None,
+            | any_event!(Resending | HarnessCrashed | HarnessResumed) => None,
         }
     }
 }
@@ -107,18 +110,37 @@ impl Moment {
             Self::Time(at) => {
                 Err(format!("found {at}, allowed: from {} to {}, where the run ends", Time::ZERO, trace.end()))
             }
-            Self::Event { kind, nth } => {
-                let mut events =
-                    trace.events().iter().filter(|event| LessonEvent::each(trace, event).any(|is| is == kind));
-                let event = events.nth(nth.get() as usize - 1);
-                event.map(|event| event.at).ok_or_else(|| no_such_event(trace, kind, nth))
-            }
+            Self::Event(event) => event.find(trace).map(|found| found.at),
         }
+    }
+
+    pub(super) const fn first(event: LessonEvent) -> Self {
+        Self::Event(NthEvent { event, nth: first() })
     }
 }
 
+/// Something in a run that a lesson can name.
+pub(super) struct Occurrence {
+    kind: LessonEvent,
+    pub(super) at: Time,
+    pub(super) events_before: usize,
+}
+
+/// The occurrences of each kind are in time order.
+fn occurrences(trace: &Trace) -> impl Iterator<Item = Occurrence> {
+    let events = trace.events().iter().enumerate().flat_map(|(events_before, event)| {
+        LessonEvent::each(trace, event).map(move |kind| Occurrence { kind, at: event.at, events_before })
+    });
+    let decisions = steps::all(trace).iter().filter(|step| matches!(step.what, StepKind::PersonDecides { .. }));
+    events.chain(decisions.map(|step| Occurrence {
+        kind: LessonEvent::PersonDecides,
+        at: step.at,
+        events_before: step.after_events as usize,
+    }))
+}
+
 fn no_such_event(trace: &Trace, kind: LessonEvent, nth: Nth) -> String {
-    let all: Vec<LessonEvent> = trace.events().iter().flat_map(|event| LessonEvent::each(trace, event)).collect();
+    let all: Vec<LessonEvent> = occurrences(trace).map(|occurrence| occurrence.kind).collect();
     let name = json!(kind);
     if let there @ 1.. = all.iter().filter(|there| **there == kind).count() {
         return format!("found {name} number {nth}, allowed: 1 to {there}, as often as it happens in the run");
@@ -128,9 +150,9 @@ fn no_such_event(trace: &Trace, kind: LessonEvent, nth: Nth) -> String {
     format!("found {name}, which never happens in the run, allowed: {}", happen.join(", "))
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct EventForm {
+pub(super) struct NthEvent {
     event: LessonEvent,
     #[serde(default = "first")]
     nth: Nth,
@@ -140,9 +162,16 @@ const fn first() -> Nth {
     Nth::new(1)
 }
 
-impl From<EventForm> for Moment {
-    fn from(form: EventForm) -> Self {
-        Self::Event { kind: form.event, nth: form.nth }
+impl NthEvent {
+    pub(super) fn find(self, trace: &Trace) -> Result<Occurrence, String> {
+        let mut matching = occurrences(trace).filter(|occurrence| occurrence.kind == self.event);
+        matching.nth(self.nth.get() as usize - 1).ok_or_else(|| no_such_event(trace, self.event, self.nth))
+    }
+}
+
+impl From<NthEvent> for Moment {
+    fn from(event: NthEvent) -> Self {
+        Self::Event(event)
     }
 }
 
@@ -155,6 +184,6 @@ impl<'de> Deserialize<'de> for Moment {
             "end" => Some(Self::End),
             time => time.parse().ok().map(Self::Time),
         };
-        json::preset_or::<D, Self, EventForm>(deserializer, &["start", "end"], OTHERWISE, word)
+        json::preset_or::<D, Self, NthEvent>(deserializer, &["start", "end"], OTHERWISE, word)
     }
 }

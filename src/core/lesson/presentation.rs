@@ -1,10 +1,11 @@
 //! Reads the parts of a page that its public types keep private.
 
-use super::staging::{Bar, Comparison, RecipeDecision, Step};
+use super::staging::{Bar, Comparison, PageStop, RecipeDecision, Step};
 use crate::lesson::{BeatStaging, Code, Listing, Pane, Staging, Versus};
 use crate::model::spec::RunSpec;
 use crate::model::wording::Wordings;
-use crate::model::{SimDuration, Task, Text};
+use crate::model::{SimDuration, Task, Text, Time};
+use crate::trace::{Snapshot, Trace};
 
 /// The numbered steps of a page's code, in order. Generated code has none.
 pub fn steps(code: &Code) -> &[Step] {
@@ -40,6 +41,26 @@ pub const fn comparison(page: &Staging) -> Option<Comparison> {
 /// The name of the fix that the page's run tries, if it is one of a series.
 pub const fn tried_fix(page: &Staging) -> Option<&Text> {
     page.fix.as_ref()
+}
+
+/// The sentence that takes the headline's place while the page plays.
+pub const fn setup(page: &Staging) -> Option<&Text> {
+    page.setup.as_ref()
+}
+
+/// The point at which the page waits for the speaker.
+pub const fn stop(page: &Staging) -> Option<&PageStop> {
+    page.stop.as_ref()
+}
+
+/// The state of a run at a stop in the middle of the instant `at`, when only `event_limit` events have happened.
+pub fn snapshot_at_stop(trace: &Trace, at: Time, event_limit: usize) -> Snapshot<'_> {
+    Snapshot::after(trace, event_limit.min(trace.event_count()), at)
+}
+
+/// Whether the page asks for the Timeline's lanes.
+pub const fn has_lanes(page: &Staging) -> bool {
+    page.lanes
 }
 
 /// The run of a beat. `None` if the staging did not come from a file.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Deserializer};
 use super::Pane;
 use crate::model::by_name::present;
 use crate::model::spec::RunSpec;
-use crate::model::{Fault, Scenario, SimDuration, Text, json};
+use crate::model::{Fault, Scenario, SimDuration, Text, Time, json};
 
 /// The presentation of one page. The default is the run screen with nothing emphasised.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -35,6 +35,34 @@ pub struct Staging {
     pub(crate) compare: Option<Comparison>,
     /// The name of the fix that the run tries, for the title row.
     pub(crate) fix: Option<Text>,
+    /// The sentence that takes the headline's place while the page plays.
+    pub(crate) setup: Option<Text>,
+    pub(crate) stop: Option<PageStop>,
+    /// Whether the Timeline shows its lanes, if there is room.
+    pub(crate) lanes: bool,
+}
+
+/// The point at which a page waits for the speaker.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PageStop {
+    /// Where the run stops.
+    pub point: StopPoint,
+    /// The sentence that takes the headline's place there.
+    pub say: Text,
+}
+
+/// The position of a [`PageStop`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StopPoint {
+    /// A point in the page's own run.
+    InRun {
+        /// The time on the clock.
+        at: Time,
+        /// The number of events that have happened, if the stop is in the middle of its instant.
+        event_limit: Option<usize>,
+    },
+    /// The last report in any run of a summary.
+    AllReported,
 }
 
 /// What a page's picture compares, between the calls of its run.

@@ -35,7 +35,7 @@ impl<'a> Snapshot<'a> {
         Self::after(trace, trace.log.until(at), at)
     }
 
-    pub(super) fn after(trace: &'a Trace, events: usize, at: Time) -> Self {
+    pub(crate) fn after(trace: &'a Trace, events: usize, at: Time) -> Self {
         let log = &trace.log;
         let timeline = trace.timeline();
         let state = timeline.state(log, events);

@@ -1,8 +1,9 @@
 //! Validates a question and resolves its answer page.
 
 use super::Resolver;
+use super::stop::StoppingPage;
 use crate::lesson::BeatStaging;
-use crate::lesson::form::Question;
+use crate::lesson::form::{Question, ScreenName};
 use crate::lesson::{Choice, ResolvedQuestion, limits};
 use crate::model::Time;
 use crate::model::number::counted;
@@ -51,12 +52,15 @@ impl Resolver {
         let own = question.reveal.run.as_ref().map(|file| self.stated_run(&path, file));
         staging.answer_run = own.map(|own| self.runs[own].0.clone());
         self.check_versus_run(&path, question.reveal.versus.as_ref(), own.unwrap_or(run));
-        let path = format!("{path}.at");
-        let reveal_at = self.instant(path.clone(), question.reveal.at, own.unwrap_or(run))?;
+        let reveal_at = self.instant(format!("{path}.at"), question.reveal.at, own.unwrap_or(run))?;
         // A reveal with its own run restarts the clock.
         if let Some(asked_at) = asked_at.filter(|asked_at| own.is_none() && reveal_at < *asked_at) {
-            self.error(path, format!("found {reveal_at}, allowed: not before the question, which is at {asked_at}"));
+            let message = format!("found {reveal_at}, allowed: not before the question, which is at {asked_at}");
+            self.error(format!("{path}.at"), message);
         }
+        let page =
+            StoppingPage { screen: ScreenName::Run, staging: &staging.answer, run: own.unwrap_or(run), end: reveal_at };
+        staging.answer.stop = self.stop(&path, question.reveal.stop.as_ref(), page);
         Some(ResolvedQuestion {
             right: question.options.iter().position(|option| option.right)?,
             ask: question.ask,

@@ -41,6 +41,9 @@ impl Resolver {
         if let Some(fix) = &beat.fix {
             self.check_text(format!("{path}.fix"), fix, limits::NAME);
         }
+        if let Some(setup) = &beat.setup {
+            self.check_text(format!("{path}.setup"), setup, limits::HEADLINE);
+        }
         let source = beat.link.clone().filter(|_| beat.screen == ScreenName::Run);
         if let Some(source) = &source {
             self.check_length(format!("{path}.link"), source);
@@ -58,6 +61,9 @@ impl Resolver {
             bars: beat.bars.clone(),
             compare: beat.compare,
             fix: beat.fix.clone(),
+            setup: beat.setup.clone(),
+            stop: None,
+            lanes: beat.lanes,
         };
         let answer = beat.question.as_ref().map_or_else(Staging::default, |question| {
             let reveal = &question.reveal;
@@ -72,6 +78,7 @@ impl Resolver {
                 code: reveal.code.clone(),
                 compare: beat.compare.filter(|_| reveal.run.is_none()),
                 fix: beat.fix.clone().filter(|_| reveal.run.is_none()),
+                lanes: reveal.lanes,
                 ..Staging::default()
             }
         });
@@ -103,12 +110,19 @@ impl Resolver {
     fn check_fields_of_screen(&mut self, path: &str, beat: &Beat) {
         let is_on = |screen| beat.screen == screen;
         let is_run = is_on(ScreenName::Run);
+        let plays = is_run || is_on(ScreenName::Summary);
+        let reveal = beat.question.as_ref().map(|question| &question.reveal);
         for (field, is_misplaced, screens) in [
             ("focus", !beat.focus.is_empty() && !is_run, "run"),
             ("hide", !beat.hide.is_empty() && !is_run, "run"),
             ("model", !beat.model.is_empty() && !is_run, "run"),
             ("compare", beat.compare.is_some() && !is_run, "run"),
             ("fix", beat.fix.is_some() && !is_run, "run"),
+            ("setup", beat.setup.is_some() && !plays, "run or summary"),
+            ("stop", beat.stop.is_some() && !plays, "run or summary"),
+            ("lanes", beat.lanes && !is_run, "run"),
+            ("question.reveal.stop", reveal.is_some_and(|reveal| reveal.stop.is_some()) && !is_run, "run"),
+            ("question.reveal.lanes", reveal.is_some_and(|reveal| reveal.lanes) && !is_run, "run"),
             ("versus", beat.versus.is_some() && !is_run, "run"),
             ("chat", beat.chat.is_some() && !is_run, "run"),
             ("question", beat.question.is_some() && beat.screen.is_slide(), "run"),

@@ -1,0 +1,86 @@
+//! How the current page plays: its start, its setup sentence, its stop and its lanes.
+#![allow(dead_code, reason = "the player is not wired yet")]
+
+use retryscope_core::internal::lesson::{self, StopPoint};
+use retryscope_core::lesson::View;
+
+use super::{LessonState, PageKind};
+use crate::model::{Text, Time};
+use crate::runs::clock;
+use crate::runs::pace::Pace;
+use crate::runs::schedule::{Schedule, Span, Stop};
+use crate::trace::{EventKind, Trace};
+
+impl LessonState {
+    /// The sentence that takes the headline's place while the page plays.
+    pub(crate) fn setup(&self) -> Option<&Text> {
+        lesson::setup(self.staging())
+    }
+
+    /// The sentence that takes the headline's place at the page's stop.
+    pub(crate) fn stop_sentence(&self) -> Option<&Text> {
+        lesson::stop(self.staging()).map(|stop| &stop.say)
+    }
+
+    /// The page's stop. Only that of a summary depends on `runs`.
+    pub(crate) fn stop(&self, runs: &[&Trace]) -> Option<Stop> {
+        match lesson::stop(self.staging())?.point {
+            StopPoint::InRun { at, event_limit } => Some(Stop { at, event_limit }),
+            StopPoint::AllReported => {
+                let events = runs.iter().flat_map(|run| run.events());
+                let reports = events.filter(|event| matches!(event.what, EventKind::Reported(_)));
+                Some(Stop { at: reports.map(|report| report.at).max()?, event_limit: None })
+            }
+        }
+    }
+
+    /// Whether the page asks for the Timeline's lanes.
+    pub(crate) fn has_lanes(&self) -> bool {
+        lesson::has_lanes(self.staging())
+    }
+
+    /// Whether the page is a question whose answer asks for the lanes.
+    pub(crate) fn answer_has_lanes(&self) -> bool {
+        let beat = self.staging.get(self.page().beat);
+        self.page().kind == PageKind::Question && beat.is_some_and(|beat| lesson::has_lanes(&beat.answer))
+    }
+
+    /// The time from which the page plays. It continues the previous page's run, unless that would skip its stop.
+    pub(crate) fn page_start(&self) -> Time {
+        let staging = self.staging();
+        let is_one_diagram = self.beat().screen == View::Run && staging.versus.is_none() && staging.chat.is_none();
+        let (previous_run, reached) = match (self.page().kind, self.open.checked_sub(1)) {
+            (PageKind::Answer, _) => (self.beat_run(), self.beat().at),
+            (_, Some(previous)) => self.run_of(self.pages[previous]),
+            (_, None) => return Time::ZERO,
+        };
+
+        let (run, end) = self.run_of(self.page());
+        let is_stop_ahead = self.stop(&[]).is_none_or(|stop| reached < stop.at);
+        if is_one_diagram && previous_run == run && reached <= end && is_stop_ahead { reached } else { Time::ZERO }
+    }
+
+    /// The playback of the page from `start`, given all runs that it shows. It takes no time if the page is a still.
+    pub(crate) fn schedule(&self, runs: &[&Trace], start: Time) -> Schedule {
+        let staging = self.staging();
+        let screen = self.beat().screen;
+        let (_, page_time) = self.run_of(self.page());
+        let (pace, end) = match screen {
+            View::Summary => (Pace::SUMMARY, clock::end(runs)),
+            View::Run if staging.chat.is_some() => (Pace::OPENING, page_time),
+            View::Run | View::CompareStrategies | View::CompareFaults => (Pace::PAGE, page_time),
+        };
+        let end = end.min(clock::end(runs));
+
+        let is_still = staging.slide.is_some()
+            || lesson::hides_picture(staging)
+            || self.page().kind == PageKind::Results
+            || matches!(screen, View::CompareStrategies | View::CompareFaults);
+        let span = if is_still {
+            Span::between(end, end)
+        } else {
+            Span { start, end, is_agent_only: !staging.hide.is_empty(), stop: self.stop(runs) }
+        };
+        Schedule::new(runs, pace, span)
+    }
+}

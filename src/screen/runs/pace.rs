@@ -1,0 +1,102 @@
+//! How long each part of a run takes to play. A [`Schedule`](super::schedule::Schedule) applies a pace to runs.
+
+use std::time::Duration;
+
+/// Playing times at normal speed. A *hold* is a period in which the clock stands still.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pace {
+    /// The hold before anything moves.
+    pub(super) lead_in: Duration,
+    /// The crossing of a message with the network's usual latency.
+    pub(super) message: Duration,
+    /// A wait, however long it is.
+    pub(super) wait: Duration,
+    /// The hold at any event.
+    pub(super) event: Duration,
+    /// The hold at a timeout, a report or a person's decision.
+    pub(super) turning_point: Duration,
+    /// The hold at a duplicate effect.
+    pub(super) duplicate: Duration,
+    /// The time for reading an event's caption. Zero if the screen has no captions.
+    pub(super) caption: Duration,
+    /// The hold at the end.
+    pub(super) lead_out: Duration,
+    /// A run that would take less moves more slowly, down to half its speed.
+    pub(super) shortest: Duration,
+    /// A run that would take more is shortened, first in its holds.
+    pub(super) longest: Duration,
+    pub(super) picture: Picture,
+}
+
+/// What moves on the screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Picture {
+    /// Arrows. Even a late message leaves and lands at a message's pace.
+    Diagram,
+    /// Text that is typed, also during holds.
+    Chat,
+    /// Only counts and the playhead.
+    Table,
+}
+
+const fn ms(milliseconds: u64) -> Duration {
+    Duration::from_millis(milliseconds)
+}
+
+impl Pace {
+    const WITHOUT_HOLDS: Self = Self {
+        lead_in: Duration::ZERO,
+        message: ms(600),
+        wait: ms(2_000),
+        event: Duration::ZERO,
+        turning_point: Duration::ZERO,
+        duplicate: Duration::ZERO,
+        caption: Duration::ZERO,
+        lead_out: Duration::ZERO,
+        shortest: Duration::ZERO,
+        longest: ms(60_000),
+        picture: Picture::Diagram,
+    };
+
+    /// The run screen and Compare.
+    pub const RUN: Self = Self { duplicate: ms(1_000), caption: ms(1_200), ..Self::WITHOUT_HOLDS };
+
+    /// A lesson page, whose words do not change while it plays.
+    pub const PAGE: Self = Self {
+        lead_in: ms(600),
+        event: ms(150),
+        turning_point: ms(600),
+        duplicate: ms(700),
+        shortest: ms(2_000),
+        longest: ms(9_000),
+        ..Self::WITHOUT_HOLDS
+    };
+
+    /// A page with a chat. The request is typed during the lead-in, and the reply during the lead-out.
+    pub const OPENING: Self = Self {
+        lead_in: ms(600),
+        message: ms(200),
+        wait: ms(550),
+        duplicate: ms(100),
+        lead_out: ms(350),
+        longest: ms(2_300),
+        picture: Picture::Chat,
+        ..Self::WITHOUT_HOLDS
+    };
+
+    /// All runs of the summary, on one clock.
+    pub const SUMMARY: Self = Self {
+        lead_in: ms(600),
+        message: ms(300),
+        wait: ms(1_100),
+        duplicate: ms(300),
+        lead_out: ms(600),
+        shortest: ms(7_500),
+        longest: ms(7_500),
+        picture: Picture::Table,
+        ..Self::WITHOUT_HOLDS
+    };
+
+    /// A move in a game, up to the next choice.
+    pub const MOVE: Self = Self { message: ms(300), wait: ms(450), longest: ms(900), ..Self::WITHOUT_HOLDS };
+}

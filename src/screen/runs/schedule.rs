@@ -1,0 +1,150 @@
+//! A pure map from *playing time*, which passes for the viewer, to the simulated time of some runs.
+//!
+//! A schedule is a list of *segments*. For example, a lost response starts like this on the run screen:
+//!
+//! | Playing time | Simulated time | Segment |
+//! |---|---|---|
+//! | 0.0 to 0.6 s | 00:00 | a hold, to read the caption |
+//! | 0.6 to 1.2 s | 00:00 to 00:02 | the request crosses |
+//! | 1.2 to 1.8 s | 00:02 | a hold |
+//! | 1.8 to 2.4 s | 00:02 to 00:04 | the response leaves, and is lost |
+//! | 2.4 to 4.4 s | 00:04 to 00:30 | the wait for the timeout, hurried |
+//!
+//! Building a schedule takes time in proportion to the events in its span. Every query is a binary search.
+
+mod captions;
+mod instants;
+mod segments;
+
+use std::time::Duration;
+
+use captions::Caption;
+use segments::{Segment, SegmentKind};
+
+use super::clock::tick_at_or_before;
+use super::pace::{Pace, Picture};
+use crate::model::Time;
+use crate::trace::Trace;
+
+/// The time between two frames of a moving picture.
+pub const FRAME: Duration = Duration::from_millis(33);
+
+/// The part of the runs that plays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Span {
+    pub start: Time,
+    pub end: Time,
+    /// Whether only events that the agent sees set the rhythm, which would otherwise give away a hidden pane.
+    pub is_agent_only: bool,
+    /// A stop outside the span is ignored.
+    pub stop: Option<Stop>,
+}
+
+impl Span {
+    pub const fn between(start: Time, end: Time) -> Self {
+        Self { start, end, is_agent_only: false, stop: None }
+    }
+}
+
+/// The point at which a lesson page waits for the speaker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Stop {
+    pub at: Time,
+    /// The number of events that have happened, if the stop is in the middle of its instant.
+    pub event_limit: Option<usize>,
+}
+
+/// What the screen shows at one playing time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Position {
+    /// The time on the clock: the latest whole tick or event.
+    pub at: Time,
+    /// The exact simulated time, which moves arrows and the playhead.
+    pub motion: Time,
+    pub is_hurried: bool,
+    /// The instant whose caption is shown. With `None`, the caption describes the time on the clock.
+    pub caption: Option<Time>,
+    /// The stop's [`Stop::event_limit`], while the run is at that stop.
+    pub event_limit: Option<usize>,
+    pub played: Duration,
+    pub left: Duration,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Schedule {
+    span: Span,
+    picture: Picture,
+    segments: Vec<Segment>,
+    captions: Vec<Caption>,
+    stop_time: Option<Duration>,
+}
+
+impl Schedule {
+    pub fn new(runs: &[&Trace], pace: Pace, span: Span) -> Self {
+        let start = span.start.min(span.end);
+        let stop = span.stop.filter(|stop| (start..=span.end).contains(&stop.at));
+        let span = Span { start, stop, ..span };
+
+        let segments = segments::of(runs, &pace, span);
+        let captions = captions::of(&segments, pace.caption);
+        let stop_time = segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.start);
+        Self { span, picture: pace.picture, segments, captions, stop_time }
+    }
+
+    pub const fn span(&self) -> Span {
+        self.span
+    }
+
+    /// The whole playing time. It is zero for an empty span without a stop.
+    pub fn duration(&self) -> Duration {
+        self.segments.last().map_or(Duration::ZERO, Segment::end)
+    }
+
+    /// The playing time at which the stop is reached. It is always less than the duration.
+    pub const fn stop_time(&self) -> Option<Duration> {
+        self.stop_time
+    }
+
+    /// The position after playing for this long. It stays at the end once the duration has passed.
+    pub fn position(&self, played: Duration) -> Position {
+        let played = played.min(self.duration());
+        let segment = self.segment_at(played);
+        let motion = segment.map_or(self.span.end, |segment| segment.time_at(played));
+        let has_passed_stop = self.stop_time.is_none_or(|stop_time| played > stop_time);
+        let stop = self.span.stop.filter(|stop| stop.at == motion && !has_passed_stop);
+        let caption = self.captions[..self.captions_until(played)].last();
+
+        Position {
+            at: segment.map_or(motion, |segment| tick_at_or_before(motion).max(segment.instant)),
+            motion,
+            is_hurried: segment.is_some_and(|segment| segment.kind == SegmentKind::Hurried),
+            caption: segment.and(caption).and_then(|caption| caption.instant),
+            event_limit: stop.and_then(|stop| stop.event_limit),
+            played,
+            left: self.duration().saturating_sub(played),
+        }
+    }
+
+    /// The first playing time at which the run has reached `time`.
+    pub fn playing_time(&self, time: Time) -> Duration {
+        let index = self.segments.partition_point(|segment| segment.to < time);
+        self.segments.get(index).map_or(self.duration(), |segment| segment.playing_time(time))
+    }
+
+    /// The playing time until the picture next changes. `None` at the end.
+    pub fn next_change(&self, played: Duration) -> Option<Duration> {
+        let segment = self.segment_at(played)?;
+        let is_still = segment.from == segment.to && self.picture != Picture::Chat;
+        let next_frame = if is_still { segment.end() } else { segment.end().min(played + FRAME) };
+        let next_caption = self.captions.get(self.captions_until(played));
+        Some(next_caption.map_or(next_frame, |caption| caption.start.min(next_frame)).saturating_sub(played))
+    }
+
+    fn segment_at(&self, played: Duration) -> Option<&Segment> {
+        self.segments.get(self.segments.partition_point(|segment| segment.end() <= played))
+    }
+
+    fn captions_until(&self, played: Duration) -> usize {
+        self.captions.partition_point(|caption| caption.start <= played)
+    }
+}

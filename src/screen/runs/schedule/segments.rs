@@ -1,0 +1,170 @@
+//! Divides a span into holds and movements, and fits them into the playing time that the pace allows.
+
+use std::time::Duration;
+
+use super::Span;
+use super::instants::{self, Instant};
+use crate::model::{SimDuration, Time};
+use crate::runs::pace::{Pace, Picture};
+use crate::trace::Trace;
+
+/// A faster network is paced as if it had this latency, so that a pause of a few milliseconds is not a wait.
+const LATENCY_MIN: SimDuration = SimDuration::ms(100);
+/// A stop needs a length, so that even one at the very end comes before the finished page.
+const STOP_LENGTH: Duration = Duration::from_millis(1);
+/// The speed at both ends of a hurried wait, relative to its average speed.
+const EDGE_SPEED: f64 = 0.35;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Segment {
+    pub(super) kind: SegmentKind,
+    /// The latest instant before or at the segment's start.
+    pub(super) instant: Time,
+    pub(super) from: Time,
+    pub(super) to: Time,
+    pub(super) start: Duration,
+    length: Duration,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SegmentKind {
+    /// The lead-in or the lead-out, which is never shortened.
+    Lead,
+    Stop,
+    /// The hold at an event. Its length may be zero.
+    Hold,
+    /// Time passes at a message's pace.
+    Steady,
+    Hurried,
+}
+
+impl Segment {
+    const fn still(kind: SegmentKind, at: Time, length: Duration) -> Self {
+        Self { kind, instant: at, from: at, to: at, start: Duration::ZERO, length }
+    }
+
+    pub(super) fn end(&self) -> Duration {
+        self.start + self.length
+    }
+
+    /// The simulated time at a playing time within the segment. A movement reaches `to` only once it has ended.
+    #[expect(
+        clippy::cast_precision_loss,
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "the result is a part of the distance, and is clamped to it"
+    )]
+    pub(super) fn time_at(&self, played: Duration) -> Time {
+        let linear = played.saturating_sub(self.start).div_duration_f64(self.length);
+        let progress = if self.kind == SegmentKind::Hurried { eased(linear) } else { linear };
+        let distance_ms = self.to.since(self.from).as_ms();
+        let covered_ms = (distance_ms as f64 * progress) as u64;
+        self.from + SimDuration::ms(covered_ms.min(distance_ms.saturating_sub(1)))
+    }
+
+    /// The inverse of [`Self::time_at`], by bisection.
+    pub(super) fn playing_time(&self, time: Time) -> Duration {
+        let mut candidates = self.start..self.end();
+        while !candidates.is_empty() {
+            let middle = (candidates.start + candidates.end) / 2;
+            if self.time_at(middle) < time {
+                candidates.start = middle + Duration::from_nanos(1);
+            } else {
+                candidates.end = middle;
+            }
+        }
+        candidates.start
+    }
+}
+
+/// Blends constant speed with the smoothstep curve, so that a wait starts and ends slowly but never stands still.
+fn eased(linear: f64) -> f64 {
+    let smoothstep = linear * linear * (3.0 - 2.0 * linear);
+    EDGE_SPEED * linear + (1.0 - EDGE_SPEED) * smoothstep
+}
+
+/// The segments of a span, in order and without gaps.
+pub(super) fn of(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segment> {
+    if span.start == span.end && span.stop.is_none() {
+        return Vec::new();
+    }
+    let latency = runs.iter().map(|run| run.scenario().network.latency).fold(LATENCY_MIN, Ord::max);
+    let instants = instants::of(runs, pace, span);
+
+    let mut segments = vec![Segment::still(SegmentKind::Lead, span.start, pace.lead_in)];
+    for (index, instant) in instants.iter().enumerate() {
+        let stop = span.stop.filter(|stop| stop.at == instant.at);
+        if stop.is_some() {
+            segments.push(Segment::still(SegmentKind::Stop, instant.at, STOP_LENGTH));
+        }
+        let Some(next) = instants.get(index + 1) else { break };
+
+        let movements = movements(instant, next, pace, latency);
+        if let Some(hold) = instant.hold {
+            // The viewer has had time for the first picture, and for a stop that showed its whole instant.
+            let is_seen = stop.map_or(index == 0, |stop| stop.event_limit.is_none());
+            // A caption can be read while one message crosses.
+            let moving: Duration = movements.iter().map(|movement| movement.length).sum();
+            let reading = pace.caption.saturating_sub(moving.min(pace.message));
+            let length = if is_seen { reading } else { reading.max(hold) };
+            segments.push(Segment::still(SegmentKind::Hold, instant.at, length));
+        }
+        segments.extend(movements);
+    }
+    segments.push(Segment::still(SegmentKind::Lead, span.end, pace.lead_out));
+
+    fit(&mut segments, pace);
+    segments
+}
+
+/// The way from one instant to the next: a message's departure, a wait and a message's arrival, if there is time for them.
+fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
+    let steady = |from: Time, to: Time| {
+        let length = scaled(pace.message, to.since(from).as_ms().into(), latency.as_ms().into());
+        Segment { from, to, ..Segment::still(SegmentKind::Steady, instant.at, length) }
+    };
+    let has_arrows = pace.picture == Picture::Diagram;
+    let wait_from = if has_arrows && instant.has_departure { instant.at + latency } else { instant.at };
+    let wait_to = if has_arrows && next.has_arrival { next.at.back(latency) } else { next.at };
+
+    let wait = steady(wait_from, wait_to.max(wait_from));
+    if wait.length <= pace.wait {
+        return vec![steady(instant.at, next.at)];
+    }
+    let hurried = Segment { kind: SegmentKind::Hurried, length: pace.wait, ..wait };
+    vec![steady(instant.at, wait_from), hurried, steady(wait_to, next.at)]
+}
+
+/// Scales the segments to the limits of the pace, and gives each its start.
+fn fit(segments: &mut [Segment], pace: &Pace) {
+    let total = |kinds: &[SegmentKind]| -> Duration {
+        segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
+    };
+    let fixed = total(&[SegmentKind::Lead, SegmentKind::Stop]);
+    let holding = total(&[SegmentKind::Hold]);
+    let moving = total(&[SegmentKind::Steady, SegmentKind::Hurried]);
+
+    // Holds give way first, but keep a fifth of the time, so that a long run still has a rhythm.
+    let available = pace.longest.saturating_sub(fixed);
+    let fitted_holding = holding.min(available.saturating_sub(moving).max(available / 5));
+    let stretched = pace.shortest.saturating_sub(fixed + holding).clamp(moving, moving * 2);
+    let fitted_moving = stretched.min(available.saturating_sub(fitted_holding));
+
+    let mut start = Duration::ZERO;
+    for segment in segments {
+        segment.start = start;
+        segment.length = match segment.kind {
+            SegmentKind::Lead | SegmentKind::Stop => segment.length,
+            SegmentKind::Hold => scaled(segment.length, fitted_holding.as_nanos(), holding.as_nanos()),
+            SegmentKind::Steady | SegmentKind::Hurried => {
+                scaled(segment.length, fitted_moving.as_nanos(), moving.as_nanos())
+            }
+        };
+        start = segment.end();
+    }
+}
+
+fn scaled(length: Duration, numerator: u128, denominator: u128) -> Duration {
+    let nanoseconds = (length.as_nanos() * numerator).checked_div(denominator).unwrap_or(0);
+    Duration::from_nanos(u64::try_from(nanoseconds).unwrap_or(u64::MAX))
+}
