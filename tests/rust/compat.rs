@@ -26,11 +26,12 @@ const SIXTH: &str = "761dcb7d";
 const SEVENTH: &str = "fc4156b8";
 const EIGHTH: &str = "fcd44bd1";
 const NINTH: &str = "62daf67d";
-const RELEASES: [&str; 9] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH];
+const TENTH: &str = "53cc1689";
+const RELEASES: [&str; 10] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH];
 /// The releases that have the lab, challenges and saved progress.
-const SINCE_SECOND: [&str; 8] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH];
+const SINCE_SECOND: [&str; 9] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH];
 /// The releases that have the probe.
-const SINCE_THIRD: [&str; 7] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH];
+const SINCE_THIRD: [&str; 8] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH];
 
 fn fixtures(release: &str) -> PathBuf {
     support::data("releases").join(release)

@@ -30,6 +30,10 @@ EVENT_LOG = [
     {"event": "answered", "at": 31050, "call": "b", "status": 201},
     {"event": "reported", "at": 31060, "report": "completed"},
 ]
+# Open the challenge, deliver the request, lose the response, and deliver everything else.
+WIN_FIRST_CHALLENGE = "Enter Enter 1 Enter Enter Enter Enter"
+# No built-in scenario has a circumstance.
+WITH_PERSON = {"strategy": {"key": "pinned", "maxAttempts": 1}, "fault": "lost-ack", "whatIf": ["person-decides"]}
 CHARGE = "amount=4900&currency=usd&customer=acme&source=tok_visa"
 MCP_START = {"protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": {"name": "c", "version": "1"}}
 ROUTES = [
@@ -123,7 +127,7 @@ def press_keys(command: str, keys: str) -> None:
     shell = f"XDG_STATE_HOME={FOLDER}/files/state {PROGRAM} {command}"
     subprocess.run([*tmux, "new-session", "-d", "-x", "120", "-y", "40", "-c", str(FOLDER), shell], check=True)
     for key in keys.split():
-        time.sleep(0.5)
+        time.sleep(2)
         subprocess.run([*tmux, "send-keys", key], check=True)
     time.sleep(1)
     subprocess.run([*tmux, "kill-server"], check=True)
@@ -183,6 +187,7 @@ def commands(known: list[str]) -> list[str]:
         *(f"run --scenario {case} --format json" for case in cases if re.search("/(13|17|19|21)-", case)),
         *(f"check {case} --format json" for case in cases),
         "check files/scenario-starter.json --format json",
+        "run files/scenario-person.json --format json",
         "check no-such-file.json",
         "explore --strategy naive-retry --faults 1 --format json",
         "explore --strategy pinned-intent-key --faults 1 --format json",
@@ -197,6 +202,7 @@ def commands(known: list[str]) -> list[str]:
         "import files/record.json --format json",
         "import no-such-file.json",
         "challenge check files/challenge-starter.json " + " ".join(challenges),
+        "challenge check files/level-starter.json",
         "quiz compare files/quiz-results.json files/quiz-results.json",
         "export --format mermaid",
     ]
@@ -210,13 +216,15 @@ def commands(known: list[str]) -> list[str]:
 def main() -> None:
     FOLDER.mkdir()
     copy_stored_files()
+    write_lines("files/scenario-person.json", [WITH_PERSON])
     known = options([])
     write("options.txt", "\n".join(known) + "\n")
     write("summary.txt", run("summary").stdout)
     if "lab" in known:
         capture_lab()
         write_lines("files/events.jsonl", EVENT_LOG)
-        press_keys("challenge", "Enter Right Down Enter")
+        press_keys("challenge", WIN_FIRST_CHALLENGE)
+        assert (FOLDER / "files/state").exists(), "the keys no longer win the first challenge"
         press_keys("quiz --out files/quiz-results.json", "1 Right " * 6)
     if "probe" in known:
         capture_probe()

@@ -7,7 +7,7 @@ use retryscope::lesson;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use serde_json::Value;
 
-use crate::compat::{EIGHTH, NINTH, RELEASES, SINCE_SECOND, fixtures, program, read, stdout_of};
+use crate::compat::{EIGHTH, NINTH, RELEASES, SINCE_SECOND, TENTH, fixtures, program, read, stdout_of};
 
 #[test]
 fn lessons_keep_every_chapter_and_sentence() {
@@ -44,7 +44,7 @@ fn challenges_keep_their_names() {
     for release in SINCE_SECOND {
         let files: Vec<_> = fs::read_dir(fixtures(release).join("files/challenges")).unwrap().collect();
         let expected = match release {
-            NINTH => 13,
+            NINTH | TENTH => 13,
             EIGHTH => 17,
             _ => 14,
         };
@@ -54,7 +54,7 @@ fn challenges_keep_their_names() {
             let stored: Value = serde_json::from_str(&text).unwrap();
             assert_eq!(ChallengeSpec::from_json(&text).unwrap().challenge().name.as_str(), stored["name"]);
             // The public type has no field for the rules, and never read the files that have them.
-            if release != NINTH {
+            if !matches!(release, NINTH | TENTH) {
                 assert_eq!(Challenge::from_json(&text).unwrap().name.as_str(), stored["name"]);
             }
         }
