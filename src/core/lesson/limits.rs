@@ -30,7 +30,7 @@ pub(super) const CHAT: Limit = Limit { rows: 2, columns: 50 };
 /// What one party in the diagram provides.
 pub(super) const ROLE: Limit = Limit { rows: 2, columns: 48 };
 /// The name of a fix in the title row, and the verb of a step.
-pub(super) const NAME: Limit = Limit { rows: 1, columns: 16 };
+pub(super) const NAME: Limit = Limit { rows: 1, columns: 20 };
 /// One numbered step below a listing.
 pub(super) const STEP: Limit = Limit { rows: 2, columns: 54 };
 /// Code above a run: its rows at 80×24, and its columns at 60×18.

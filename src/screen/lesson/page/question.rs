@@ -32,7 +32,7 @@ pub(super) fn ask(text: &mut TextBlock, input: &PageInput<'_>, question: &Resolv
     let say = if is_long { &say[say.len().saturating_sub(1)..] } else { say };
     add_sentences(text, input, say, StyleRole::Text, columns);
     if !say.is_empty() {
-        text.add_space();
+        text.add(Priority::High, [Line::default()]);
     }
     ask_alone(text, input, question, columns);
 }
@@ -55,9 +55,9 @@ pub(super) fn ask_alone(text: &mut TextBlock, input: &PageInput<'_>, question: &
         };
         text.add_button(with_votes(words, lesson, index, columns), Action::Nth(index));
     }
-    let priority = if lesson.room { Priority::Required } else { Priority::Low };
     let instructions =
         if input.is_playing_answer { String::new() } else { instructions(input, question.options.len()) };
+    let priority = if lesson.room { Priority::Required } else { Priority::Low };
     text.add(priority, [hint(appearance, &instructions, columns)]);
 }
 

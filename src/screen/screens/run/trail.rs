@@ -1,14 +1,14 @@
-//! The fixes that the lesson has tried so far, for the title row: `× naive retry  × check first  ✓ pin`.
+//! The fixes that the lesson has tried so far, for the title row: `× naive retry  × hashed key  ✓ pinned key`.
 //!
 //! A page names its fix, and the runs decide the mark. A fix has a cross once the room has seen it go wrong, and a tick
-//! if it has only been right so far.
+//! if it has only been right so far. While a page is still testing it, it has no tick.
 
 use retryscope_core::internal::lesson::tried_fix;
 use retryscope_core::lesson::Pane;
 
 use super::agreement::Agreement;
 use crate::lesson::input::PageInput;
-use crate::lesson::state::LessonState;
+use crate::lesson::state::{LessonState, PageKind};
 use crate::model::Text;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::LineBuilder;
@@ -31,7 +31,7 @@ impl Trail {
 
     fn add(&mut self, name: &Text, seen: Agreement) {
         match self.0.iter_mut().find(|(known, _)| known == name) {
-            Some((_, known)) if *known == Agreement::Disagree || seen == Agreement::Open => {}
+            Some((_, known)) if *known == Agreement::Disagree => {}
             Some((_, known)) => *known = seen,
             None => self.0.push((name.clone(), seen)),
         }
@@ -42,11 +42,14 @@ impl Trail {
         let staging = page.open_lesson()?.staging();
         let current = tried_fix(staging)?;
         let is_hidden = staging.hide.contains(&Pane::Ledger);
+        let is_undecided = page.lesson.page().kind == PageKind::Question || page.view.clock.at < page.page_time();
+        let seen = match Agreement::at(page.view.trace(), page.view.clock.at) {
+            _ if is_hidden => Agreement::Open,
+            Agreement::Agree if is_undecided => Agreement::Open,
+            seen => seen,
+        };
         let mut trail = self.clone();
-        trail.add(
-            current,
-            if is_hidden { Agreement::Open } else { Agreement::at(page.view.trace(), page.view.clock.at) },
-        );
+        trail.add(current, seen);
 
         let add = |line: LineBuilder, (name, agreement): &(Text, Agreement)| {
             let (role, glyph) = match agreement {

@@ -67,22 +67,26 @@ fn the_page_about_equal_arguments_shows_them_twice() {
 fn the_trail_shows_only_what_the_room_has_seen() {
     let mut trails: Vec<String> = Vec::new();
     each_page(lesson(), |app| {
-        let row = title_row(app, (120, 40));
+        let row = title_row(app, (200, 55));
         trails.extend(row.find("× naive").map(|start| row[start..].trim_end_matches([' ', '─']).to_owned()));
     });
     trails.dedup();
-    let after_naive: Vec<&str> = trails.iter().map(|trail| trail["× naive retry".len()..].trim()).collect();
+    let latest: Vec<&str> = trails.iter().filter_map(|trail| trail.rsplit("  ").next()).collect();
     let expected = [
-        "",
-        "✓ check first",
-        "× check first",
-        "× check first  × new key",
-        "× check first  × new key  ✓ hash",
-        "× check first  × new key  × hash",
-        "× check first  × new key  × hash  ▸ pin",
-        "× check first  × new key  × hash  ✓ pin",
+        "× naive retry",
+        "✓ verify then retry",
+        "▸ verify then retry",
+        "× verify then retry",
+        "× new key per attempt",
+        "✓ hashed key",
+        "▸ hashed key",
+        "× hashed key",
+        "▸ pinned key",
+        "✓ pinned key",
     ];
-    assert_eq!(after_naive, expected);
+    assert_eq!(latest, expected);
+    let whole = "× naive retry  × verify then retry  × new key per attempt  × hashed key  ✓ pinned key";
+    assert_eq!(trails[trails.len() - 1], whole);
 }
 
 #[test]

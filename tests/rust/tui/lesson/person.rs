@@ -6,7 +6,7 @@ use super::{forward, page_where};
 use crate::tui::paint::{SIZE, paint, press, screen, text, words};
 
 fn mistake() -> App {
-    page_where(|lesson| lesson.title().contains("A person decides"))
+    page_where(|lesson| lesson.title().contains("Why must the person wait?"))
 }
 
 fn assert_in_order(shown: &str, parts: &[&str]) {

@@ -82,7 +82,7 @@ fn the_guide_has_the_schedule_of_the_lesson() {
     let table = guide.lines().skip_while(|line| !line.starts_with("| From the chapter")).skip(2);
     let rows: Vec<Vec<&str>> =
         table.take_while(|line| line.starts_with('|')).map(|line| line.split('|').map(str::trim).collect()).collect();
-    for (talk, column, slot) in [(Talk::built_in().short(), 3, 15), (Talk::built_in(), 4, 26)] {
+    for (talk, column, slot) in [(Talk::built_in().short(), 3, 14), (Talk::built_in(), 4, 25)] {
         let mut planned: Vec<u64> = Vec::new();
         for (index, chapter) in talk.lesson.chapters.iter().enumerate().take(talk.main_chapters) {
             let first_beat = talk.lesson.beats.iter().position(|beat| beat.chapter == index).expect("a beat");

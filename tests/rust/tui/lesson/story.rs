@@ -271,7 +271,7 @@ fn both_lengths_have_an_api_without_keys_and_end_with_the_recipe_and_the_summary
             pages.push((app.slide() == Some(&Slide::Code), screen(&app)));
             forward(&mut app);
         }
-        assert!(pages.len() < 28, "{} pages and the summary", pages.len());
+        assert!(pages.len() < 26, "{} pages and the summary", pages.len());
         assert!(
             pages.iter().any(|(_, shown)| shown.contains("no idempotency keys") && shown.contains("Reported: unknown"))
         );
@@ -315,7 +315,7 @@ fn the_short_lesson_has_20_pages_and_shows_the_pinned_key_under_a_late_request()
 
 #[test]
 fn the_study_has_two_bars_to_scale_above_its_source() {
-    let app = page_where(|lesson| &*lesson.beat().title == "Keys work");
+    let app = page_where(|lesson| &*lesson.beat().title == "How often does this happen?");
     for size in SIZES {
         let shown = text(&paint(&app, size));
         let rows: Vec<&str> = shown.lines().collect();
