@@ -20,17 +20,22 @@ enum Expected {
     Nothing,
 }
 
+/// The first version of iTerm2 that draws lines in double size.
+const ITERM_DOUBLES_FROM: [u32; 2] = [3, 7];
+
 #[derive(Debug, Default)]
 pub(super) struct Replies {
     expected: Expected,
-    /// xterm passes the test for lines in double size, but draws garbage if its bitmap fonts are missing.
-    is_xterm: bool,
+    /// Whether the terminal draws lines in double size, if its name says so better than the test does.
+    doubles_by_name: Option<bool>,
 }
 
 impl Replies {
-    /// Takes the text of a device control string, such as `>|XTerm(379)`.
+    /// Takes the text of a device control string, such as the XTVERSION reply `>|XTerm(379)`.
     pub(super) fn read_name(&mut self, reply: &[u8]) {
-        self.is_xterm |= reply.starts_with(b">|XTerm(");
+        if let Some(name) = reply.strip_prefix(b">|") {
+            self.doubles_by_name = doubles_by_name(&String::from_utf8_lossy(name));
+        }
     }
 
     /// Takes a position report, `row;column` counted from 1.
@@ -46,10 +51,25 @@ impl Replies {
                 None
             }
             (Expected::EndOfDoubleLine { normal_columns }, Some(columns)) => {
-                (columns == normal_columns / 2 && !self.is_xterm).then_some(InputEvent::DoubleLines)
+                self.doubles_by_name.unwrap_or(columns == normal_columns / 2).then_some(InputEvent::DoubleLines)
             }
             _ => None,
         }
+    }
+}
+
+/// `None` for a terminal whose position reports can be trusted.
+fn doubles_by_name(reply: &str) -> Option<bool> {
+    match reply.split_once([' ', '('])? {
+        // It passes the test, but draws garbage if its bitmap fonts are missing.
+        ("XTerm", _) => Some(false),
+        // These two fail the test, because they report physical columns.
+        ("WezTerm", _) => Some(true),
+        ("iTerm2", version) => {
+            let numbers = version.split(|c: char| !c.is_ascii_digit()).map_while(|number| number.parse::<u32>().ok());
+            Some(numbers.ge(ITERM_DOUBLES_FROM))
+        }
+        _ => None,
     }
 }
 
@@ -75,6 +95,16 @@ mod tests {
         assert!(has_double_lines("Konsole 22.12.3", &[121, 60]));
         assert!(!has_double_lines("tmux 3.3a", &[120, 120]));
         assert!(!has_double_lines("XTerm(379)", &[120, 60]));
+    }
+
+    #[test]
+    fn terminals_that_report_physical_columns_are_known_by_name() {
+        for name in ["WezTerm 20240203-110809-5046fc22", "iTerm2 3.7.0beta1", "iTerm2 3.10.2", "iTerm2 4.0"] {
+            assert!(has_double_lines(name, &[120, 119]), "{name}");
+        }
+        for name in ["iTerm2 3.6.11", "iTerm2 nightly", "iTerm2", "kitty(0.40.0)"] {
+            assert!(!has_double_lines(name, &[120, 120]), "{name}");
+        }
     }
 
     #[test]
