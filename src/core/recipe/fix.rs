@@ -104,7 +104,7 @@ fn condition_of_recipe(changes: &Changes) -> &'static str {
     match changes.reason_to_send_once() {
         Some(SendOnceReason::NoKeys) => "Without keys, no retry is safe.",
         Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry.",
-        None => "The service must honour the key.",
+        None => "The service already honours keys.",
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! An explanation uses only the events up to its snapshot, so it never reveals the future.
 
+pub(super) mod initiator;
 mod key;
 mod lookup;
 mod outcome;

@@ -44,11 +44,13 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
         duplicate.key.is_some() && history.original_of(duplicate).is_some_and(|original| original.key == duplicate.key)
     });
     let changes = [fix.needed, fix.further].concat().join(" ");
+    // The simulated service stands in for one about which a recording may prove nothing.
+    let condition = if history.trace.knows_contract() { fix.condition } else { "The service must honour the key." };
     let mut spec = fix.spec;
     let [action, rest, condition] = if !recorded.contract.stores_keys() && !fix.changes_service {
         ["Send once.", recipe::STEPS[3], fix.condition]
     } else if !changes.is_empty() {
-        [changes.as_str(), if had_one_key { "" } else { recipe::SUMMARY }, fix.condition]
+        [changes.as_str(), if had_one_key { "" } else { recipe::SUMMARY }, condition]
     } else if had_one_key {
         let own = &spec.plain().contract;
         let standard = Contract { processing: own.processing, ledger: own.ledger.clone(), ..Contract::default() };
@@ -62,7 +64,7 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     } else if history.trace.worst() == OutcomeKind::FalseFailure {
         [recipe::REPORT_UNKNOWN, "", "Retry only with a pinned key."]
     } else {
-        [recipe::SUMMARY, recipe::STEPS[3], fix.condition]
+        [recipe::SUMMARY, recipe::STEPS[3], condition]
     };
     Some(Fix { text: [action, rest, condition].join("\n"), spec })
 }

@@ -119,10 +119,10 @@ pub(crate) fn strategy_names(strategies: &[Strategy]) -> Vec<[String; 2]> {
     all
 }
 
-/// `the agent`. If there are several, `the invoice-8 agent` or `agent 2`.
+/// `the agent`. If there are several, `the agent for invoice-8` or `agent 2`.
 pub(crate) fn agent_name(trace: &Trace, agent: AgentId) -> String {
     match operation_of(trace, agent) {
-        Some(id) => format!("the {id} agent"),
+        Some(id) => format!("the agent for {id}"),
         None if trace.agents().len() > 1 => agent.to_string(),
         None => "the agent".to_owned(),
     }

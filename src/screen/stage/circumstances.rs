@@ -1,12 +1,27 @@
 //! The words that name the circumstances in force, such as a restart or a reworded retry.
 
 use ratatui::text::Line;
+use retryscope_core::internal::names;
+use retryscope_core::internal::steps::{self, StepKind};
 
+use super::titles;
 use crate::explain::wording;
+use crate::model::FaultPlan;
 use crate::model::text::{capital, width};
+use crate::runs::grid::Cell;
 use crate::stage::input::ViewInput;
 use crate::theme::StyleRole;
+use crate::trace::{Payload, Trace};
 use crate::widgets::lines::{LineBuilder, best_fit};
+
+/// The name of a run whose circumstances the screen states. The fault `none` would seem to deny those, so it is left out.
+pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
+    if input.grid.has_circumstances() && input.spec().plain().fault.plan == FaultPlan::default() {
+        names::of_client(input.trace())
+    } else {
+        titles::run_name(input.appearance, input.trace())
+    }
+}
 
 /// The circumstances as a clause that fits in `columns`. `None` if there are none.
 pub(crate) fn clause(input: &ViewInput<'_>, columns: usize) -> Option<String> {
@@ -31,7 +46,10 @@ pub(crate) fn line(input: &ViewInput<'_>, start: &str, columns: usize) -> Option
 /// The sentence for a comparison in which only some strategies change their arguments, which is no circumstance.
 pub(crate) fn unshared_change(input: &ViewInput<'_>, columns: usize) -> Option<Line<'static>> {
     let grid = input.grid;
-    let changes = |index: &usize| grid.strategies[*index].drift.as_ref().is_some_and(|drift| !drift.args.is_empty());
+    let changes = |index: &usize| {
+        grid.strategies[*index].drift.is_some()
+            && grid.run(Cell { strategy: *index, ..grid.chosen }).is_some_and(|run| has_changed_call(run))
+    };
     let numbers: Vec<String> =
         (0..grid.strategies.len()).filter(changes).map(|index| (index + 1).to_string()).collect();
     if numbers.is_empty() || grid.has_rewording() {
@@ -40,4 +58,11 @@ pub(crate) fn unshared_change(input: &ViewInput<'_>, columns: usize) -> Option<L
     let subject = if numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };
     let sentence = capital(&format!("the arguments change only in {subject} {}.", wording::listed(&numbers)));
     Some(LineBuilder::new(input.appearance).cut(StyleRole::Late, &format!(" {sentence}"), columns).line())
+}
+
+/// Whether any call has other arguments than its task, whether or not it was sent.
+fn has_changed_call(run: &Trace) -> bool {
+    let differs = |agent, args| *run.args(args) != run.task_of(agent).args;
+    run.messages().any(|sent| matches!(sent.payload, Payload::Request { args, .. } if differs(sent.agent, args)))
+        || steps::all(run).iter().any(|step| matches!(step.what, StepKind::Called(args) if differs(step.agent, args)))
 }

@@ -35,6 +35,11 @@ pub(crate) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
     OutcomeStyle { role, glyph }
 }
 
+/// The outcome whose style is used if the report is shown in words. Every duplicate then has the same glyph.
+pub(crate) const fn beside_report(kind: OutcomeKind) -> OutcomeKind {
+    if matches!(kind, OutcomeKind::LoudDuplicate) { OutcomeKind::QuietDuplicate } else { kind }
+}
+
 pub(crate) fn is_wrong(kind: OutcomeKind) -> bool {
     Judgement::of(kind) == Judgement::Wrong
 }

@@ -200,7 +200,7 @@ fn a_released_message_is_no_longer_drawn_as_held() {
 #[test]
 fn the_cause_names_a_decisive_crash_or_slow_request() {
     for (number, keys, part) in [
-        (5, "Enter 1 Enter Enter 6", "crashed at 00:34"),
+        (5, "Enter 1 Enter Enter 6", "later, the agent restarted and resent the key"),
         (12, "7 2 Enter Enter Enter Enter 3", "request 1 took 63 s to arrive"),
     ] {
         let shown = words(&screen(&level(number, keys)));

@@ -18,9 +18,8 @@ const fn symbol(kind: OutcomeKind) -> &'static str {
         OutcomeKind::HonestUnknown => "◆",
         OutcomeKind::HonestFailure => "-",
         OutcomeKind::FalseFailure => "!",
-        OutcomeKind::LoudDuplicate => "‡",
         OutcomeKind::FalseSuccess => "○",
-        OutcomeKind::QuietDuplicate => "×",
+        OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate => "×",
     }
 }
 

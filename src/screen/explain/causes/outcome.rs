@@ -1,11 +1,12 @@
 //! Why a run without a duplicate ended as it did.
 
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
+use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::{caveat, steps};
 
 use super::{CAUSES_MAX, Cause, Explanation, History, Place};
 use crate::explain::wording::agent_name;
-use crate::model::text::capital;
+use crate::model::text::{capital, shown};
 use crate::model::{AgentId, Time};
 use crate::trace::{ChargeId, Event, EventKind, Message, MessageId, OutcomeKind, Payload, Report};
 
@@ -37,6 +38,9 @@ impl<'a> History<'a> {
             requests.iter().filter_map(|request| Some(self.obstacle(request)?.cause())).collect();
         causes.extend(self.failed_last_lookup(agent));
         let shortcut = self.shortcut(agent, kind);
+        if kind == OutcomeKind::Right && shortcut.is_some() {
+            causes.extend(self.resent_record(agent));
+        }
         let result = self.result(agent, kind);
         let decision = self.decision(agent);
         let (headline, detail) = match (kind, decision.as_ref().or(shortcut.as_ref()).or(causes.last())) {
@@ -97,6 +101,17 @@ impl<'a> History<'a> {
         })
     }
 
+    /// The agent's last attempt, if its harness found a record and sent that.
+    fn resent_record(self, agent: AgentId) -> Option<Cause> {
+        let request = self.last_request(agent)?;
+        let steps = || steps::at(self.trace, agent, request.sent_at).map(|step| step.what);
+        let is_resent = steps().any(|step| matches!(step, StepKind::Sends(..)))
+            && !steps().any(|step| matches!(step, StepKind::Saves(_)));
+        let id = shown(&self.trace.task_of(agent).id);
+        let clause = format!("the harness resent the key and arguments from its record of {id}");
+        is_resent.then(|| Cause::of_sender(request, &clause))
+    }
+
     /// The record, the replay, the lookup or the cache that stood in for a new effect.
     fn shortcut(self, agent: AgentId, kind: OutcomeKind) -> Option<Cause> {
         let trace = self.trace;
@@ -107,7 +122,8 @@ impl<'a> History<'a> {
             return Some(Cause::new(step.at, Place::Step(*step), &clause));
         }
         if let Some(event) = self.last_events(agent).find(|event| event.what == EventKind::Remembered) {
-            return Some(Cause::of_agent(event, &format!("{name}'s cache held a success, so it sent nothing")));
+            let clause = format!("{name} took its call for a repeat of an earlier success, and sent nothing");
+            return Some(Cause::of_agent(event, &clause));
         }
         // A result that never reached the agent cannot have convinced it.
         let has_convinced = |asked: MessageId| {

@@ -5,17 +5,18 @@ use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
 
 use super::{Cause, History, Place};
 use crate::model::AgentId;
-use crate::trace::Message;
+use crate::trace::{EventKind, Message};
 
 impl<'a> History<'a> {
-    /// The decision of "failed" that made an agent send `next`, while `first` had yet to take effect.
-    pub(super) fn early_decision(self, first: &Message, next: &Message) -> Option<(&'a HarnessStep, String)> {
-        let decision = steps::decision(self.trace, first.agent, next.sent_at)?;
-        if decision.at < first.sent_at || !steps::runs_again(self.trace, first.agent, decision.at) {
-            return None;
-        }
-        let request = self.trace.message_label(first.id);
-        Some((decision, format!("the person looked before {request} took effect, and chose \"failed\"")))
+    /// The decision of "failed" that made an agent send `next`, if one came after `previous`.
+    pub(super) fn decision_between(self, previous: &Message, next: &Message) -> Option<&'a HarnessStep> {
+        let decision = steps::decision(self.trace, previous.agent, next.sent_at)?;
+        // A request of the decision's own instant can come before it or after it.
+        let since_decision = (decision.after_events as usize..).map_while(|index| self.trace.event(index));
+        let mut same_instant = since_decision.take_while(|event| event.at == decision.at);
+        let is_before =
+            decision.at < previous.sent_at || same_instant.any(|event| event.what == EventKind::Sent(*previous));
+        (!is_before && steps::runs_again(self.trace, previous.agent, decision.at)).then_some(decision)
     }
 
     /// The person's decision about an agent's operation, if they have made one.

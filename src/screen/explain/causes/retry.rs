@@ -3,19 +3,28 @@
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
 
+use super::initiator::{Initiator, Interval};
 use super::lookup::LookupMiss;
 use super::wait::{Obstacle, Problem};
 use super::{Cause, History, Place};
 use crate::explain::wording::{agent_name, message_name};
 use crate::model::{AgentId, SimDuration};
 use crate::trace::world::Charge;
-use crate::trace::{Event, EventKind, Message, MessageId, Payload};
+use crate::trace::{Event, EventKind, Message, MessageId};
 
 /// Why a task reached the service once more.
 pub(super) struct Repeat {
     pub(super) reason: Reason,
     /// In time order.
     pub(super) causes: Vec<Cause>,
+}
+
+impl Repeat {
+    /// For a recording that lacks one of the requests.
+    fn unexplained() -> Self {
+        let clause = "the task was sent again".to_owned();
+        Self { reason: Reason { agent: AgentId::default(), trigger: Trigger::Unknown, clause }, causes: Vec::new() }
+    }
 }
 
 /// The cause that says most about a repeat.
@@ -40,23 +49,10 @@ pub(super) enum Trigger {
     NeedlessRepeat { has_succeeded: bool },
 }
 
-/// What an agent did between one request and its next.
-#[derive(Default)]
-struct Interval<'a> {
-    /// A restart that lost the agent's progress.
-    restart: Option<&'a Event>,
-    /// The event that ended the last lookup.
-    lookup: Option<&'a Event>,
-    is_sdk_retry: bool,
-    next_request: Option<Message>,
-}
-
 impl<'a> History<'a> {
     pub(super) fn explain_repeat(self, original: &Charge, duplicate: &Charge) -> Repeat {
         let Some((one, other)) = original.request.zip(duplicate.request) else {
-            let clause = "the task was sent again".to_owned();
-            let reason = Reason { agent: AgentId::default(), trigger: Trigger::Unknown, clause };
-            return Repeat { reason, causes: Vec::new() };
+            return Repeat::unexplained();
         };
         let mut requests = [self.as_sent(one), self.as_sent(other)];
         requests.sort_by_key(|request| request.id);
@@ -94,19 +90,36 @@ impl<'a> History<'a> {
     /// Why an agent went on after `first`, which led to `effect`. `trusts_key` says that its harness overstated the
     /// key's lifetime.
     fn explain_retry(self, first: &'a Message, effect: &Charge, second: &Message, trusts_key: bool) -> Repeat {
+        let mut intervals = self.intervals_after(first).take_while(|interval| interval.request.id <= second.id);
+        let Some(next) = intervals.next() else { return Repeat::unexplained() };
+        let mut repeat = self.explain_interval(first, effect, &next, trusts_key);
+
+        // The requests in between had no effect, and someone else may have caused the one that had.
+        if let Some(later) = intervals.last().filter(|later| later.initiator != next.initiator) {
+            let mut last = self.explain_interval(first, effect, &later, trusts_key);
+            repeat.causes.extend(last.causes.pop());
+            repeat.reason.clause = format!("{}; later, {}", repeat.reason.clause, last.reason.clause);
+        }
+        repeat
+    }
+
+    /// Why the request that ends an interval was sent, although `first` led to `effect`.
+    fn explain_interval(self, first: &Message, effect: &Charge, interval: &Interval<'a>, trusts_key: bool) -> Repeat {
+        let Interval { previous, request, initiator, .. } = *interval;
         let agent = agent_name(self.trace, first.agent);
         let name = self.trace.message_label(first.id);
-        let interval = self.interval_after(first);
-        let obstacle = self.obstacle(first);
-        let retried = |clause: &str| Cause::of_sender(interval.next_request.as_ref().unwrap_or(second), clause);
+        let is_sdk_retry = initiator == Initiator::Sdk;
+        let who = if is_sdk_retry { "the SDK" } else { &agent };
+        let obstacle = self.obstacle(previous);
+        let retried = |clause: &str| Cause::of_sender(request, clause);
         let mut causes = Vec::from_iter(obstacle.as_ref().map(Obstacle::cause));
-        let early_decision = self.early_decision(first, interval.next_request.as_ref().unwrap_or(second));
 
-        let (trigger, clause) = if let Some((decision, clause)) = early_decision {
+        let (trigger, clause) = if let Some(decision) = self.decision_between(previous, request) {
+            let clause = format!("the person looked before {name} took effect, and chose \"failed\"");
             causes.push(Cause::new(decision.at, Place::Step(*decision), &clause));
             (Trigger::Person, clause)
         } else if let Some(restart) = interval.restart {
-            if self.end_of_wait(first).is_some_and(|end| matches!(end.what, EventKind::HarnessCrashed { .. })) {
+            if self.end_of_wait(previous).is_some_and(|end| matches!(end.what, EventKind::HarnessCrashed { .. })) {
                 causes.clear();
             }
             let clause = self.restart_clause(restart, &name, trusts_key);
@@ -123,17 +136,16 @@ impl<'a> History<'a> {
             } else {
                 format!("{agent} could not know whether {name} had taken effect, and retried")
             };
-            causes.push(match self.end_of_wait(first) {
-                Some(end) if !interval.is_sdk_retry => Cause::of_agent(end, &decision),
+            causes.push(match self.end_of_wait(previous) {
+                Some(end) if !is_sdk_retry => Cause::of_agent(end, &decision),
                 _ => retried(&format!("the SDK sent the request again, without telling {agent}")),
             });
-            let who = if interval.is_sdk_retry { "the SDK" } else { &agent };
-            let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry: interval.is_sdk_retry };
+            let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry };
             (trigger, format!("{}, so {who} retried", obstacle.clause))
         } else {
-            let has_succeeded = self.end_of_wait(first).is_some_and(|end| end.at <= second.sent_at);
+            let has_succeeded = self.end_of_wait(previous).is_some_and(|end| end.at <= request.sent_at);
             let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
-            let clause = format!("{agent} repeated {name} {when}");
+            let clause = format!("{who} repeated {} {when}", self.trace.message_label(previous.id));
             causes.push(retried(&clause));
             (Trigger::NeedlessRepeat { has_succeeded }, clause)
         };
@@ -167,30 +179,6 @@ impl<'a> History<'a> {
         let kept = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
         let apart = original.at.max(duplicate.at).since(original.at.min(duplicate.at));
         original.key == duplicate.key && kept.is_some_and(|kept| kept < pin.key_lifetime && kept <= apart)
-    }
-
-    fn interval_after(self, request: &'a Message) -> Interval<'a> {
-        let mut interval = Interval::default();
-        for event in self.events_after(request) {
-            match event.what {
-                EventKind::Sent(next @ Message { payload: Payload::Request { copy_of: None, .. }, .. }) => {
-                    return Interval { next_request: Some(next), ..interval };
-                }
-                EventKind::HarnessResumed { progress_kept: false, .. } => interval.restart = Some(event),
-                EventKind::Resending { .. } => interval.is_sdk_retry = true,
-                EventKind::AttemptStarted { .. } => interval.is_sdk_retry = false,
-                EventKind::LookupTimedOut { .. } | EventKind::NothingToRead { .. } => interval.lookup = Some(event),
-                EventKind::Arrived(id) => {
-                    if let Payload::Finding { found: None, .. } | Payload::LookupFailed { .. } =
-                        self.trace.message(id).payload
-                    {
-                        interval.lookup = Some(event);
-                    }
-                }
-                _ => {}
-            }
-        }
-        interval
     }
 }
 

@@ -6,6 +6,7 @@ use retryscope_core::internal::spec::{HasSpec as _, KeySource, Pin};
 use retryscope_core::internal::steps::{self, StepKind};
 
 use crate::explain::causes::History;
+use crate::explain::causes::initiator::Initiator;
 use crate::model::strategy::KeyPolicy;
 use crate::model::{AgentId, SimDuration};
 use crate::trace::{EventKind, Key, Message, OutcomeKind, Payload, Refusal, Response, Snapshot, Trace};
@@ -146,10 +147,12 @@ impl<'a> Facts<'a> {
         })
     }
 
-    /// Whether the agent's first request after its restart is its second.
-    pub(super) fn resends_after_restart(self) -> bool {
-        let restart = self.0.events().iter().find(|event| matches!(event.what, EventKind::HarnessResumed { .. }));
-        restart.is_some_and(|restart| self.requests().position(|request| request.sent_at >= restart.at) == Some(1))
+    /// Who caused each of the agent's requests after its first.
+    pub(super) fn initiators(self) -> Vec<Initiator> {
+        let world = Snapshot::at(self.0, self.0.end());
+        let history = History { trace: self.0, world: &world };
+        let intervals = self.requests().take(1).flat_map(|first| history.intervals_after(first));
+        intervals.map(|interval| interval.initiator).collect()
     }
 
     pub(super) fn has_event(self, is_wanted: impl Fn(EventKind) -> bool) -> bool {

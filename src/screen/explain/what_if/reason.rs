@@ -11,6 +11,7 @@ use retryscope_core::internal::what_if::{Obstacle, Question};
 
 use super::counterfactual::TrueLifetime;
 use super::facts::Facts;
+use crate::explain::causes::initiator::Initiator;
 use crate::model::AgentId;
 use crate::model::strategy::Verify;
 use crate::trace::{EventKind, OutcomeKind, Refusal, Report, Response, Trace};
@@ -18,6 +19,11 @@ use crate::trace::{EventKind, OutcomeKind, Refusal, Report, Response, Trace};
 pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> String {
     let before = Facts(original);
     let after = Facts(changed);
+    // The usual sentences know nothing of a person, and would call their request a retry.
+    if after.initiators().contains(&Initiator::Person) && question != Question::SecondOperation {
+        return after.explanation();
+    }
+
     let sentence = match question {
         Question::Restart => restart(before, after),
         Question::IgnoredKeys => ignored_keys(before, after),
@@ -54,10 +60,10 @@ pub(crate) fn of_obstacle(question: Question, obstacle: Obstacle) -> String {
 fn restart(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
     let noun = run.noun();
     let attempts = run.effective_attempts();
-    let is_resent = run.resends_after_restart();
+    let is_resent = run.initiators().first() == Some(&Initiator::Restart);
     let is_repeated = is_resent && attempts.contains(&1) && attempts.contains(&2);
     if is_repeated && run.effects() <= before.effects() {
-        let is_retried = before.is_duplicated_by_retry();
+        let is_retried = before.is_duplicated_by_retry() && before.initiators().first() == Some(&Initiator::Agent);
         let other_cause = if is_retried { "its retry does the same" } else { "there is a duplicate too" };
         return Some(format!("The restarted agent sends request 1 again. Without the restart, {other_cause}."));
     }
@@ -87,16 +93,12 @@ fn restart(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
     Some(sentence)
 }
 
-/// What went wrong with a pinned key and then, if a simulation confirms it, the fix.
-fn with_fix(problem: &str, run: Facts<'_>) -> String {
-    let Some(TrueLifetime { sends_once, asks_person }) = run.with_true_lifetime() else { return problem.to_owned() };
-    let result = match (sends_once, asks_person) {
-        (true, true) => "send once, and then ask a person",
-        (true, false) => "send once",
-        (false, true) => "stop in time, and then ask a person",
-        (false, false) => "stop in time",
-    };
-    format!("{problem} Fix: tell the harness to {result}.")
+/// The fix for a pinned key that the service does not keep, if a simulation confirms it.
+fn fix_of_harness(run: Facts<'_>) -> Option<String> {
+    let TrueLifetime { sends_once, asks_person } = run.with_true_lifetime()?;
+    let limit = if sends_once { "send once" } else { "stop in time" };
+    let person = if asks_person { " and ask a person" } else { "" };
+    Some(format!("tell the harness to {limit}{person}"))
 }
 
 fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
@@ -111,7 +113,8 @@ fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     let is_ignored =
         after.is_duplicated_by_retry() && after.has_effects_with(true) && after.effects() > before.effects();
     if is_ignored && after.pin().is_some() {
-        return Some(with_fix("The harness resends its key, but the service ignores it and acts again.", after));
+        let fix = fix_of_harness(after).map(|fix| format!(" Fix: {fix}.")).unwrap_or_default();
+        return Some(format!("The harness resends its key, but the service ignores it and acts again.{fix}"));
     }
 
     let sentence = if after.effects() == 1 && after.arrivals().count() == 1 && after.ends_like(before) {
@@ -209,7 +212,9 @@ fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     let is_overtaken = after.effective_attempts().last() == Some(&1);
     let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
     let forgets = format!("The service forgets the key after {retention}, so {repeat} looks new.");
-    Some(with_fix(&forgets, after))
+    // The original run kept its keys longer, and had no duplicate.
+    let alternative = fix_of_harness(after).map(|fix| format!(", or {fix}")).unwrap_or_default();
+    Some(format!("{forgets} Fix: keep keys longer{alternative}."))
 }
 
 fn second_operation(run: Facts<'_>) -> Option<String> {
@@ -346,7 +351,11 @@ fn no_retry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
 fn no_responses(run: Facts<'_>) -> Option<String> {
     let noun = run.noun();
     let has_failed = matches!(run.0.tally().reports[0], Some(Report::Failed));
-    if has_failed && run.is_duplicated_by_retry() && run.retry_adds_effect() {
+    if has_failed
+        && run.initiators().contains(&Initiator::Agent)
+        && run.is_duplicated_by_retry()
+        && run.retry_adds_effect()
+    {
         return Some(
             "The requests take effect, but the agent takes silence for failure and keeps retrying.".to_owned(),
         );

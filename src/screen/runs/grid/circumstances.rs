@@ -33,7 +33,10 @@ impl Circumstances {
     /// In the order in which they were added.
     pub(super) fn all(&self) -> impl Iterator<Item = &Circumstance> {
         let is_listed = |stated: &Circumstance| self.listed.iter().any(|listed| listed.kind() == stated.kind());
-        self.stated.iter().filter(move |stated| !is_listed(stated)).chain(&self.listed)
+        // A stated rewording changes only retries, but a shared one would also change the first call after a new start.
+        let has_new_start = self.stated.iter().chain(&self.listed).any(starts_anew);
+        let is_unfair = move |stated: &Circumstance| has_new_start && matches!(stated, Circumstance::Rewording(_));
+        self.stated.iter().filter(move |stated| !is_listed(stated) && !is_unfair(stated)).chain(&self.listed)
     }
 
     /// Whether they leave every run as it is.
@@ -54,6 +57,11 @@ impl Circumstances {
             parts.plain.expect = None;
         }
     }
+}
+
+/// Whether the operation gets another first attempt.
+const fn starts_anew(circumstance: &Circumstance) -> bool {
+    matches!(circumstance, Circumstance::Restart { .. } | Circumstance::SecondWorker(_) | Circumstance::TurnRepeats(_))
 }
 
 /// A strategy that states the same crash has its own way to resume from it.

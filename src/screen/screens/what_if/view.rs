@@ -12,7 +12,7 @@ use crate::runs::message_faults::WhatIf;
 use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::narrow;
-use crate::stage::{chrome, titles};
+use crate::stage::{chrome, circumstances, titles};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::Report;
 use crate::widgets::geometry;
@@ -28,7 +28,7 @@ pub(crate) fn draw(
     faults: Option<&WhatIf>,
     input: &ViewInput<'_>,
 ) {
-    let title = format!("What if  {}", titles::run_name(input.appearance, input.trace()));
+    let title = format!("What if  {}", circumstances::run_name(input));
     let body = geometry::content(chrome::page(frame, area, input, &title, &titles::status(input, area.width)));
     if let Some(what_if) = faults {
         messages::draw(frame, body, input, what_if);
@@ -38,7 +38,7 @@ pub(crate) fn draw(
 }
 
 /// Draws the original run and the changed one beside a list of this width, and returns the area of the list.
-/// If only one run fits, it is the last.
+/// If only one run fits, it is the last. A run fits only if its effects do.
 fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
     let [list, picture] = geometry::split(area, list_columns + 1);
     let hidden = scenes.len().saturating_sub(narrow::capacity(picture.width).into());
@@ -46,13 +46,16 @@ fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes
     let runs: Vec<_> = titled
         .map(|(scene, title)| narrow::Run { titles: vec![title.to_owned()], is_selected: false, scene })
         .collect();
-    let Some(first) = runs.first() else { return area };
+    let mut choices = (0..runs.len()).map(|first| &runs[first..]);
+    let Some(runs @ [first, ..]) = choices.find(|runs| narrow::shows_every_effect(picture.height, runs)) else {
+        return area;
+    };
 
     // Without a line, the times of the axis would read as those of the list.
     let [list, divider] = geometry::split(list, list_columns);
     let appearance = first.scene.appearance;
     fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
-    narrow::draw(frame, picture, &runs);
+    narrow::draw(frame, picture, runs);
     list
 }
 

@@ -36,7 +36,7 @@ const PICTURE_ROWS_MIN: u16 = 5;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInput<'_>) {
     let trace = input.trace();
-    let name = titles::run_name(input.appearance, trace);
+    let name = circumstances::run_name(input);
     let title = format!("Why  {name}");
     let status = titles::contract_label(input, area.width).unwrap_or_default();
     let body = geometry::content(chrome::page(frame, area, input, &title, &status));
@@ -52,7 +52,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     };
     let circumstances = circumstances::line(input, "In this run,", columns_in(body));
     let mut text = text(&scene, why, &explanation, circumstances, columns_in(body));
-    text.fit(body.height.saturating_sub(PICTURE_ROWS));
+    // The model's words need one more row.
+    let picture_rows = PICTURE_ROWS + u16::from(input.grid.has_rewording());
+    text.fit(body.height.saturating_sub(picture_rows));
     input.announce_lines(Topic::Result, text.lines());
     paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
     let picture = lower(body, text.rows().into());

@@ -33,8 +33,9 @@ use ratatui::layout::{Margin, Rect};
 use retryscope_core::internal::outcome;
 
 use super::columns::Columns;
-use super::diagram::{Aligned, RowKind};
+use super::diagram::{Aligned, Diagram, RowKind};
 use super::{ROWS_AHEAD, Stage, gutter, script};
+use crate::model::Time;
 use crate::model::text::width;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
@@ -42,7 +43,7 @@ use crate::theme::symbols::UP;
 use crate::trace::OutcomeKind;
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{approximately, best_fit, centered, extent, lower, put};
-use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, bar, is_wrong, outcome_style};
+use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, bar, beside_report, is_wrong, outcome_style};
 use crate::widgets::pane::{Border, fill};
 
 /// The width of a run, with its borders.
@@ -68,6 +69,28 @@ pub(crate) const fn capacity(columns: u16) -> u16 {
     columns.saturating_sub(GUTTER_MIN) / COLUMNS_MIN
 }
 
+/// Whether every effect is still in view when the runs have ended.
+pub(crate) fn shows_every_effect(rows: u16, runs: &[Run<'_>]) -> bool {
+    let height = usize::from(rows.min(ROWS_MAX).saturating_sub(FRAME_ROWS));
+    let Some(end) = runs.iter().map(|run| run.scene.until).max() else { return true };
+    if height == 0 {
+        return false;
+    }
+    let Aligned { axis, runs: diagrams } = aligned(runs, height, end);
+    let top = first_row_in_view(&axis, height, end);
+    diagrams.iter().all(|diagram| diagram.earlier_than(top).is_none_or(|earlier| earlier.effects == 0))
+}
+
+fn aligned(runs: &[Run<'_>], height: usize, now: Time) -> Aligned {
+    let scripted: Vec<_> = runs.iter().map(|run| (run.scene.trace, script(&run.scene))).collect();
+    Aligned::fitted(&scripted, height, now)
+}
+
+fn first_row_in_view(axis: &Diagram, height: usize, now: Time) -> usize {
+    let end = if axis.continues { usize::MAX } else { axis.rows.len() };
+    (axis.front(now) + ROWS_AHEAD.min(height / 4)).min(end).saturating_sub(height)
+}
+
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     let Some(longest) = runs.iter().map(|run| &run.scene).max_by_key(|scene| scene.until) else { return };
     let area = Rect { height: area.height.min(ROWS_MAX), ..area };
@@ -75,10 +98,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     if height == 0 {
         return;
     }
-    let scripted: Vec<_> = runs.iter().map(|run| (run.scene.trace, script(&run.scene))).collect();
-    let Aligned { axis, runs: diagrams } = Aligned::fitted(&scripted, height, longest.world.at);
-    let end = if axis.continues { usize::MAX } else { axis.rows.len() };
-    let top = (axis.front(longest.world.at) + ROWS_AHEAD.min(height / 4)).min(end).saturating_sub(height);
+    let Aligned { axis, runs: diagrams } = aligned(runs, height, longest.world.at);
+    let top = first_row_in_view(&axis, height, longest.world.at);
     let gutter_columns = gutter::width(&axis, longest, area.width);
     let each = (area.width.saturating_sub(gutter_columns) / extent(runs.len())).min(COLUMNS_MAX);
     if each < COLUMNS_MIN - 2 {
@@ -141,7 +162,7 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
     let kind = scene.outcome().or(world.is_duplicate().then_some(OutcomeKind::QuietDuplicate));
     let mut style = appearance.style(StyleRole::Title);
     if let Some(kind) = kind {
-        let OutcomeStyle { role, glyph } = outcome_style(kind);
+        let OutcomeStyle { role, glyph } = outcome_style(beside_report(kind));
         style = bar(*appearance, role, is_wrong(kind));
         // The count alone does not tell these outcomes from a right one.
         if kind != OutcomeKind::Right && !world.is_duplicate() {

@@ -48,7 +48,7 @@ fn the_lessons_rewording_happens_to_every_strategy() {
 #[test]
 fn the_pinned_keys_page_keeps_its_rewording_although_nothing_new_is_sent() {
     let mut app = lesson();
-    while app.trace().spec().key().pin().is_none() || app.trace().spec().rewording().is_none() {
+    while app.trace().spec().key().pin().is_none() || app.trace().tally().timeouts == 0 {
         press(&mut app, "→");
     }
     press_unchecked(&mut app, "> <");

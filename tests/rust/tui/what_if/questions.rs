@@ -65,7 +65,7 @@ fn each_question_opens_the_run_that_its_row_announces() {
                 let list = screen(&app);
                 let line = list.lines().find(|line| line.starts_with('▸')).expect("a selection");
                 let announced = line.split('│').next().expect("a row").trim_end();
-                let counts = expected.replace("1+1", "1 each").replace('+', " and ");
+                let counts = expected.replace("1+1", "1 each").replace("2+1", "1 too many").replace("1+0", "1 missing");
                 let shown = counts.replace('F', ", failed").replace('U', ", unknown");
                 assert!(announced.ends_with(&format!(" {shown}")), "{shown}\n{list}");
                 press(&mut app, "Enter");
@@ -205,7 +205,7 @@ fn a_second_question_adds_to_the_first_and_esc_takes_one_back() {
     assert_eq!(outcome(app.trace()), "2");
 
     select(&mut app, 2);
-    assert!(screen(&app).contains("already so"), "{}", screen(&app));
+    assert!(screen(&app).contains("already true"), "{}", screen(&app));
     press(&mut app, "Esc Esc");
     assert_eq!(screen(&app), first);
     press(&mut app, "Esc");

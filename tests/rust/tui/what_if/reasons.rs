@@ -142,7 +142,8 @@ fn a_broken_pinned_key_gets_its_cause_and_then_its_fix() {
             for size in [(60, 18), SIZE] {
                 let answer = answer(&app, size);
                 let (problem, fix) = answer.split_once("Fix: ").expect(&answer);
-                assert!(problem.contains(cause) && fix.contains("and then ask a person."), "{answer}");
+                assert!(problem.contains(cause) && fix.contains("and ask a person."), "{answer}");
+                assert_eq!(fix.contains("keep keys longer"), number == 5, "{answer}");
                 assert!(!answer.contains("23 h") && !answer.contains("1 charge"), "{answer}");
             }
         }
@@ -150,11 +151,37 @@ fn a_broken_pinned_key_gets_its_cause_and_then_its_fix() {
 }
 
 #[test]
-fn the_list_explains_its_notations_from_the_usual_size_on() {
+fn the_list_has_words_instead_of_notations() {
     let mut app = app("naive-retry", "lost-ack", Appearance::default());
     press(&mut app, "x");
     for rows in 24..=40 {
         let shown = text(&paint(&app, (80, rows)));
-        assert!(shown.contains("2 and 1: a count for each") && shown.contains("‡ is a duplicate"), "{shown}");
+        assert!(shown.contains("× 1 too many") && shown.contains("× 3, failed") && !shown.contains('‡'), "{shown}");
     }
+}
+
+#[test]
+fn a_picture_shows_its_first_charge_or_is_left_out() {
+    let mut app = open_file(r#"{"strategy": {"key": "pinned"}, "fault": "lost-ack", "whatIf": ["model-rewords"]}"#);
+    press(&mut app, "x");
+    for _ in 0..12 {
+        for size in [(60, 18), SIZE, (120, 40)] {
+            let shown = text(&paint(&app, size));
+            let pictures = shown.matches("Ledger").count();
+            assert!(shown.matches("ch_1").count() >= pictures && (pictures > 0 || size.1 < 40), "{shown}");
+        }
+        press(&mut app, "↓");
+    }
+}
+
+#[test]
+fn a_rewording_that_a_restart_skips_is_claimed_for_no_run() {
+    let mut app = open_file(
+        r#"{"fault": "lost-ack", "strategy": {"name": "mine", "key": "per-intent",
+        "drift": {"fromAttempt": 2, "args": {"description": "Bill for March"}, "keyFollows": true},
+        "crash": {"at": "3s", "resumeAfter": "5s", "key": "kept", "progress": "lost"}}}"#,
+    );
+    press(&mut app, "End c");
+    let shown = text(&paint(&app, LARGE));
+    assert!(shown.contains("restarts") && !shown.contains("reword") && !shown.contains("arguments change"), "{shown}");
 }

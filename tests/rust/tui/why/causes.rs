@@ -92,7 +92,7 @@ fn an_operation_id_stays_as_it_was_written() {
         r#"{"task": {"id": "invoice-7", "tool": "create_charge", "args": {"customer": "acme", "amountCents": 4900}},
             "strategy": "naive-retry", "fault": "lost-ack", "whatIf": ["second-operation"]}"#,
     );
-    assert_eq!(causes(&run)[0], "Response 1 of invoice-7 was lost, so the invoice-7 agent timed out.");
+    assert_eq!(causes(&run)[0], "Response 1 of invoice-7 was lost, so the agent for invoice-7 timed out.");
 }
 
 #[test]

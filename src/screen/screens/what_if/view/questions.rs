@@ -25,9 +25,9 @@ use crate::stage::{circumstances, comparison};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::{OutcomeKind, Report, Trace};
 use crate::widgets::lines::{
-    LineBuilder, best_fit, columns_in, cut, extent, lower, paragraph, sentences, wrap, wrap_to_rows, write, write_all,
+    LineBuilder, best_fit, columns_in, cut, extent, lower, paragraph, sentences, wrap, wrap_to_rows, write,
 };
-use crate::widgets::outcome::label_with_caveat;
+use crate::widgets::outcome::{beside_report, label_with_caveat};
 use crate::widgets::text_block::{Priority, TextBlock};
 use crate::widgets::{headline, list};
 
@@ -137,18 +137,19 @@ fn results(run: &Trace, variation: &Variation) -> Vec<String> {
     let report = variation.tally.reports[0];
     let verb = if after.iter().all(|count| *count == 1) { "is" } else { "are" };
     let quoted = report_word(report);
+    let preposition = if are_equal(&after) { "after" } else { "with" };
 
     if before == after && without_reason(run.tally().reports[0]) == without_reason(report) {
         return vec![format!("the outcome is the same: {count}"), "the outcome is the same".to_owned()];
     }
     match (&before[..], &after[..]) {
         _ if report != Some(Report::Completed) || before == after => {
-            vec![format!("the agent reports \"{quoted}\" after {count}"), format!("the report is \"{quoted}\"")]
+            vec![format!("the agent reports \"{quoted}\" {preposition} {count}"), format!("the report is \"{quoted}\"")]
         }
         ([before], [_]) => vec![format!("there {verb} {count} instead of {before}"), format!("there {verb} {count}")],
         // A total would hide an operation without an effect.
         _ if after.contains(&0) => {
-            vec![format!("the {} operations have {count}", after.len()), format!("there {verb} {count}")]
+            vec![format!("the {} operations have {count}", after.len()), format!("the ledger has {count}")]
         }
         _ => {
             let total = run.scenario().task.effect().counted(after.iter().sum::<u32>());
@@ -164,24 +165,26 @@ const fn without_reason(report: Option<Report>) -> Option<Report> {
     }
 }
 
-/// `2 charges`, or for two operations `2 and 1 charges` or `1 charge each`.
+/// `2 charges`, or for several operations `1 charge each`, `1 charge too many` or `1 charge missing`.
 fn counted(task: &Task, counts: &[u32]) -> String {
-    match counts {
-        [count] => task.effect().counted(*count),
-        [count, ..] if are_equal(counts) => format!("{} each", task.effect().counted(*count)),
-        _ => format!("{} {}", numbers(counts), task.effect().plural),
-    }
+    summarised(counts, |count| task.effect().counted(count))
 }
 
 /// [`counted`] without the noun.
 fn numbers(counts: &[u32]) -> String {
-    match counts {
-        [] => String::new(),
-        [count] => count.to_string(),
-        [count, ..] if are_equal(counts) => format!("{count} each"),
-        [earlier @ .., last] => {
-            format!("{} and {last}", earlier.iter().map(u32::to_string).collect::<Vec<_>>().join(", "))
-        }
+    summarised(counts, |count| count.to_string())
+}
+
+/// Each operation should have one effect, so unequal counts are stated by how far they are from that.
+fn summarised(counts: &[u32], words: impl Fn(u32) -> String) -> String {
+    let extra: u32 = counts.iter().map(|count| count.saturating_sub(1)).sum();
+    let missing: u32 = counts.iter().map(|count| u32::from(*count == 0)).sum();
+    match (counts, extra, missing) {
+        ([count], ..) => words(*count),
+        ([count, ..], ..) if are_equal(counts) => format!("{} each", words(*count)),
+        (_, _, 0) => format!("{} too many", words(extra)),
+        (_, 0, _) => format!("{} missing", words(missing)),
+        _ => format!("{} too many and {missing} missing", words(extra)),
     }
 }
 
@@ -205,8 +208,7 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &Qu
     }
 
     let rows = lower(area, has_heading.into());
-    let legend = legend(appearance, list);
-    let pitch = if usize::from(rows.height) > 2 * Question::ALL.len() + legend.len().max(1) { 2 } else { 1 };
+    let pitch = if usize::from(rows.height) > 2 * Question::ALL.len() + 1 { 2 } else { 1 };
     let shown = list::window(list.selected, Question::ALL.len(), rows.height / pitch);
     for (index, row) in shown.zip(lower(rows, usize::from(pitch - 1)).rows().step_by(pitch.into())) {
         let is_selected = index == list.selected;
@@ -224,27 +226,13 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &Qu
         write(frame, row, &line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).line());
         input.add_target(row, if is_selected { Action::Open } else { Action::Nth(index) });
     }
-    let below = lower(rows, usize::from(pitch) * Question::ALL.len());
-    write_all(frame, lower(below, usize::from(usize::from(below.height) > legend.len())), legend);
-}
-
-/// Explains the notations in the list that its words do not.
-fn legend(appearance: Appearance, list: &QuestionList) -> Vec<Line<'static>> {
-    let variations = || list.answers.iter().flatten();
-    let counts = variations().map(|one| one.tally.charged_each(one.spec.settings())).find(|counts| !are_equal(counts));
-    let counts = counts.map(|counts| format!("{}: a count for each operation.", numbers(&counts)));
-    let loud = variations()
-        .any(|one| one.kind == OutcomeKind::LoudDuplicate)
-        .then(|| format!("{} is a duplicate without \"completed\".", appearance.glyph(Glyph::LoudDuplicate)));
-    let line = |text| LineBuilder::new(appearance).pad_to(NUMBER_COLUMNS).text(StyleRole::Dim, text).line();
-    counts.into_iter().chain(loud).map(line).collect()
 }
 
 /// The count and, unless it is "completed", the report.
 fn outcome(appearance: Appearance, answer: &Result<Variation, Obstacle>, columns: usize) -> LineBuilder {
     let variation = match answer {
         Ok(variation) => variation,
-        Err(Obstacle::AlreadySo) => return LineBuilder::new(appearance).text(StyleRole::Dim, "already so"),
+        Err(Obstacle::AlreadySo) => return LineBuilder::new(appearance).text(StyleRole::Dim, "already true"),
         Err(Obstacle::NoStoredKeys) => return LineBuilder::new(appearance).text(StyleRole::Dim, "no keys"),
         Err(_) => return LineBuilder::new(appearance).text(StyleRole::Dim, "not shown"),
     };
@@ -252,15 +240,16 @@ fn outcome(appearance: Appearance, answer: &Result<Variation, Obstacle>, columns
     let counts = variation.tally.charged_each(variation.spec.settings());
     let numbers = numbers(&counts);
     let counted = counted(&variation.spec.settings().task, &counts);
-    let forms = match variation.tally.reports[0] {
+    let mut forms = match variation.tally.reports[0] {
         Some(Report::Completed) => vec![counted, numbers],
         report => {
             let report = report_word(report);
             vec![format!("{counted}, {report}"), format!("{numbers}, {report}"), numbers]
         }
     };
+    forms.push(format!("{} in all", counts.iter().sum::<u32>()));
     // A short list has a noun only in its heading, so that its rows are alike.
     let skipped = usize::from(columns < Columns::WIDE.outcome);
     let text = best_fit(appearance, &forms[skipped..], columns - 3);
-    label_with_caveat(appearance, variation.kind, variation.caveat, text)
+    label_with_caveat(appearance, beside_report(variation.kind), variation.caveat, text)
 }
