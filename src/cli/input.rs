@@ -267,6 +267,9 @@ pub fn in_a(wanted: Kind, file: &Path, errors: json::Errors) -> String {
     };
     let hint = match found {
         Kind::Result => "save its `scenario` field as a file to open it".to_owned(),
+        Kind::Lesson => {
+            format!("retryscope {0} opens it, and retryscope export --lesson {0} --format html exports it", shown(file))
+        }
         _ => format!("retryscope {} opens it", shown(file)),
     };
     let [found, wanted] = [*found, wanted].map(<&str>::from);

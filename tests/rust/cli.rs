@@ -873,7 +873,9 @@ fn the_kind_of_file_is_detected() {
     for (path, found) in [(&trace, "a trace"), (&lesson, "a lesson"), (&challenge, "a challenge")] {
         let (status, _, err) = run([OsStr::new("check"), path.as_os_str()]);
         let path = path.display();
-        let message = format!("error: {path}: found {found}, allowed: a scenario (retryscope {path} opens it)\n");
+        let export = format!(", and retryscope export --lesson {path} --format html exports it");
+        let more = if found == "a lesson" { &export } else { "" };
+        let message = format!("error: {path}: found {found}, allowed: a scenario (retryscope {path} opens it{more})\n");
         assert_eq!((status, err), (2, message));
     }
     for (command, wanted) in [

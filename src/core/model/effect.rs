@@ -151,7 +151,7 @@ impl Effect {
         self.shown_names(args).iter().map(|name| Self::part(name, args)).collect()
     }
 
-    fn shown_names<'a>(&'a self, args: &'a Args) -> Vec<&'a str> {
+    pub(crate) fn shown_names<'a>(&'a self, args: &'a Args) -> Vec<&'a str> {
         let map = args.map();
         let usual = ["customer", "amountCents"].into_iter().filter(|name| map.contains_key(*name));
         match self.shows.as_slice() {

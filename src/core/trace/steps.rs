@@ -148,7 +148,7 @@ impl HarnessStep {
             StepKind::Waits(_) => format!("the harness {finds} an attempt for {id} in flight, and {waits}"),
             StepKind::Refuses(_) => {
                 let name = self.changed_argument(trace).unwrap_or_default();
-                format!("the call {has} another {name} than the one saved under {id}, so the harness {sends} nothing")
+                format!("\"{name}\" {has} changed since the call was saved under {id}, so the harness {sends} nothing")
             }
             StepKind::Answers(RecordState::Completed) => {
                 format!("the record {shows} that {id} {is} completed, so the harness {sends} nothing")

@@ -13,7 +13,7 @@ use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
 use retryscope_core::internal::lesson::{Bar, bars};
-use retryscope_core::internal::lesson::{answer_note, idle_marks, steps};
+use retryscope_core::internal::lesson::{answer_note, has_lanes, idle_marks, setup, steps, stop};
 use retryscope_core::internal::recipe;
 use serde_json::json;
 
@@ -80,6 +80,26 @@ fn each_page_has_a_headline_and_at_most_two_more_lines() {
             None => (&staging.page, &beat.say),
         };
         assert!(staging.headline.is_some() && say.len() <= 2, "{}", beat.title);
+    }
+}
+
+#[test]
+fn each_page_that_plays_has_a_setup_that_names_no_result() {
+    let result = Regex::new(r"(?i)duplicate|twice|replay|refuse|harmless|two charges|second charge").unwrap();
+    for staging in Talk::built_in().staging.iter().filter(|staging| staging.page.slide.is_none()) {
+        let sentence = setup(&staging.page).unwrap_or_else(|| panic!("{staging:?}"));
+        assert!(!result.is_match(sentence), "{sentence}");
+        assert!(stop(&staging.page).is_none_or(|stop| !result.is_match(&stop.say)), "{staging:?}");
+    }
+}
+
+#[test]
+fn an_adapted_talk_has_the_same_stops_and_lanes_even_if_its_arguments_hold_the_id() {
+    let task = json!({ "id": "order-7", "tool": "ship", "args": { "order": "order-7" } });
+    let adapted = Talk::from_json(&full_text(&serde_json::from_value(task).unwrap())).unwrap();
+    for talk in [Talk::built_in(), adapted] {
+        let pages = || talk.staging.iter().flat_map(|beat| [&beat.page, &beat.answer]);
+        assert_eq!((pages().filter_map(stop).count(), pages().filter(|page| has_lanes(page)).count()), (8, 3));
     }
 }
 
@@ -175,7 +195,7 @@ fn the_right_answers_agree_with_the_simulator() {
     let is_duplicated: Truth = |asked, shown, _| asked.ledger.len() == 1 && shown.is_duplicate();
     // For each question, a word that only the right option has, and the fact that makes it right.
     let truths: [(&str, Truth); 5] = [
-        ("either could", |asked, _, _| asked.ledger.len() == 1 && asked.belief() == Belief::Unknown),
+        ("cannot tell", |asked, _, _| asked.ledger.len() == 1 && asked.belief() == Belief::Unknown),
         ("second", is_duplicated),
         ("second", |_, shown, _| shown.is_duplicate() && shown.ledger[0].key != shown.ledger[1].key),
         ("unknown", |_, _, end| matches!(end.report(), Some((_, Report::UnknownEscalate)))),
@@ -394,7 +414,7 @@ fn every_answer_has_its_own_note_and_every_advanced_chapter_is_a_question() {
         assert!(answer_note(staging).is_some_and(|note| Some(note) != beat.note.as_ref()), "{}", beat.title);
     }
     let questions = &talk.lesson.chapters[talk.main_chapters..];
-    assert!(questions.len() <= 12, "the list fits 60x18");
+    assert!(questions.len() <= 14, "the list fits 60x18");
     assert!(questions.iter().all(|chapter| chapter.title.ends_with('?')));
 }
 

@@ -93,7 +93,6 @@ fn vocabulary(task: &Task) -> Placeholders {
     vec![
         ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
         ("earlier entry", Filling::Args(task.args.clone())),
-        ("call", words(&tool_call(task))),
         ("noun", words(&brief(&effect.noun))),
         ("nouns", words(&brief(&effect.plural))),
         ("a noun", words(&effect.one())),
@@ -143,9 +142,12 @@ fn payer(task: &Task) -> Option<String> {
     task.effect().is_charge().then(|| fit(&customer, VALUE_MIN, "…"))
 }
 
-/// `create_charge(acme, $49.00)`.
-fn tool_call(task: &Task) -> String {
-    format!("{}({})", task.tool, Argument::texts(task.effect(), &task.args).join(", "))
+/// `create_charge(acme, $49.00, description: "March invoice")`. The argument that is later `reworded` comes `last`.
+fn tool_call(task: &Task, reworded: &str, last: String) -> String {
+    let effect = task.effect();
+    let shown = effect.shown_names(&task.args).into_iter().zip(Argument::texts(effect, &task.args));
+    let others = shown.filter(|(name, _)| *name != reworded).map(|(_, text)| text);
+    format!("{}({})", task.tool, others.chain([last]).collect::<Vec<_>>().join(", "))
 }
 
 /// The task in two wordings, for the pages on which the model retries.
@@ -157,6 +159,7 @@ fn rewording(task: &Task, rewording: &Wordings) -> Placeholders {
     let retry = quoted(&rewording.retry, &rewording.first);
     vec![
         ("task with free text", Filling::Task(Task { id: operation_id(task), ..with_free_text(task, rewording) })),
+        ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
         ("reworded args", Filling::Args(patch(&rewording.retry))),
         ("reworded field", words(&format!("\"{name}\""))),
         ("first argument", words(&format!("{name}: {first}"))),
@@ -208,7 +211,14 @@ fn operations(task: &Task, rewording: &Wordings) -> Placeholders {
             "But so does a reworded retry, and this rule would send it.".to_owned(),
         ]
     };
+    // The harness that skips equal calls sends the second one only if its arguments differ.
+    let second_call = if second.args == first.args {
+        json!({ "event": "call-skipped" })
+    } else {
+        json!({ "event": "attempt-started", "nth": 2 })
+    };
     vec![
+        ("second call", Filling::Json(second_call)),
         ("job", words(job)),
         ("operation ID", words(&short_id(&first.id))),
         ("second ID", words(&second_id)),

@@ -22,10 +22,14 @@ pub struct Argument {
 }
 
 impl Argument {
-    /// The arguments of [`Effect::shown`].
+    /// The arguments of [`Effect::shown`]. If several are phrases, they get quotes, so that they do not read as one.
     pub fn all(effect: &Effect, args: &Args) -> Vec<Self> {
+        let names = effect.shown_names(args);
+        let is_phrase = |name: &str| args.map()[name].is_string() && Effect::part(name, args).contains(' ');
+        let has_several_phrases = names.iter().filter(|name| is_phrase(name)).count() > 1;
         let argument = |name: &str| {
             let value = Effect::part(name, args);
+            let value = if has_several_phrases && is_phrase(name) { format!("\"{value}\"") } else { value };
             let needs_name = match &args.map()[name] {
                 Value::Number(_) | Value::Bool(_) | Value::Null => name != "amountCents",
                 Value::String(text) => !text.is_empty() && text.len() <= CODE_COLUMNS && name != "customer",
@@ -33,7 +37,7 @@ impl Argument {
             };
             Self { name: needs_name.then(|| fit(&Text::new(name), SHOWN_COLUMNS, "...")), value }
         };
-        effect.shown_names(args).into_iter().map(argument).collect()
+        names.into_iter().map(argument).collect()
     }
 
     /// The same, as texts.

@@ -116,20 +116,23 @@ impl Stage<'_> {
             }
             AgentEntry::Call { call, .. } => self.model_label(label, agent, call),
             AgentEntry::Wording(call) => self.wording_label(agent, call),
+            AgentEntry::RestOfCall => return self.rest_of_call_label(agent),
             AgentEntry::Asks { is_repeat } => self.asking_label(label, agent, is_repeat),
             AgentEntry::Step(step) => self.step_label(label, &step),
             AgentEntry::Arguments { args, previous } => self.arguments_label(agent, args, previous),
-            AgentEntry::Record(row) => self.record_label(agent, row),
+            AgentEntry::Record(row) => self.record_label(agent, at, row),
             AgentEntry::SkippedOperation => self.operation_label(agent, entry),
             AgentEntry::Attempt { .. } if self.is_operation(entry) => self.operation_label(agent, entry),
-            AgentEntry::Attempt { origin: Origin::Record(args), .. } => self.saved_arguments_label(agent, args),
+            AgentEntry::Attempt { origin: Origin::Record { is_new, .. }, key, .. } => {
+                self.sending_label(label, key, is_new)
+            }
             AgentEntry::Attempt { number, key, origin } => {
                 self.with_operation(self.attempt_label(label, number, key, origin), agent)
             }
             AgentEntry::Sent(id) => self.sent_label(label, id),
             AgentEntry::Received(id) => self.received_label(label, id),
             AgentEntry::Event(event @ EventKind::TimedOut { attempt, .. })
-                if self.model_retries_after(agent, attempt) =>
+                if self.model_retries_after(agent, attempt) && !self.is_about_record() =>
             {
                 self.timeout_error_label(&label).unwrap_or_else(|| self.event_label(label, event))
             }

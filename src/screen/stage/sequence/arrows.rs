@@ -52,8 +52,7 @@ impl Stage<'_> {
             let label_area = beside_tracks(line, &passing);
             let row = self.diagram.rows.get(index);
             let has_arrow = row.is_some_and(|row| self.draw_horizontal(frame, line, label_area, index, row));
-            let remark = || row.and_then(|row| self.unsent_mark(row)).or_else(|| self.remark(index, row, &passing));
-            if !has_arrow && let Some(label) = remark() {
+            if !has_arrow && let Some(label) = self.remark(index, row, &passing) {
                 write(frame, label_area, &label.whole_or_nothing().fit(label_area.width).line());
             }
             let turning = row.and_then(|row| row.wire).and_then(|wire| self.lane_of(wire)).filter(|_| has_arrow);
@@ -72,7 +71,7 @@ impl Stage<'_> {
         let row = self.diagram.rows.get(index).filter(|row| row.wire.is_none() && self.in_view().contains(&index))?;
         let tracks = self.tracks(|lane| self.track_x(lane));
         let passing: Vec<&Track<'_>> = tracks.iter().filter(|track| track.passes(index)).collect();
-        let is_free = self.unsent_mark(row).is_none() && self.remark(index, Some(row), &passing).is_none();
+        let is_free = self.remark(index, Some(row), &passing).is_none();
         is_free.then(|| beside_tracks(self.line_of(self.columns.in_flight_rows(), index), &passing))
     }
 

@@ -60,15 +60,19 @@ impl Stage<'_> {
         let style = if is_block { appearance.filled(ROLE) } else { appearance.line_style(ROLE) };
         match step.changed_argument(self.scene.trace) {
             Some(name) => {
-                let forms =
-                    [format!("BLOCKS it: another {name}"), format!("BLOCKS new {name}"), "BLOCKS it".to_owned()];
+                let forms = [
+                    format!("BLOCKS it: \"{name}\" has changed"),
+                    format!("BLOCKS: \"{name}\" changed"),
+                    format!("BLOCKS new \"{name}\""),
+                    "BLOCKS it".to_owned(),
+                ];
                 label.with_styled(Rank::Required, style, forms)
             }
             None => label.with_styled(Rank::Required, style, step_words(step.what).iter().copied()),
         }
     }
 
-    fn harness(&self, label: Label) -> Label {
+    pub(super) fn harness(&self, label: Label) -> Label {
         // With several agents, the agent's name takes that room.
         let rank = if self.scene.trace.agents().len() > 1 { Rank::Low } else { Rank::High };
         label.with_optional(rank, StyleRole::Title, ["harness"])

@@ -82,7 +82,8 @@ impl Stage<'_> {
         if self.emphasis == Emphasis::LargeKeys {
             return self.label();
         }
-        let mut name = if self.has_captions() { Vec::new() } else { self.message_words(message) };
+        let is_crowded = self.is_about_record() && self.columns.in_flight.width < NAME_BESIDE_KEY_FROM;
+        let mut name = if self.has_captions() || is_crowded { Vec::new() } else { self.message_words(message) };
         if !name.is_empty() && matches!(message.payload, Payload::Request { copy_of: Some(_), .. }) {
             // An abbreviation such as `1c` means nothing to an audience.
             name.retain(|form| form.contains("copy"));
@@ -137,6 +138,7 @@ impl Stage<'_> {
                 && self.diagram.rows[index].ledger.is_none()
         };
         self.columns.in_flight.width < NAME_BESIDE_KEY_FROM
+            && !self.is_about_record()
             && self.diagram.lanes.is_empty()
             && self.key_rows().all(|row| {
                 !names::is_repeat(self.scene.trace, row.message.id) && row.index.checked_sub(1).is_some_and(is_free)

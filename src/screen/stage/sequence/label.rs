@@ -77,11 +77,6 @@ impl Label {
         self
     }
 
-    pub(super) fn append(mut self, other: Self) -> Self {
-        self.fields.extend(other.fields);
-        self
-    }
-
     /// Gives the latest field a form that is used only to keep the required fields whole. Later fields give way first.
     pub(super) fn or_as_last_resort(mut self, text: impl Into<String>) -> Self {
         if let Some(field) = self.fields.last_mut() {

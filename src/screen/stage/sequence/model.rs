@@ -11,6 +11,7 @@
 //!
 //! The words come from the arguments of the call, unless the scene has a *script* with one text for each attempt.
 
+use ratatui::style::Modifier;
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::HasSpec as _;
 use serde_json::{Map, Value};
@@ -27,6 +28,7 @@ use crate::trace::Trace;
 /// The error that the model reads after a timeout, longest first.
 const TIMEOUT_ERRORS: [&str; 2] = ["reads \"Error: request timed out\"", "reads \"Error: timed out\""];
 const MODEL: &str = "model";
+const IGNORED: &str = "ignored";
 /// The width of the Agent column's text from which changed words get a mark.
 const MARKED_FROM: u16 = 33;
 
@@ -140,18 +142,32 @@ impl Stage<'_> {
         }
     }
 
-    /// The model's call in one row, such as `model writes "March invoice"`. The verb gives way to the words.
-    pub(super) fn written_label(&self, agent: AgentId, call: ModelCall) -> Label {
+    /// The model's call in one row, such as `model writes "March invoice"`. The verb gives way to the words, which are
+    /// struck out if the harness sends others. Not every terminal draws that, so a word says it too.
+    pub(super) fn written_label(&self, agent: AgentId, call: ModelCall, is_replaced: bool) -> Label {
         let label = self.label_of(agent).with(StyleRole::Title, [MODEL]);
         let room = usize::from(self.columns.agent_text().width).saturating_sub(label.required_columns() + 1);
         let forms = self.value_forms(agent, call);
-        let padding = if self.has_keys_on_arrows() { 2 } else { 0 };
-        let words = forms.iter().find(|form| width(form) + padding <= room).or(forms.last());
+        let mark_columns = if is_replaced { IGNORED.len() + 1 } else { 0 };
+        let words = forms.iter().find(|form| width(form) + mark_columns <= room).or(forms.last());
         let is_reworded = self.is_reworded(agent, call);
         let verbs: &[&str] = if is_reworded { &["rewords it as", "writes"] } else { &["writes"] };
+        let label = label.with_optional(Rank::Medium, StyleRole::Text, verbs.iter().copied());
+        if !is_replaced {
+            return label.with(role(is_reworded), words);
+        }
+
+        let appearance = self.scene.appearance;
         label
-            .with_optional(Rank::High, StyleRole::Text, verbs.iter().copied())
-            .append(self.words_label(is_reworded, words.into_iter().cloned().collect()))
+            .with_styled(Rank::Required, appearance.style(StyleRole::Text).add_modifier(Modifier::CROSSED_OUT), words)
+            .with_optional(Rank::High, StyleRole::Lost, [IGNORED, appearance.glyph(Glyph::Failed)])
+    }
+
+    /// The named arguments that end the first scripted call.
+    pub(super) fn rest_of_call_label(&self, agent: AgentId) -> Option<Label> {
+        let (_, rest) = split_call(self.script(agent).first()?)?;
+        let forms = argument_forms(self.scene.appearance, name_and_value(rest), None);
+        Some(self.label().with(role(false), forms.iter().map(|form| format!(" {form})"))))
     }
 
     pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
@@ -159,10 +175,13 @@ impl Stage<'_> {
         let is_changed = self.is_reworded(agent, call);
         if let Some(words) = self.scripted(agent, call) {
             let other = self.script(agent).iter().find(|other| *other != words).map(|other| name_and_value(other).1);
-            let forms = match tool_of(words) {
-                // A call's arguments are dropped together.
-                Some(tool) => vec![words.to_string(), format!("{tool}({})", appearance.glyph(Glyph::Ellipsis))],
-                None => argument_forms(appearance, name_and_value(words), other),
+            let ellipsis = appearance.glyph(Glyph::Ellipsis);
+            let rows = if call.attempt == 1 { split_call(words) } else { None };
+            // A call's arguments are dropped together.
+            let forms = match (tool_of(words), rows) {
+                (Some(tool), Some((start, _))) => vec![format!("{start},"), format!("{tool}({ellipsis},")],
+                (Some(tool), None) => vec![words.to_string(), format!("{tool}({ellipsis})")],
+                (None, _) => argument_forms(appearance, name_and_value(words), other),
             };
             return self.wording_start(is_changed).with(role(is_changed), forms);
         }
@@ -206,6 +225,14 @@ const fn role(is_changed: bool) -> StyleRole {
 /// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.
 fn tool_of(words: &str) -> Option<&str> {
     words.split_once('(').map(|(tool, _)| tool).filter(|tool| !tool.contains([' ', '"']))
+}
+
+/// The two rows of a scripted call with a named argument: `pay(acme, memo: "May")` gives `pay(acme` and `memo: "May"`.
+pub(super) fn split_call(words: &str) -> Option<(&str, &str)> {
+    tool_of(words)?;
+    let call = words.strip_suffix(')')?;
+    let mut splits = call.match_indices(", ").map(|(index, comma)| (&call[..index], &call[index + comma.len()..]));
+    splits.find(|(start, rest)| start.matches('"').count().is_multiple_of(2) && name_and_value(rest).0.is_some())
 }
 
 /// Splits a scripted text such as `description: "March invoice"`. Any other text is all value.

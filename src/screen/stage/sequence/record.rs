@@ -1,30 +1,29 @@
 //! The record of a pinned key. The harness saves it before the first request, and finds it again for the model's retry.
 //!
 //! ```text
-//! │ your app supplies ID invoice-7 │
 //! │ model writes "March invoice"   │
 //! │ ┏━ harness saves ━━ key 25D8 ┓ │
-//! │ ┃ acme  $49  "March invoice" ┃ ├── request 1 ──▶
-//! │ ┗━ under invoice-7 ━━━━━━━━━━┛ │ × response lost
-//! │ model reads "Error: timed out" │
-//! │ model writes "Bill for March"  │ ◀ not sent
-//! │ ┏━ harness resends  key 25D8 ┓ │
-//! │ ┃ acme  $49  "March invoice" ┃ ├── request 2 ──▶
-//! │ ┗━ found under invoice-7 ━━━━┛ │
+//! │ ┃ acme  $49  "March invoice" ┃ │
+//! │ ┗━ under invoice-7 ━━━━━━━━━━┛ │
+//! │ harness then sends it          ├── key 25D8 ──▶
+//! │ ◷ timed out                    │
+//! │ model "Bill for March" ignored │
+//! │ harness resends the saved call ├── key 25D8 ──▶
+//! │   acme  $49  "March invoice"   │
 //! ```
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use retryscope_core::internal::Argument;
-use retryscope_core::lesson::Pane;
 
-use super::Stage;
-use super::diagram::{AgentEntry, Cell, Emphasis, ModelCall, Origin, RecordRow, Row};
+use super::diagram::{AgentEntry, ModelCall, Origin, RecordRow, Row};
 use super::label::{Label, Rank, argument_forms};
+use super::{Stage, script};
 use crate::model::text::width;
-use crate::model::{AgentId, ArgsId};
+use crate::model::{AgentId, ArgsId, Time};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
+use crate::trace::Key;
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{LineBuilder, extent, put, tail, write};
 use crate::widgets::pane::fill;
@@ -39,27 +38,45 @@ const FRAME_COLUMNS: usize = 4;
 const COLUMNS_MAX: u16 = 56;
 
 impl Stage<'_> {
+    /// Whether the record is the page's point. The picture then leaves out what would compete with it.
+    pub(super) fn is_about_record(&self) -> bool {
+        self.has_keys_on_arrows() && script(self.scene).has_record
+    }
+
     /// The words of one of the record's rows, without its frame.
-    pub(super) fn record_label(&self, agent: AgentId, row: RecordRow) -> Label {
-        let label = self.label();
-        let id = self.operation_id(agent);
+    pub(super) fn record_label(&self, agent: AgentId, at: Time, row: RecordRow) -> Label {
         match row {
-            RecordRow::OperationId => {
-                let source =
-                    ["your app supplies the operation ID", "your app supplies ID", "your app's ID:", "app ID:"];
-                label.with(StyleRole::Text, source).with(StyleRole::Title, [id])
+            RecordRow::Call(call) => self.written_label(agent, call, self.is_replaced(agent, at, call)),
+            RecordRow::Top(_) => self.label().with(StyleRole::Title, ["harness saves", "saves"]),
+            RecordRow::Saved(args) | RecordRow::Resent(args) => self.saved_arguments_label(agent, args),
+            RecordRow::Bottom => {
+                let id = self.operation_id(agent);
+                self.label().with(StyleRole::Text, [format!("in its database, under {id}"), format!("under {id}"), id])
             }
-            RecordRow::Call(call) => self.written_label(agent, call),
-            RecordRow::Top { is_new: true, .. } => label.with(StyleRole::Title, ["harness saves", "saves"]),
-            RecordRow::Top { is_new: false, .. } => label.with(StyleRole::Title, ["harness resends", "resends"]),
-            RecordRow::Bottom { is_new } => {
-                let places: &[&str] = if is_new {
-                    &["in its database, under", "under"]
-                } else {
-                    &["found in its database, under", "found under", "under"]
-                };
-                label.with(StyleRole::Text, places.iter().map(|place| format!("{place} {id}")).chain([id.clone()]))
-            }
+        }
+    }
+
+    /// Whether the picture shows the harness resending its record in place of a call with other words.
+    fn is_replaced(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
+        let own = self.diagram.rows.iter().filter_map(|row| row.agent).filter(|cell| cell.agent == agent);
+        let mut since_call = own.filter(|cell| (at..=self.scene.revealed()).contains(&cell.at));
+        let origin = since_call.find_map(|cell| match cell.entry {
+            AgentEntry::Attempt { origin, .. } => Some(origin),
+            _ => None,
+        });
+        matches!(origin, Some(Origin::Record { is_new: false, .. })) && self.is_reworded(agent, call)
+    }
+
+    /// An attempt that sends the record. `is_new` if that is drawn just above, with its key.
+    pub(super) fn sending_label(&self, label: Label, key: Option<Key>, is_new: bool) -> Label {
+        let label = self.harness(label);
+        if is_new {
+            return label.with(StyleRole::Text, ["then sends it", "sends"]);
+        }
+        let label = label.with(StyleRole::Title, ["resends the saved call", "resends"]);
+        match key {
+            Some(key) if !self.has_keys_on_arrows() => self.with_chip(label, Rank::High, key),
+            _ => label,
         }
     }
 
@@ -74,12 +91,13 @@ impl Stage<'_> {
     }
 
     /// The saved arguments: those that the ledger shows too, and the model's first words.
-    pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
+    fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
         let words = self.value_forms(agent, ModelCall { attempt: 1, args });
         let args = trace.args(args);
         let start_of_words = words.first().map_or("", |whole| whole.trim_matches(['"', '…']));
-        let is_in_words = |value: &String| {
+        let is_in_words = |value: &str| {
+            let value = value.trim_matches('"');
             !start_of_words.is_empty()
                 && (value.starts_with(start_of_words) || start_of_words.starts_with(value.trim_end_matches("...")))
         };
@@ -110,7 +128,7 @@ impl Stage<'_> {
             LineBuilder::new(appearance).text(StyleRole::Text, " ").append(words).text(StyleRole::Text, " ").line()
         };
         match row.agent.map(|cell| cell.entry) {
-            Some(AgentEntry::Record(RecordRow::Top { key, .. })) => {
+            Some(AgentEntry::Record(RecordRow::Top(key))) => {
                 self.draw_record_edge(frame, line, DOWN);
                 let shortest_title = extent(label.required_columns());
                 let chip = key.map_or_else(|| self.label(), |key| self.with_chip(self.label(), Rank::High, key));
@@ -119,13 +137,14 @@ impl Stage<'_> {
                 write(frame, on_edge, &padded(label.clone().fit(room.saturating_sub(chip_columns + 1))));
                 write(frame, Rect { x: inside.right() - chip_columns, width: chip_columns, ..inside }, &chip.line());
             }
-            Some(AgentEntry::Attempt { origin: Origin::Record(_), .. }) => {
+            Some(AgentEntry::Record(RecordRow::Saved(_))) => {
                 for x in [line.x, inside.right()] {
                     put(frame, (x, line.y), appearance.stroke_of(Stroke::Heavy, UP | DOWN), 1, appearance.style(ROLE));
                 }
-                write(frame, inside, &padded(self.numbered(label.clone(), index, Pane::Agent).fit(room)));
+                write(frame, inside, &padded(label.clone().fit(room)));
             }
-            Some(AgentEntry::Record(RecordRow::Bottom { .. })) => {
+            Some(AgentEntry::Record(RecordRow::Resent(_))) => write(frame, inside, &padded(label.clone().fit(room))),
+            Some(AgentEntry::Record(RecordRow::Bottom)) => {
                 self.draw_record_edge(frame, line, UP);
                 write(frame, on_edge, &padded(label.clone().fit(room.saturating_sub(1))));
             }
@@ -142,21 +161,5 @@ impl Stage<'_> {
         for (x, side) in [(line.x, RIGHT), (line.right() - 1, LEFT)] {
             put(frame, (x, line.y), appearance.stroke_of(Stroke::Heavy, vertical | side), 1, style);
         }
-    }
-
-    /// The mark beside words of the model that the harness does not send. It stands where their request would be.
-    pub(super) fn unsent_mark(&self, row: &Row) -> Option<Label> {
-        let Cell { at, agent, entry: AgentEntry::Record(RecordRow::Call(call)) } = row.agent? else {
-            return None;
-        };
-        let is_shown = at <= self.scene.revealed() && self.shows(Pane::Agent) && self.is_reworded(agent, call);
-        let arrow = self.scene.appearance.arrowhead(LEFT);
-        let forms = [format!("{arrow} new words: not sent "), format!("{arrow} not sent "), "not sent".to_owned()];
-        // A filled mark would merge with the card below it.
-        let appearance = self.scene.appearance;
-        let is_beside_card = self.emphasis == Emphasis::LargeKeys;
-        let style =
-            if is_beside_card { appearance.style(StyleRole::Title) } else { appearance.filled(StyleRole::Title) };
-        is_shown.then(|| self.label().with_styled(Rank::Required, style, forms))
     }
 }

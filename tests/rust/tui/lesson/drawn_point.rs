@@ -81,7 +81,6 @@ fn the_trail_shows_only_what_the_room_has_seen() {
         "✓ hashed key",
         "▸ hashed key",
         "× hashed key",
-        "▸ pinned key",
         "✓ pinned key",
     ];
     assert_eq!(latest, expected);

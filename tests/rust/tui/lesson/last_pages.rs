@@ -36,7 +36,7 @@ fn assert_shows(keys: &str, parts: &[&str]) {
 
 #[test]
 fn without_keys_the_harness_blocks_the_models_repeat() {
-    assert_shows("End PgUp PgUp PgUp PgUp", &["asks again", "BLOCKS", "unknown"]);
+    assert_shows("End PgUp PgUp", &["asks again", "BLOCKS", "unknown"]);
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn the_recipe_shows_its_steps_and_decisions_and_its_code_on_request() {
     let steps =
         recipe::STEPS.map(|step| step.split_once(' ').map(|(verb, rest)| format!("{} {rest}", verb.to_uppercase())));
     let steps: Vec<&str> = steps[1..].iter().flatten().map(String::as_str).collect();
-    assert_shows("End PgUp", &[&steps[..], &decisions, &["retryscope starter python", "C code"]].concat());
+    assert_shows("End PgUp", &[&steps[..], &decisions, &["retryscope starter", "C code"]].concat());
 
     let mut app = lesson();
     press(&mut app, "End PgUp");

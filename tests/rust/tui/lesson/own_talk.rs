@@ -129,6 +129,11 @@ fn sms(body: &str) -> Task {
         .expect("a task")
 }
 
+fn shows_reworded_retry(app: &App) -> bool {
+    let run = app.trace();
+    run.spec().rewording().is_some() && run.tally().timeouts > 0 && app.at() == run.end()
+}
+
 #[test]
 fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
     for body in [
@@ -138,12 +143,11 @@ fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
     ] {
         let mut reworded = 0;
         each_page(start(LessonState::of_talk(Talk::from_json(&full_text(&sms(body))).expect("a lesson"))), |app| {
-            let is_reworded = app.trace().spec().rewording().is_some() && app.at() == app.trace().end();
+            let is_reworded = shows_reworded_retry(app);
             for size in [SIZE, (120, 40)].into_iter().filter(|_| is_reworded) {
                 let stage = Stage::of(app, size);
                 let agent = stage.agent();
-                let (errors, others): (Vec<_>, Vec<_>) =
-                    agent.iter().partition(|entry| entry.contains("reads \"Error"));
+                let (errors, others): (Vec<_>, Vec<_>) = agent.iter().partition(|entry| entry.contains("timed out"));
                 assert_eq!(errors.len(), 1, "{}", stage.screen);
                 let quoted = others.iter().filter_map(|entry| entry.split_once('"')?.1.split(['"', '…']).next());
                 let (first, retry) = match quoted.collect::<Vec<_>>()[..] {
@@ -170,7 +174,7 @@ fn the_changed_words_of_a_long_rewording_are_visible() {
     let own = retryscope_core::internal::lesson::full_text_with_drift(&sms(&format!("{opening} tomorrow")), &drift);
     let mut pages = 0;
     each_page(start(LessonState::of_talk(Talk::from_json(&own.text).expect("a lesson"))), |app| {
-        if app.trace().spec().rewording().is_some() && app.at() == app.trace().end() {
+        if shows_reworded_retry(app) {
             let shown = screen(app);
             assert!(shown.contains("…tomorrow") && shown.contains("…within a day"), "{shown}");
             pages += 1;

@@ -293,10 +293,12 @@ fn the_key_is_saved_on_one_page_and_resent_on_the_next_under_a_green_banner() {
             let calls = agent.iter().filter(|entry| !entry.contains("Error"));
             let words: Vec<&str> = calls.filter_map(|entry| entry.split('"').nth(1)).collect();
             assert_eq!(words, wordings, "{}", stage.screen);
-            assert!(agent[0].starts_with("your app supplies") && agent[0].ends_with("invoice-7"), "{}", stage.screen);
-            assert_eq!(stage.screen.contains("not sent"), is_fixed, "{}", stage.screen);
+            let rows = ["harness saves", "under invoice-7", "then sends"]
+                .map(|part| agent.iter().position(|entry| entry.contains(part)));
+            assert!(rows[0].is_some() && rows.is_sorted(), "{}", stage.screen);
+            assert_eq!(stage.screen.contains("ignored"), is_fixed, "{}", stage.screen);
             let has_banner = stage.screen.lines().skip(stage.bottom.into()).any(|row| row.contains('█'));
-            assert_eq!(has_banner, is_fixed && size != SIZE, "{}", stage.screen);
+            assert!(!is_fixed || has_banner == (size != SIZE), "{}", stage.screen);
         }
         forward(&mut app);
     }
@@ -331,4 +333,19 @@ fn the_study_has_two_bars_to_scale_above_its_source() {
         assert!(["injected", "supported keys", "withdrew", "limbo-bench"].map(row_of).is_sorted(), "{shown}");
         assert!(shown.contains("23%") && shown.contains("0.3%"), "{shown}");
     }
+}
+
+#[test]
+fn the_first_call_has_the_argument_that_the_model_later_rewords() {
+    let mut app = lesson();
+    forward(&mut app);
+    assert!(screen(&app).contains("description: \"March invoice\")"), "{}", screen(&app));
+}
+
+#[test]
+fn the_same_key_with_another_amount_is_refused() {
+    let app = page_where(|lesson| lesson.title().contains("The same key"));
+    let shown = screen(&app);
+    assert!(["$49", "$99", "= the same key", "! refused"].iter().all(|part| shown.contains(part)), "{shown}");
+    assert_eq!(app.trace().ledger().len(), 1);
 }

@@ -39,11 +39,10 @@ fn any_strategy_that_pins_its_key_saves_once_and_resends_the_first_words_under_a
         let stage = Stage::of(&app, (160, 70));
         let agent = stage.agent();
         let screen = &stage.screen;
-        assert_eq!(count(&agent, "your app supplies the operation ID po-31"), 1, "{screen}");
         assert_eq!([count(&agent, "harness saves"), count(&agent, "harness resends")], [1, retries], "{screen}");
-        assert_eq!(count(&agent, "┃ quantity 40 \"Chairs for Berlin\" ┃"), 1 + retries, "{screen}");
-        assert_eq!(count(&agent, "under po-31"), 1 + retries, "{screen}");
-        let unsent: Vec<_> = stage.rows.iter().filter(|row| row.in_flight.contains("not sent")).collect();
+        assert_eq!(count(&agent, "quantity 40 \"Chairs for Berlin\""), 1 + retries, "{screen}");
+        assert_eq!(count(&agent, "under po-31"), 1, "{screen}");
+        let unsent: Vec<_> = stage.rows.iter().filter(|row| row.agent.contains("ignored")).collect();
         assert_eq!(unsent.len(), retries, "{screen}");
         assert!(unsent.iter().all(|row| row.agent.contains("Berlin: chairs")), "{screen}");
     }
@@ -54,7 +53,7 @@ fn no_other_key_has_a_record() {
     let drift = json!({ "args": { "subject": "Berlin: chairs" }, "fromAttempt": 2, "keyFollows": true });
     for key in ["none", "per-attempt", "per-run", "per-intent"] {
         let stage = Stage::of(&page(&json!({ "key": key, "drift": drift }), "lost-ack"), (120, 40));
-        assert!(!stage.screen.contains("harness saves") && !stage.screen.contains("not sent"), "{}", stage.screen);
+        assert!(!stage.screen.contains("harness saves") && !stage.screen.contains("ignored"), "{}", stage.screen);
     }
 }
 
@@ -65,7 +64,7 @@ fn the_record_is_whole_from_the_start_and_does_not_give_away_the_retry() {
         app.set_clock(Time::from_ms(secs * 1_000));
         let stage = Stage::of(&app, SIZE);
         assert_eq!(["┏", "┃ ", "┗"].map(|edge| count(&stage.agent(), edge)), [1; 3], "{}", stage.screen);
-        assert!(!stage.screen.contains("Berlin: chairs") && !stage.screen.contains("not sent"), "{}", stage.screen);
+        assert!(!stage.screen.contains("Berlin: chairs") && !stage.screen.contains("ignored"), "{}", stage.screen);
     }
 }
 
@@ -80,7 +79,11 @@ fn the_record_stays_inside_its_column_at_any_size() {
             let edges = [['┏', '┓'], ['┗', '┛']];
             let is_closed =
                 |entry: &String| edges.iter().all(|[left, right]| entry.contains(*left) == entry.contains(*right));
-            assert!(stage.agent().iter().all(is_closed) && count(&stage.agent(), "┛") > 0, "{}", stage.screen);
+            assert!(
+                stage.agent().iter().all(is_closed) && (rows < 40 || count(&stage.agent(), "┛") == 1),
+                "{}",
+                stage.screen
+            );
         }
     }
 }

@@ -162,7 +162,9 @@ fn the_list_has_words_instead_of_notations() {
 
 #[test]
 fn a_picture_shows_its_first_charge_or_is_left_out() {
-    let mut app = open_file(r#"{"strategy": {"key": "pinned"}, "fault": "lost-ack", "whatIf": ["model-rewords"]}"#);
+    let mut app = open_file(
+        r#"{"strategy": {"key": "pinned", "material": ["amountCents"]}, "fault": "lost-ack", "whatIf": ["model-rewords"]}"#,
+    );
     press(&mut app, "x");
     for _ in 0..12 {
         for size in [(60, 18), SIZE, (120, 40)] {

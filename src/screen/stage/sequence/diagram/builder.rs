@@ -220,9 +220,11 @@ impl<'a> Builder<'a> {
         }
         if let EventKind::Committed { charge, key, .. } = event.what {
             let is_duplicate = self.trace.ledger().get(charge.index()).is_some_and(|charge| charge.nth > 1);
+            // On a page about the record, only the harness saves anything.
+            let is_about_record = self.request.script.has_record && self.request.script.emphasis != Emphasis::None;
             if is_duplicate {
                 self.rows.remark_on_ledger(Cell { entry: LedgerEntry::Duplicate(charge), ..cell });
-            } else if key.is_some() && self.trace.knows_contract() {
+            } else if key.is_some() && self.trace.knows_contract() && !is_about_record {
                 self.rows.remark_on_ledger(Cell { entry: LedgerEntry::KeyOf(charge), ..cell });
             }
         }

@@ -129,15 +129,20 @@ proptest! {
 
     #[test]
     fn a_record_is_three_adjacent_rows_and_hides_no_wait(trace in trace()) {
-        let script = Script { calls: 2, has_record: true, names_operation: true, ..Script::default() };
+        let script = Script { calls: 2, has_record: true, ..Script::default() };
         for spacing in Spacing::ALL {
             let diagram = Builder::build(Request { script, ..request(&trace) }, spacing, 0..trace.event_count());
             let entry = |index: usize| diagram.rows[index].agent.map(|cell| cell.entry);
             for index in 0..diagram.rows.len() {
-                if matches!(entry(index), Some(AgentEntry::Record(RecordRow::Top { .. }))) {
-                    let is_sent = matches!(entry(index + 1), Some(AgentEntry::Attempt { origin: Origin::Record(_), .. }));
-                    prop_assert!(is_sent && entry(index + 2).is_some_and(AgentEntry::is_end_of_record));
-                    let is_labelled = matches!(diagram.rows[index + 2].kind, RowKind::Wait(wait) if wait.is_labelled);
+                let Some(AgentEntry::Attempt { origin: Origin::Record { args, is_new }, key, .. }) = entry(index) else {
+                    continue;
+                };
+                if is_new {
+                    let record = [RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom];
+                    prop_assert!((index - 3..index).map(entry).eq(record.map(|row| Some(AgentEntry::Record(row)))));
+                } else {
+                    prop_assert_eq!(entry(index + 1), Some(AgentEntry::Record(RecordRow::Resent(args))));
+                    let is_labelled = matches!(diagram.rows[index + 1].kind, RowKind::Wait(wait) if wait.is_labelled);
                     prop_assert!(!is_labelled);
                 }
             }

@@ -182,10 +182,10 @@ impl Builder<'_> {
         let without_words = if shows_record(trace, agent) { Origin::Pinned { is_new } } else { Origin::Unstated };
         if let Some(pin) = pin.filter(|_| !is_narrow) {
             if self.request.script.has_record && (call.is_some() || written.is_none()) {
-                let source = (is_new && self.request.script.names_operation).then_some(RecordRow::OperationId);
-                let rows = source.into_iter().chain(call.map(RecordRow::Call)).chain([RecordRow::Top { key, is_new }]);
-                self.rows.push_record(rows.map(|row| place(AgentEntry::Record(row))));
-                return Origin::Record(sent);
+                let record = [RecordRow::Top(key), RecordRow::Saved(sent), RecordRow::Bottom];
+                let rows = call.map(RecordRow::Call).into_iter().chain(is_new.then_some(record).into_iter().flatten());
+                self.rows.push_actions(rows.map(|row| place(AgentEntry::Record(row))));
+                return Origin::Record { args: sent, is_new };
             }
             let has_room = trace.agents().len() == 1 && !self.request.script.has_person;
             if call.is_none() && is_new && pin.sends_once() && has_room {
@@ -205,6 +205,9 @@ impl Builder<'_> {
         if trace.observed().is_none() {
             let args = if is_narrow { sent } else { call.args };
             self.rows.continue_action(place(AgentEntry::Wording(ModelCall { args, ..call })));
+            if self.request.script.has_two_row_call && attempt == 1 && agent.index() == 0 && !is_narrow {
+                self.rows.continue_action(place(AgentEntry::RestOfCall));
+            }
         } else if trace.args(sent).map().keys().any(|name| name != "tool") {
             self.rows.continue_action(place(AgentEntry::Arguments { args: sent, previous }));
         }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::model::{SimDuration, Time};
 use crate::stage::sequence::diagram::spacing::{Spacing, longest_pause};
 use crate::stage::sequence::diagram::{
-    Activity, AgentEntry, CARD_MARGIN, Cell, Diagram, Emphasis, Lane, LedgerEntry, RecordRow, Request, Row, RowKind,
-    SIGN_ROWS, Wire,
+    Activity, AgentEntry, CARD_MARGIN, Cell, Diagram, Emphasis, Lane, LedgerEntry, Origin, RecordRow, Request, Row,
+    RowKind, SIGN_ROWS, Wire,
 };
 use crate::trace::{Message, MessageId, Payload, Trace};
 
@@ -92,23 +92,6 @@ impl<'a> Rows<'a> {
     pub(super) fn push_action(&mut self, cell: Cell<AgentEntry>) {
         self.push(Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, self.spacing.before_action);
         self.action_start = self.count() - 1;
-    }
-
-    /// Adds the rows that lead to the middle of a record. On a page about keys, they are set apart if there is room.
-    pub(super) fn push_record(&mut self, mut cells: impl Iterator<Item = Cell<AgentEntry>>) {
-        if let Some(first) = cells.next() {
-            self.push_action(first);
-        }
-        for cell in cells {
-            let is_top = matches!(cell.entry, AgentEntry::Record(RecordRow::Top { .. }));
-            let gap = match self.emphasis {
-                // The mark beside the model's words must stay above the card.
-                Emphasis::LargeKeys => usize::from(is_top),
-                Emphasis::Keys => self.spacing.before_action,
-                Emphasis::None | Emphasis::Arguments => 0,
-            };
-            self.push(Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, gap);
-        }
     }
 
     /// Adds the adjacent rows of one action.
@@ -385,16 +368,18 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// The bottom of the record, if the last row is its middle.
+    /// The saved arguments, if the last row resends them.
     fn end_of_record(&self) -> Option<Cell<AgentEntry>> {
-        let [top, middle] = self.diagram.rows.last_chunk()?.map(|row| row.agent);
-        let AgentEntry::Record(RecordRow::Top { is_new, .. }) = top?.entry else { return None };
-        Some(Cell { entry: AgentEntry::Record(RecordRow::Bottom { is_new }), ..middle? })
+        let attempt = self.last_agent_cell()?;
+        let AgentEntry::Attempt { origin: Origin::Record { args, is_new: false }, .. } = attempt.entry else {
+            return None;
+        };
+        Some(Cell { entry: AgentEntry::Record(RecordRow::Resent(args)), ..attempt })
     }
 
     fn flush_end_of_record(&mut self) {
-        if let Some(bottom) = self.end_of_record() {
-            self.diagram.rows.push(Row { agent: Some(bottom), ..Row::empty(self.latest, RowKind::Filler) });
+        if let Some(arguments) = self.end_of_record() {
+            self.diagram.rows.push(Row { agent: Some(arguments), ..Row::empty(self.latest, RowKind::Filler) });
         }
     }
 
