@@ -16,6 +16,7 @@ mod ladder;
 mod lesson;
 mod nouns;
 mod paint;
+mod places;
 mod recorded;
 mod reload;
 mod run_screen;

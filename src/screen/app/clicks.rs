@@ -2,7 +2,7 @@
 
 use ratatui::layout::Position;
 
-use super::{App, Layer, Screen, draw};
+use super::{App, Layer, Modal, Origin, View, draw};
 use crate::keys::Action;
 use crate::model::Time;
 use crate::screens::game::state::GameState;
@@ -11,13 +11,19 @@ use crate::stage::input::Click;
 impl App {
     /// Whether the screen has clickable parts. Elsewhere the mouse is left to the terminal, for selecting text.
     pub(crate) fn is_clickable(&self) -> bool {
-        let has_runs = self.screen == Screen::Summary || (self.screen == Screen::Run && self.slide().is_none());
-        (has_runs && !self.is_covered()) || self.game().is_some()
+        match self.layer() {
+            Layer::Place(View::Page) => self.slide().is_none(),
+            Layer::Place(View::Advice) => !self.shows_advice(),
+            // A host may want to copy the room's address.
+            Layer::Place(View::Levels) => self.audience().is_none(),
+            Layer::Place(view) => !matches!(view, View::Incidents | View::Why | View::Search | View::Editor),
+            layer => matches!(layer, Layer::Modal(Modal::Menu { .. })),
+        }
     }
 
     /// The game of a challenge, if it is on screen.
     pub(crate) fn game(&self) -> Option<&GameState> {
-        if self.layer() == Layer::OpenChallenge { self.challenges().game() } else { None }
+        if self.layer() == Layer::Place(View::Game) { self.challenges().game() } else { None }
     }
 
     /// Handles a left click on a cell.
@@ -37,17 +43,17 @@ impl App {
                 self.seek(at);
             }
             Click::Run(_) if self.is_locked() => {}
-            Click::Run(cell) if self.screen == Screen::Summary => {
+            Click::Run(cell) if self.picture() == View::Summary => {
                 self.apply(None);
                 if self.lesson().is_some() && !self.is_on_final_pane() {
                     self.apply(Some(Action::Summary));
                 }
-                self.grid.choice = cell;
+                self.place.grid.choice = cell;
                 self.apply(Some(Action::Open));
             }
             Click::Run(cell) => {
                 self.apply(None);
-                self.leave();
+                self.place.origin = Origin::Ordinary;
                 self.choose(cell);
                 self.update_tasks();
                 self.sync_phones();
@@ -62,6 +68,6 @@ impl App {
         if let Some(live) = &mut self.live {
             live.follows = false;
         }
-        self.step(at.min(self.end_of_run()));
+        self.step(at.min(self.end_on_screen()));
     }
 }

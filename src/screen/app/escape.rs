@@ -1,201 +1,150 @@
-//! Where Esc leads. [`App::destination`] decides, and the key, the help and the key bar all follow that decision.
+//! Where Esc leads. The first rule that applies decides, and the key, the help and the key bar all follow it.
 //!
-//! For example, in a run that was opened from the summary, the destination is [`Destination::Summary`]. Esc then opens
-//! the summary, and the help says "go back to the summary".
+//! 1. The help, the details or a value that is being typed closes. Those take the key before it gets here.
+//! 2. A prompt, a message or the presenter's notes disappear: [`App::has_notice`].
+//! 3. The menu or the list of prepared answers closes.
+//! 4. The screen uses the key itself, to stop a search or to turn back a page of Advice.
+//! 5. The screen closes, and the screen from which it was opened returns as it was left. This pops the stack of places.
+//! 6. The first screen, which the command has opened, stays. Only a run of `import` returns to the list of findings.
+//!
+//! A talk has three exceptions:
+//!
+//! - Directly after a jump to another page, Esc undoes the jump.
+//! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns by rule 5.
+//! - A clicker has no Esc, so its keys lead back to the page from most screens: [`App::clicker_action`].
 
-use super::{App, Layer, Modal, Mode, Opener, Screen, Undo};
+use crossterm::event::KeyCode;
+
+use super::{App, Layer, Modal, Opener, Origin, Place, View};
 use crate::keys::Action;
+use crate::keys::step::StepDirection;
+use crate::screens::advice::state::AdviceState;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Destination {
-    /// The screen that this list covers.
-    Below(Modal),
-    /// The lesson page from which the last key has jumped.
-    PageBeforeJump,
-    /// The run of the lesson page, outside the lesson.
-    RunOfPage,
-    /// The summary of the lesson page, outside the lesson.
-    SummaryOfPage,
-    /// The summary from which the answer to a prepared question was opened.
-    SummaryBeforeAnswer,
-    /// The run that is selected in the lesson's last summary.
-    SelectedRun,
-    /// The page or the run from which the quiz was opened.
-    BeforeQuiz,
-    /// The same screen, without its running computation.
-    StoppedSearch,
-    /// The same challenge, without grading its submission.
-    StoppedGrading,
+pub(super) enum Escape {
+    CloseList(Modal),
+    UndoJump,
+    StopSearch,
+    StopGrading,
     PreviousAdvicePage,
-    /// The page or the run on which a question of What if was asked.
-    BeforeQuestion,
-    /// The last entry of the history, which has this screen.
-    Previous(Screen),
-    /// The result of the game whose fix is playing.
-    GameResult,
-    /// The lesson page from which the screen was opened.
-    Lesson,
-    /// The summary from which the run was opened.
-    Summary,
-    /// The findings of an import, which opened this app.
-    Findings,
-    Challenges,
-    OpenChallenge,
-    Run,
+    /// Returns to the place below, which has this view.
+    Back(View),
+    ExplorePage,
+    /// The list of findings owns this app, and closes it.
+    BackToFindings,
 }
 
 impl App {
-    /// Where Esc leads once any overlay is closed. `None` if there is nothing to go back to.
-    pub(super) fn destination(&self) -> Option<Destination> {
-        if let Some(modal) = self.navigation.modal {
-            return Some(Destination::Below(modal));
-        }
-        if self.talk.before_jump.is_some() {
-            return Some(Destination::PageBeforeJump);
-        }
+    /// Whether Esc has a prompt, a message or the notes to dismiss.
+    pub(super) fn has_notice(&self) -> bool {
+        let shows_notes = self.notes && matches!(self.view(), View::Page | View::Run | View::Summary);
+        // A message about a list or a jump goes with that list or jump.
+        let goes_anyway = self.is_covered() || self.talk.before_jump.is_some();
+        self.pending_confirmation == Some(Action::Quit) || (!goes_anyway && (self.told.is_some() || shows_notes))
+    }
 
-        match self.bottom_layer() {
-            Layer::FinalPane => Some(Destination::SelectedRun),
-            Layer::LessonPage if self.is_in_menu_quiz() => Some(Destination::BeforeQuiz),
-            Layer::LessonPage if self.is_on_prepared_answer() => Some(Destination::SummaryBeforeAnswer),
-            Layer::LessonPage if self.screen == Screen::Summary => Some(Destination::SummaryOfPage),
-            Layer::LessonPage => Some(Destination::RunOfPage),
-            Layer::SearchAndMap if self.evidence.task().is_running() => Some(Destination::StoppedSearch),
-            Layer::OpenChallenge if self.challenges().grading.runs().is_some() => Some(Destination::StoppedGrading),
-            Layer::Advice if self.shows_advice() => Some(Destination::PreviousAdvicePage),
-            _ => self.exit_of_screen(),
+    /// Removes the prompt or the message or, if there is none, the notes.
+    pub(super) fn dismiss_notice(&mut self) {
+        self.pending_confirmation = None;
+        if self.told.take().is_none() {
+            self.notes = false;
         }
     }
 
-    /// Where the current screen leads when it closes, outside the lesson.
-    pub(super) fn exit_of_screen(&self) -> Option<Destination> {
-        let last = self.navigation.history.last();
-        let page_entry = last.filter(|entry| entry.over_page);
-        let home = if self.home() == Screen::Edit { Destination::OpenChallenge } else { Destination::Run };
-        let summary_entry = last.filter(|entry| entry.undoes == Undo::Summary);
-
-        Some(match (self.screen, summary_entry) {
-            (Screen::Run, _) => return self.exit_of_run(),
-            // One Esc too many must not take the address off the projector.
-            (Screen::Challenges, _) if self.audience().is_some() && last.is_none() => return None,
-            (Screen::Edit, _) if self.is_challenged() => Destination::Challenges,
-            (Screen::Edit, _) => Destination::Run,
-            (Screen::Summary, Some(entry)) => Destination::Previous(entry.screen),
-            (Screen::WhatIf, _) if self.screens.question_list.as_ref().is_some_and(|list| list.is_from_summary) => {
-                Destination::Summary
-            }
-            // These three are about a run, which may itself have been opened from a page.
-            (Screen::Why | Screen::WhatIf | Screen::Compare, _) => {
-                if page_entry.is_some_and(|entry| entry.screen == self.screen) { Destination::Lesson } else { home }
-            }
-            (Screen::Summary | Screen::Cases | Screen::Evidence | Screen::Challenges | Screen::Advice, _) => {
-                if page_entry.is_some() {
-                    Destination::Lesson
-                } else {
-                    home
-                }
-            }
-        })
-    }
-
-    fn exit_of_run(&self) -> Option<Destination> {
-        if self.navigation.opened_from.is_some() {
-            return Some(Destination::Summary);
+    /// What Esc does from rule 3 on. `None` if the screen stays.
+    pub(super) fn next_escape(&self) -> Option<Escape> {
+        if let Some(modal) = self.modal {
+            return Some(Escape::CloseList(modal));
         }
-        let Some(last) = self.navigation.history.last() else {
-            return (self.navigation.opener == Opener::Findings).then_some(Destination::Findings);
-        };
-
-        Some(if last.undoes == Undo::Question {
-            Destination::BeforeQuestion
-        } else if last.over_page {
-            Destination::Lesson
-        } else if last.screen == Screen::Edit && self.is_challenged() {
-            Destination::GameResult
-        } else {
-            Destination::Previous(last.screen)
-        })
+        match (self.view(), self.place_below()) {
+            (View::Page, _) if self.talk.before_jump.is_some() => Some(Escape::UndoJump),
+            (View::Search, _) if self.evidence.task().is_running() => Some(Escape::StopSearch),
+            (View::Game | View::Fix, _) if self.challenges().grading.runs().is_some() => Some(Escape::StopGrading),
+            (View::Advice, _) if self.shows_advice() => Some(Escape::PreviousAdvicePage),
+            (_, Some(below)) => Some(Escape::Back(below.view())),
+            (View::Page, None) => Some(Escape::ExplorePage),
+            // A program has written `screen`, and the root will be below that screen.
+            (view, None) if view != self.place.view() => Some(Escape::Back(self.place.view())),
+            (_, None) => (self.opener == Opener::Findings).then_some(Escape::BackToFindings),
+        }
     }
 
-    /// Does what Esc does.
     pub(super) fn escape(&mut self) {
-        if let Some(destination) = self.destination() {
-            self.go_to(destination);
+        match self.next_escape() {
+            Some(Escape::CloseList(_)) => self.modal = None,
+            Some(Escape::UndoJump) => self.undo_jump(),
+            Some(Escape::StopSearch) => _ = self.evidence.stop(),
+            Some(Escape::StopGrading) => self.analysis.challenges.grading.cancel_submission(),
+            Some(Escape::PreviousAdvicePage) => self.analysis.advising.iter_mut().for_each(AdviceState::go_back),
+            Some(Escape::Back(_)) => self.pop(),
+            Some(Escape::ExplorePage) => self.explore_page(),
+            Some(Escape::BackToFindings) | None => {}
         }
     }
 
-    /// Closes the current screen at once, as the key that opened it does.
-    pub(super) fn close_screen(&mut self) {
-        if let Some(destination) = self.exit_of_screen() {
-            self.go_to(destination);
-        }
-    }
-
-    fn go_to(&mut self, destination: Destination) {
-        match destination {
-            Destination::Below(_) => self.navigation.modal = None,
-            Destination::PageBeforeJump => self.undo_jump(),
-            Destination::RunOfPage | Destination::SummaryOfPage => self.explore_page(),
-            Destination::SummaryBeforeAnswer => _ = self.act_in_lesson(Action::Summary),
-            Destination::SelectedRun => {
-                self.leave();
-                self.open_selected_run();
-                self.talk.mode = Mode::Left;
-            }
-            Destination::BeforeQuiz => self.close_quiz(),
-            Destination::StoppedSearch => _ = self.evidence.stop(),
-            Destination::StoppedGrading => self.analysis.challenges.grading.cancel_submission(),
-            Destination::PreviousAdvicePage => {
-                if let Some(advising) = &mut self.analysis.advising {
-                    advising.go_back();
-                }
-            }
-            Destination::BeforeQuestion | Destination::GameResult | Destination::Previous(_) => self.go_back(),
-            Destination::Lesson => {
-                self.close_analysis();
-                self.resume();
-            }
-            Destination::Summary => {
-                self.close_analysis();
-                self.return_to_summary();
-            }
-            // The list of findings owns this app, and closes it.
-            Destination::Findings => {}
-            Destination::Challenges => self.toggle_challenges(),
-            Destination::OpenChallenge | Destination::Run => {
-                self.close_analysis();
-                self.screen = self.home();
-            }
-        }
-    }
-}
-
-impl Destination {
     /// The help's text for Esc.
-    pub(super) const fn help(self) -> &'static str {
-        match self {
-            Self::Below(modal) => modal.escape_help(),
-            Self::PageBeforeJump => "undo the jump",
-            Self::RunOfPage => "explore this run yourself",
-            Self::SummaryOfPage => "explore: open any run",
-            Self::SelectedRun => "explore the selected run",
-            Self::BeforeQuiz => "leave the quiz",
-            Self::StoppedSearch | Self::StoppedGrading => "stop the search",
-            Self::PreviousAdvicePage => "go back one page",
-            Self::BeforeQuestion => "take the question back",
-            Self::Lesson => "go back to the lesson",
-            Self::Findings => "go back to the findings",
-            Self::OpenChallenge | Self::GameResult => "go back to the challenge",
-            Self::Run | Self::Previous(Screen::Run) => "go back to the run",
-            Self::Summary | Self::SummaryBeforeAnswer | Self::Previous(Screen::Summary) => "go back to the summary",
-            Self::Challenges | Self::Previous(Screen::Challenges) => "go back to the challenges",
-            Self::Previous(Screen::Cases) => "go back to the incidents",
-            Self::Previous(Screen::Why) => "go back to Why",
-            Self::Previous(Screen::WhatIf) => "go back to What if",
-            Self::Previous(Screen::Compare) => "go back to Compare",
-            Self::Previous(Screen::Evidence) => "go back to Search or Map",
-            Self::Previous(Screen::Edit) => "go back to the editor",
-            Self::Previous(Screen::Advice) => "go back to Advice",
+    pub(super) fn escape_help(&self) -> Option<&'static str> {
+        Some(match self.next_escape()? {
+            Escape::CloseList(Modal::Menu { .. }) => "close the menu",
+            Escape::CloseList(Modal::Questions { .. }) => "close the list",
+            Escape::UndoJump => "undo the jump",
+            Escape::StopSearch | Escape::StopGrading => "stop the search",
+            Escape::PreviousAdvicePage => "go back one page",
+            Escape::ExplorePage if self.is_on_final_pane() => "explore the selected run",
+            Escape::ExplorePage if self.picture() == View::Summary => "explore: open any run",
+            Escape::ExplorePage => "explore this run yourself",
+            Escape::BackToFindings => "go back to the findings",
+            Escape::Back(_) if matches!(self.place.origin, Origin::Question) => "take the question back",
+            Escape::Back(_) if matches!(self.place.origin, Origin::Quiz { .. }) => "leave the quiz",
+            Escape::Back(View::Page) if !self.is_over_summary() => "go back to the lesson",
+            Escape::Back(View::Page | View::Summary) => "go back to the summary",
+            Escape::Back(View::Run) => "go back to the run",
+            Escape::Back(View::Incidents) => "go back to the incidents",
+            Escape::Back(View::Why) => "go back to Why",
+            Escape::Back(View::WhatIf) => "go back to What if",
+            Escape::Back(View::Compare) => "go back to Compare",
+            Escape::Back(View::Search) => "go back to Search or Map",
+            Escape::Back(View::Editor) => "go back to the editor",
+            Escape::Back(View::Levels) => "go back to the challenges",
+            Escape::Back(View::Game | View::Fix) => "go back to the challenge",
+            Escape::Back(View::Advice) => "go back to Advice",
+        })
+    }
+
+    /// Whether the place below is a summary, or the lesson's page that shows one.
+    pub(super) fn is_over_summary(&self) -> bool {
+        let below = self.place_below().map(Place::view);
+        below == Some(View::Summary) || (below == Some(View::Page) && self.talk.lesson.offers_next_steps())
+    }
+
+    /// The action with which a clicker's key leads back to the page. `None` if the key has its usual `action`.
+    pub(super) fn clicker_action(&self, key: KeyCode, action: Option<Action>) -> Option<Action> {
+        if self.is_covered() {
+            let has_no_earlier_page = match self.layer() {
+                Layer::Help { page: 0 } | Layer::Details { first_paragraph: 0 } => true,
+                Layer::Modal(Modal::Menu { .. }) => !self.is_on_chapters(),
+                _ => false,
+            };
+            return (key == KeyCode::PageUp && self.lesson().is_some() && has_no_earlier_page).then_some(Action::Close);
         }
+
+        let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
+        // This step would open the summary, which gives the ending away.
+        let steps_past_end = action == Some(Action::Tick(StepDirection::Forward)) && self.at() >= self.end_of_run();
+        let leads_back = if self.page_keys_resume() {
+            is_page_key || (steps_past_end && self.is_mid_talk())
+        } else {
+            is_page_key && self.covers_page()
+        };
+        leads_back.then_some(Action::Lesson)
+    }
+
+    /// Whether the screen was opened from a page without a run in between, and leaves the page keys to the lesson.
+    pub(super) fn covers_page(&self) -> bool {
+        use View::{Advice, Incidents, Levels, Page, Search, WhatIf, Why};
+
+        let has_own_page_keys = |view: &View| !matches!(view, WhatIf | Why | Search | Advice | Incidents | Levels);
+        let owner = self.places().map(Place::view).rfind(has_own_page_keys);
+        self.modal.is_none() && self.view() != Page && owner == Some(Page)
     }
 }

@@ -2,7 +2,7 @@
 
 use retryscope_core::internal::spec::RunSpec;
 
-use super::{App, Mode, Screen};
+use super::{App, View};
 use crate::model::Scenario;
 use crate::runs::grid::Grid;
 use crate::screens::reply::SaveRequest;
@@ -11,7 +11,7 @@ use crate::stage::input::StatusMessage;
 impl App {
     /// Whether saving the scenario file reloads it. Lessons and challenges have their own runs.
     pub fn follows_file(&self) -> bool {
-        matches!(self.talk.mode, Mode::Free | Mode::Left) && !self.is_challenged()
+        self.lesson().is_none() && self.challenges().open.is_none()
     }
 
     /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
@@ -29,16 +29,14 @@ impl App {
                 return;
             }
         };
-        let at = self.at;
-        let screen = self.screen;
+        self.adopt_screen();
+        let at = self.place.at;
         let by = self.analysis.compare.as_ref().map(|compare| compare.by);
         self.told = None;
-        self.navigation.history.clear();
-        self.close_analysis();
-        let edited = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.grid.open_spec());
+        let edited = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.place.grid.open_spec());
         if let Some(edit) = edited {
             edit.replace_spec(spec.clone());
-            self.grid.reopen(spec);
+            self.place.grid.reopen(spec);
             self.show_edited();
             // Report the error even if the editor is closed.
             let refused = self.edit().and_then(|edit| edit.refused.clone());
@@ -48,13 +46,14 @@ impl App {
         }
         self.file_is_wrong = matches!(self.told, Some(StatusMessage::Problem(_)));
         self.step(at.min(self.trace().end()));
-        match (screen, by) {
-            (Screen::Edit, _) if self.file_is_wrong => {}
-            (Screen::Edit, _) => self.notify("Reloaded the saved file. Press u to undo."),
-            (Screen::Why, _) => self.open_why(),
-            (Screen::WhatIf, _) => self.open_what_if(),
-            (Screen::Compare, Some(by)) => self.compare(self.grid.chosen, by),
-            _ => self.update_advice(),
+        if self.follows_file() {
+            self.keep_current_run();
+        }
+        match (self.view(), by) {
+            (View::Editor, _) if self.file_is_wrong => {}
+            (View::Editor, _) => self.notify("Reloaded the saved file. Press u to undo."),
+            (View::Compare, Some(by)) => self.compare(by),
+            _ => self.prepare(),
         }
         self.update_tasks();
     }

@@ -1,9 +1,9 @@
 //! Which layer of the screen is active. Keys, the key bar and drawing all take that from here.
 //!
-//! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and a lesson page or
-//! a [`Screen`]. For example, the help can cover the menu, which covers a lesson page.
+//! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the top
+//! place. For example, the help can cover the menu, which covers a lesson page.
 
-use super::{App, Modal, Overlay, Screen};
+use super::{App, Modal, Overlay, View};
 use crate::keys::Context;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,21 +18,7 @@ pub(super) enum Layer {
         first_paragraph: usize,
     },
     Modal(Modal),
-    /// A page of the lesson. Its picture is that of [`App::screen_layer`].
-    LessonPage,
-    /// The lesson's last summary, in which a run can be selected.
-    FinalPane,
-    Run,
-    Summary,
-    Incidents,
-    Why,
-    WhatIf,
-    Compare,
-    SearchAndMap,
-    Editor,
-    OpenChallenge,
-    Challenges,
-    Advice,
+    Place(View),
 }
 
 impl App {
@@ -48,38 +34,12 @@ impl App {
     }
 
     pub(super) fn layer_below_overlay(&self) -> Layer {
-        self.navigation.modal.map_or_else(|| self.bottom_layer(), Layer::Modal)
-    }
-
-    /// The lesson page or the screen, which gets the actions that the layers above it pass on.
-    pub(super) fn bottom_layer(&self) -> Layer {
-        match self.lesson() {
-            Some(lesson) if lesson.offers_next_steps() => Layer::FinalPane,
-            Some(_) => Layer::LessonPage,
-            None => self.screen_layer(),
-        }
-    }
-
-    /// The screen, whether the lesson or the user controls it.
-    pub(super) fn screen_layer(&self) -> Layer {
-        match self.screen {
-            Screen::Run => Layer::Run,
-            Screen::Summary => Layer::Summary,
-            Screen::Cases => Layer::Incidents,
-            Screen::Why => Layer::Why,
-            Screen::WhatIf => Layer::WhatIf,
-            Screen::Compare => Layer::Compare,
-            Screen::Evidence => Layer::SearchAndMap,
-            Screen::Edit if self.is_challenged() => Layer::OpenChallenge,
-            Screen::Edit => Layer::Editor,
-            Screen::Challenges => Layer::Challenges,
-            Screen::Advice => Layer::Advice,
-        }
+        self.modal.map_or_else(|| Layer::Place(self.view()), Layer::Modal)
     }
 
     /// Whether an overlay or a modal list hides the current screen.
     pub(crate) const fn is_covered(&self) -> bool {
-        self.overlay.is_some() || self.navigation.modal.is_some()
+        self.overlay.is_some() || self.modal.is_some()
     }
 
     /// The context whose keys the key bar and the help list.

@@ -1,22 +1,21 @@
-//! Lesson actions: turning pages, answering, leaving and resuming.
+//! Lesson actions: turning pages, answering and quitting.
 
 mod final_pane;
+mod opening;
 mod playback;
-mod questions;
 mod room;
 mod unsaved;
 
 use std::time::Duration;
 
-use retryscope_core::internal::lesson::quiz_about;
-use retryscope_core::lesson::{Slide, Talk};
+use retryscope_core::lesson::Slide;
 
-use super::{App, Layer, Modal, Mode, Overlay, Screen, SuspendedLesson, Undo};
+use super::{App, Layer, Modal, Origin, Overlay, View};
 use crate::keys::step::StepDirection;
 use crate::keys::{Action, Direction};
 use crate::lesson::notes::PresenterNotes;
 use crate::lesson::state::{LessonState, PageKind};
-use crate::model::{Task, Text};
+use crate::model::Text;
 use crate::stage::input::{Medium, StatusMessage};
 
 pub(super) use unsaved::QuizSave;
@@ -24,7 +23,7 @@ pub(super) use unsaved::QuizSave;
 impl App {
     /// The lesson, if it currently controls the screen.
     pub fn lesson(&self) -> Option<&LessonState> {
-        (self.talk.mode == Mode::Lesson).then_some(&self.talk.lesson)
+        (self.place.view() == View::Page).then_some(&self.talk.lesson)
     }
 
     /// The lesson, even if the user has left it.
@@ -45,13 +44,6 @@ impl App {
         self.lesson().is_some_and(LessonState::is_on_recipe)
     }
 
-    /// Starts the program with the lesson.
-    pub(crate) fn start_talk(&mut self) {
-        self.talk.mode = Mode::Lesson;
-        self.talk.is_talk = true;
-        self.resume();
-    }
-
     pub const fn is_kiosk(&self) -> bool {
         self.talk.kiosk.is_some()
     }
@@ -66,7 +58,7 @@ impl App {
 
     /// Whether the page keys resume the lesson, so that a clicker recovers from an accidental Esc.
     pub fn page_keys_resume(&self) -> bool {
-        self.talk.mode == Mode::Left
+        matches!(self.place.origin, Origin::LeftPage)
     }
 
     /// Whether the talk timer runs. It starts when the first page is left.
@@ -83,7 +75,7 @@ impl App {
         let now = match self.overlay {
             Some(Overlay::Blank) => Some("The screen is blank. Press any key to restore it."),
             Some(_) => Some("An overlay covers the page. Esc closes it."),
-            None if self.talk.mode != Mode::Lesson => Some("You have left the lesson. F5 goes back to this page."),
+            None if self.lesson().is_none() => Some("You have left the lesson. F5 goes back to this page."),
             None if self.is_playing_answer() => Some("The answer is playing. Its explanation follows."),
             None if self.is_locked() => Some("Locked to the presentation keys. Ctrl-L unlocks."),
             None => None,
@@ -118,104 +110,6 @@ impl App {
         } else if is_read {
             self.page_forward();
         }
-    }
-
-    /// Switches to free exploration of the current run. Hidden future events stay hidden.
-    pub(super) fn leave(&mut self) {
-        if self.talk.mode != Mode::Free {
-            self.future = self.shows_future();
-            self.talk.mode = Mode::Free;
-            self.screens.run.shows_code = false;
-        }
-        self.close_analysis();
-    }
-
-    pub(super) fn resume(&mut self) {
-        self.close_challenge();
-        if !self.talk.lesson.begun && self.grid.seen.is_none() {
-            // The history starts with the user's own scenario, even if a case or a challenge is open now.
-            let own = self.navigation.history.first().map_or(&self.grid, |before| &before.grid);
-            self.talk.lesson.adopt_task(&own.base.task);
-        }
-        if let Some(index) = self.navigation.history.iter().position(|before| before.over_page) {
-            self.navigation.history.truncate(index);
-        } else if self.talk.mode == Mode::Free && self.navigation.history.is_empty() {
-            self.navigation.history.push(self.before(Screen::Run));
-        }
-        // The runs that led to a question of the audience are of no use on another page.
-        if let Some(index) =
-            self.navigation.history.iter().position(|before| self.talk.is_talk && before.undoes != Undo::Screen)
-        {
-            self.navigation.history.truncate(index);
-        }
-        self.talk.mode = Mode::Lesson;
-        self.talk.lesson.begun = true;
-        self.show_page();
-    }
-
-    /// The task for the quiz and the challenges: that of the lesson's first page or, until the lesson has begun, that of
-    /// the user's own scenario.
-    pub(super) fn own_task(&self) -> Task {
-        let lesson = self.main_lesson();
-        let own = self.navigation.history.first().map_or(&self.grid, |before| &before.grid);
-        let task =
-            if lesson.begun || own.seen.is_some() { &lesson.lesson.beats[0].scenario.task } else { &own.base.task };
-        // The built-in lesson only gives the default task another ID.
-        if *task == Talk::built_in().lesson.beats[0].scenario.task { Task::default() } else { task.clone() }
-    }
-
-    /// The lesson whose chapters the menu lists, even while a quiz has taken its place.
-    pub(crate) fn main_lesson(&self) -> &LessonState {
-        self.talk.suspended_lesson.as_ref().map_or(&self.talk.lesson, |suspended| &suspended.state)
-    }
-
-    /// Whether a quiz from the menu has taken the lesson's place.
-    pub(crate) const fn is_in_menu_quiz(&self) -> bool {
-        self.talk.suspended_lesson.is_some()
-    }
-
-    /// Returns to the lesson, from a quiz that was opened over it too.
-    pub(super) fn return_to_lesson(&mut self) {
-        if let Some(suspended) = self.talk.suspended_lesson.take() {
-            self.talk.lesson = suspended.state;
-        }
-        self.resume();
-    }
-
-    pub(super) fn open_chapter(&mut self, chapter: usize) {
-        self.return_to_lesson();
-        self.talk.lesson.open_chapter(chapter);
-        if !self.talk.lesson.is_advanced() {
-            self.talk.page_before_questions = None;
-        }
-        self.show_page();
-    }
-
-    /// Starts a quiz in place of the lesson.
-    pub(super) fn open_quiz(&mut self) {
-        let quiz = LessonState::quiz_of_talk(quiz_about(&self.own_task()));
-        let was_open = self.lesson().is_some() || self.navigation.history.iter().any(|before| before.over_page);
-        if !was_open && self.talk.suspended_lesson.is_none() {
-            self.close_challenge();
-            self.leave();
-            self.navigation.history.push(self.before(Screen::Run));
-        }
-        let state = std::mem::replace(&mut self.talk.lesson, quiz);
-        self.talk.suspended_lesson.get_or_insert(Box::new(SuspendedLesson { state, was_open }));
-        self.resume();
-    }
-
-    /// Returns to the page or the run from which the quiz was opened.
-    pub(super) fn close_quiz(&mut self) {
-        match self.talk.suspended_lesson.take_if(|suspended| !suspended.was_open) {
-            Some(suspended) => {
-                self.leave();
-                self.talk.lesson = suspended.state;
-                self.go_back();
-            }
-            None => self.return_to_lesson(),
-        }
-        self.keep_place_after_answer();
     }
 
     pub(super) fn act_in_lesson(&mut self, action: Action) -> bool {
@@ -254,17 +148,26 @@ impl App {
         ) {
             self.show_page();
         }
-        self.keep_place_after_answer();
+        self.close_finished_answer(action);
         true
     }
 
     /// Some clickers send ↓ and ↑. On a lesson page, those turn the page unless they select an answer.
     pub(super) fn as_page_turn(&self, action: Action) -> Action {
-        let turns_page = self.layer() == Layer::LessonPage && !self.talk.lesson.has_open_question();
+        let turns_page = self.layer() == Layer::Place(View::Page)
+            && !self.is_on_final_pane()
+            && !self.talk.lesson.has_open_question();
         match action {
             Action::Move(Direction::Down) if turns_page => Action::PageForward,
             Action::Move(Direction::Up) if turns_page => Action::PageBack,
             _ => action,
+        }
+    }
+
+    pub(super) fn undo_jump(&mut self) {
+        if let Some(lesson) = self.talk.before_jump.take() {
+            self.talk.lesson = *lesson;
+            self.show_page();
         }
     }
 
@@ -289,7 +192,7 @@ impl App {
 
     /// Whether all keys except the presentation keys are silently ignored.
     pub fn is_locked(&self) -> bool {
-        self.lesson().is_some_and(|lesson| lesson.locked)
+        self.lesson().is_some_and(|lesson| lesson.locked) && self.modal.is_none()
     }
 
     /// Whether quitting would lose the speaker's place: the lesson is past its first page, and not on its last.
@@ -302,7 +205,7 @@ impl App {
     /// Whether a talk has reached its last page or shows its summary. Either stays up while the audience asks questions.
     fn is_taking_questions(&self) -> bool {
         let lesson = self.main_lesson();
-        let shows_summary = self.talk.is_talk && self.screen == Screen::Summary;
+        let shows_summary = self.is_talk() && self.picture() == View::Summary;
         lesson.begun && !lesson.has_results_page() && (shows_summary || !lesson.is_first_page())
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{App, Destination, Screen};
+use super::{App, Escape, View};
 use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::model::by_name::Preset;
@@ -26,12 +26,12 @@ impl App {
 
     /// Whether Esc leaves the run for the findings of an import.
     pub(crate) fn returns_to_findings(&self) -> bool {
-        self.overlay.is_none() && self.destination() == Some(Destination::Findings)
+        self.overlay.is_none() && !self.has_notice() && self.next_escape() == Some(Escape::BackToFindings)
     }
 
     /// Whether the open run was observed rather than simulated.
     pub const fn is_observed(&self) -> bool {
-        self.grid.shows_seen
+        self.place.grid.shows_seen
     }
 
     /// The caption of a live run that has no events yet.
@@ -44,35 +44,38 @@ impl App {
     }
 
     pub(super) fn follow(&mut self) {
-        let (Some(live), Some(observed)) = (&mut self.live, &mut self.grid.seen) else { return };
+        let (Some(live), Some(observed)) = (&mut self.live, &mut self.place.grid.seen) else { return };
         let trace = Arc::make_mut(observed);
         let events_before = trace.event_count();
         let previous_run = live.run;
         let now = live.feed.catch_up(trace, &mut live.run);
         let is_new_run = live.run != previous_run;
         if is_new_run {
-            // Any open analysis is about the previous run.
-            self.screen = Screen::Run;
             live.armed = live.armed.map(|(fault, _)| (fault, Time::ZERO));
         }
         if trace.event_count() > events_before && live.armed.is_none_or(|(_, at)| now >= at + FAULT_MESSAGE_DURATION) {
             self.told.take_if(|message| matches!(message, StatusMessage::News(_)));
         }
         live.now = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());
-        if is_new_run || live.follows {
-            self.at = live.now;
+        let present = (is_new_run || live.follows).then_some(live.now);
+        if is_new_run {
+            // Any open analysis is about the previous run.
+            self.unwind_to(0);
+        }
+        if let Some(present) = present {
+            self.place.at = present;
         }
     }
 
     pub(super) fn back_to_observed(&mut self) {
         self.player.pause();
-        self.grid.shows_seen = self.grid.seen.is_some();
-        self.set_clock(self.at);
+        self.place.grid.shows_seen = self.place.grid.seen.is_some();
+        self.set_clock(self.place.at);
     }
 
     /// Applies an action to an observed run. Returns whether it was handled.
     pub(super) fn act_on_observed(&mut self, action: Action) -> bool {
-        if self.screen == Screen::Run && action == Action::ResetContract && self.grid.seen.is_some() {
+        if self.picture() == View::Run && action == Action::ResetContract && self.place.grid.seen.is_some() {
             self.back_to_observed();
             return true;
         }

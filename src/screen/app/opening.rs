@@ -1,97 +1,215 @@
-//! Opens each screen, with the state that it needs.
+//! Opens each place, with its runs and the state that it needs.
 
-use super::{App, Modal, Role, Screen};
-use crate::keys::{Action, Tab};
+use retryscope_core::internal::challenge::Game;
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+
+use super::{App, Modal, Origin, Overlay, Place, Role, View};
 use crate::model::Time;
-use crate::runs::grid::{Cell, Sets};
+use crate::runs::grid::{Cell, Grid, Sets};
 use crate::screens::advice::state::AdviceState;
 use crate::screens::challenges::state::Challenges;
 use crate::screens::compare::state::{Compare, CompareBy};
 use crate::screens::editor::state::Edit;
 use crate::screens::what_if::state::QuestionList;
 use crate::screens::why::state::Why;
-use crate::trace::Snapshot;
+use crate::trace::{Snapshot, Trace};
 
 impl App {
-    pub(super) fn open_why(&mut self) {
-        self.close_analysis();
-        // Before the first duplicate, the whole run is explained.
-        let at = if Snapshot::at(self.trace(), self.at).is_duplicate() { self.at } else { self.end_of_run() };
-        self.analysis.why = Some(Why::new(self.trace(), at));
-        self.screen = Screen::Why;
+    /// The run that the top place is about: the selected one in a table or a list, and the played one in a game.
+    pub(super) fn subject(&self) -> &Trace {
+        let selected = match self.picture() {
+            View::Game => self.open_game().map(Game::trace),
+            View::Incidents => self.analysis.cases.chosen(),
+            _ => self.selected_cell().and_then(|cell| self.grid().run(cell)).map(|run| &**run),
+        };
+        selected.unwrap_or_else(|| self.trace())
     }
 
-    pub(super) fn open_compare(&mut self) {
-        self.player.pause();
-        self.compare(self.grid.chosen, CompareBy::Strategies);
-        // At the start, there would be nothing to compare.
-        if self.at == Time::ZERO {
-            self.jump_to_end();
+    fn selected_cell(&self) -> Option<Cell> {
+        match self.view() {
+            View::Summary => Some(self.grid().choice),
+            View::Page if self.is_on_final_pane() => Some(self.grid().choice),
+            View::Compare => self.beside().and_then(|runs| runs.rows[runs.row].cell),
+            _ => None,
         }
     }
 
-    /// Compares the runs in a cell's row or column. A clock at the end moves to the end of those runs.
-    pub(super) fn compare(&mut self, cell: Cell, by: CompareBy) {
-        let was_at_end = self.at >= self.end_on_screen();
-        self.analysis.compare = Some(Compare::new(&self.grid, cell, by));
-        self.screen = Screen::Compare;
+    /// A place that shows the subject in another view.
+    fn place_about_subject(&self, view: View) -> Place {
+        if self.open_game().is_some_and(|game| !game.is_over()) {
+            // An unfinished game has no run to show yet.
+            return Place::new(view, self.place_below().unwrap_or(&self.place).grid.clone(), Time::ZERO);
+        }
+        let subject = self.subject();
+        if matches!(self.view(), View::Game | View::Incidents) {
+            return Place::new(view, Grid::sharing(subject.spec()), subject.end());
+        }
+
+        let mut place = Place::new(view, self.grid().clone(), self.at().min(self.end_of_run()));
+        if let Some(cell) = self.selected_cell().filter(|cell| self.grid().run(*cell).is_some()) {
+            place.at = place.grid.choose(cell, self.at());
+        }
+        place.run.code = self.place.run.code;
+        place
+    }
+
+    /// Opens a view of the subject. If that place is open already, the stack unwinds to it.
+    pub(super) fn open(&mut self, view: View) {
+        let place = match view {
+            View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.at()),
+            _ => self.place_about_subject(view),
+        };
+        // These keep their own selection or answers, whichever of their runs is open.
+        let is_unique = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
+        let is_same =
+            |open: &Place| open.view() == view && (is_unique || open.grid.open_spec() == place.grid.open_spec());
+        let depth = self.places().rposition(is_same);
+        if let Some(depth) = depth {
+            return self.unwind_to(depth);
+        }
+        self.push(place);
+        self.prepare();
+    }
+
+    /// Opens a view, or closes it if it is on top.
+    pub(super) fn toggle(&mut self, view: View) {
+        if self.view() == view { self.pop() } else { self.open(view) }
+    }
+
+    /// Makes the state of the top place from its run.
+    pub(super) fn prepare(&mut self) {
+        match self.view() {
+            View::Why => {
+                // Before the first duplicate, the whole run is explained.
+                let is_duplicate = Snapshot::at(self.trace(), self.at()).is_duplicate();
+                let at = if is_duplicate { self.at() } else { self.end_of_run() };
+                self.analysis.why = Some(Why::new(self.trace(), at));
+            }
+            View::WhatIf => self.prepare_what_if(),
+            View::Compare => self.compare(CompareBy::Strategies),
+            View::Editor => self.prepare_editor(),
+            View::Advice => self.prepare_advice(),
+            // Everyone in a room plays the same challenges.
+            View::Levels if matches!(self.role, Role::Alone) => {
+                let task = self.own_task();
+                self.analysis.challenges.adopt_task(&task);
+            }
+            _ => {}
+        }
+        // At its start, a run shows no difference between two strategies or settings.
+        if matches!(self.view(), View::Compare | View::Editor) && self.at() == Time::ZERO {
+            self.step(self.end_on_screen());
+        }
+    }
+
+    /// Compares the runs in the current row or column. A clock at the end moves to the end of those runs.
+    pub(super) fn compare(&mut self, by: CompareBy) {
+        let was_at_end = self.at() >= self.end_of_run();
+        self.analysis.compare = Some(Compare::new(self.grid(), self.grid().chosen, by));
         self.fit_clock(was_at_end);
     }
 
-    /// Opens What if for the run that is selected in the summary, or else for the run on screen.
-    pub(super) fn ask_what_if(&mut self) {
-        if self.screen != Screen::Summary || (self.lesson().is_some() && !self.is_on_final_pane()) {
-            return self.open_over_page(Screen::WhatIf, Self::open_what_if);
-        }
-
-        self.leave();
-        self.open_selected_run();
-        self.open_what_if();
-        if let Some(list) = &mut self.screens.question_list {
-            list.is_from_summary = true;
-        }
-    }
-
-    pub(super) fn open_what_if(&mut self) {
-        self.close_analysis();
-        let task = &self.grid.base.task;
+    fn prepare_what_if(&mut self) {
+        let task = &self.grid().base.task;
         let is_lessons_task = self.talk.lesson.begun && task.tool == self.talk.lesson.beat().scenario.task.tool;
         let rewording = self.talk.lesson.rewording().filter(|words| is_lessons_task && words.suits(task));
-        self.screens.question_list = Some(QuestionList::new(&self.grid, rewording.as_ref()));
+        self.place.questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
         self.analysis.what_if = None;
-        self.screen = Screen::WhatIf;
-        self.jump_to_end();
+        self.step(self.end_on_screen());
     }
 
-    /// Opens the editor, keeping its state if the run has not changed.
-    pub(super) fn open_edit(&mut self) {
-        // A challenge that was left open must not judge these edits.
-        self.close_challenge();
-        self.close_analysis();
+    /// The editor keeps its state if the run has not changed.
+    pub(super) fn prepare_editor(&mut self) {
         if self.edit().is_none_or(|edit| edit.spec() != self.spec()) {
             self.analysis.edit = Some(Edit::of(self.spec(), ""));
         }
-        self.player.pause();
-        // At its start, a run shows nothing of what a setting changes.
-        if self.at == Time::ZERO {
-            self.set_clock(self.end_of_run());
-        }
-        self.screen = Screen::Edit;
     }
 
+    /// Advice keeps its answers if the run has not changed.
+    fn prepare_advice(&mut self) {
+        let run = self.spec().clone();
+        let is_same_run = self.screens.advised.as_ref() == Some(&run);
+        if !self.advising().is_some_and(|advising| is_same_run || advising.is_about_run(&run)) {
+            self.analysis.advising = Some(AdviceState::of(&run));
+        }
+        self.screens.advised = Some(run);
+    }
+
+    /// Opens a run from a list, at its start.
+    pub(super) fn open_run(&mut self, view: View, run: &RunSpec) {
+        self.push(Place::new(view, self.grid().clone(), Time::ZERO));
+        match self.grid().cell_of(run) {
+            Some(cell) if self.grid().has_own_contract() => self.choose(cell),
+            _ => self.open_grid(Grid::sharing(run)),
+        }
+        self.step(Time::ZERO);
+    }
+
+    /// Opens the run that is selected in Compare or the summary. From a summary it restarts, unless it was left midway.
+    pub(super) fn open_selected_run(&mut self) {
+        let is_other_run = self.grid().choice != self.grid().chosen;
+        let restarts = self.picture() == View::Summary && (is_other_run || self.at() >= self.end_of_run());
+        if self.selected_cell().is_some_and(|cell| self.grid().run(cell).is_none()) {
+            return self.report_too_many_events();
+        }
+        self.push(self.place_about_subject(View::Run));
+        if restarts {
+            self.step(Time::ZERO);
+        }
+    }
+
+    /// Opens the run or the summary of the page, outside the lesson.
+    pub(super) fn explore_page(&mut self) {
+        let is_table = self.picture() == View::Summary && !self.is_on_final_pane();
+        // These pages show the end of a run, where there is nothing left to step through.
+        let restarts = self.talk.lesson.is_title_page() || self.is_on_final_pane();
+        let place = self.place_about_subject(if is_table { View::Summary } else { View::Run });
+        self.push(place.opened_by(Origin::LeftPage));
+        if restarts {
+            self.step(Time::ZERO);
+        }
+    }
+
+    /// Opens the summary, with the current run selected. During a talk, it always has the talk's own runs.
+    pub(super) fn open_summary(&mut self, origin: Origin) {
+        let is_talk = self.is_talk() || self.lesson().is_some();
+        let talk_run = self.main_lesson().summary_run().filter(|_| is_talk);
+        let current =
+            if self.view() == View::Game { self.place_about_subject(View::Summary).grid } else { self.grid().clone() };
+
+        let is_same = |place: &Place| match &talk_run {
+            Some(run) => place.view() == View::Summary && place.grid.has_runs_around(run),
+            None => place.view() == View::Summary && place.grid.cell_of(current.open_spec()).is_some(),
+        };
+        let final_pane = self.depth_of(View::Page).filter(|_| self.talk.lesson.is_on_final_summary());
+        let depth = self.places().rposition(is_same).or(final_pane);
+        if let Some(depth) = depth {
+            self.unwind_to(depth);
+        } else {
+            let grid = talk_run.as_ref().map_or_else(|| current.clone(), Grid::around_spec);
+            self.push(Place::new(View::Summary, grid, self.at()).opened_by(origin));
+            self.set_clock(self.at());
+        }
+        self.place.grid.choice = current.chosen_cell_in(self.grid());
+    }
+
+    /// Makes the summary of these strategies and faults the first screen.
+    pub fn show_matrix(&mut self, sets: Sets) {
+        self.start_at(View::Summary);
+        self.show_sets(sets);
+    }
+
+    /// Makes the list of challenges the first screen.
     pub fn show_challenges(&mut self, challenges: Challenges) {
+        self.start_at(View::Levels);
         *self.analysis.challenges = challenges;
-        self.screen = Screen::Challenges;
     }
 
-    pub(super) fn toggle_challenges(&mut self) {
-        self.close_challenge();
-        // Everyone in a room plays the same challenges.
-        if matches!(self.role, Role::Alone) {
-            let task = self.own_task();
-            self.analysis.challenges.adopt_task(&task);
-        }
-        self.toggle(Screen::Challenges);
+    /// Makes a view the root, with the current runs.
+    pub(super) fn start_at(&mut self, view: View) {
+        let root = Place::new(view, self.grid().clone(), self.at());
+        self.unwind_to(0);
+        self.replace(root);
     }
 
     /// Opens the selected challenge, with any unfinished work on it.
@@ -100,10 +218,9 @@ impl App {
         let start = challenges.chosen_spec().start();
         let open_part = challenges.chosen().open_part();
         let draft = challenges.take_draft();
-        self.open_from_here(&start);
+        self.open_run(self.view_of_challenge(), &start);
         self.set_clock(self.trace().end());
         self.analysis.edit = Some(Edit::of(&start, open_part));
-        self.screen = Screen::Edit;
         self.analysis.challenges.start(&self.spawner);
         if draft.is_some() {
             self.analysis.edit = draft;
@@ -114,54 +231,28 @@ impl App {
         }
     }
 
+    /// Keeps any unfinished work on the challenge whose place has been closed.
     pub(super) fn close_challenge(&mut self) {
-        if !self.is_challenged() {
-            return;
-        }
         if let Some(edit) = self.analysis.edit.take() {
             self.analysis.challenges.keep_draft(edit);
         }
         self.analysis.challenges.close();
-        self.screen = Screen::Challenges;
     }
 
-    pub(super) fn open_explore(&mut self, tab: Tab) {
-        if !self.is_on_screen_of(Action::Explore) {
-            self.toggle(Screen::Evidence);
-        }
-        self.evidence.turn_to(tab);
-    }
-
-    /// Prefills the answers again if a different run has been opened.
-    pub(super) fn update_advice(&mut self) {
-        let run = self.spec();
-        if self.screen == Screen::Advice && !self.advising().is_some_and(|advising| advising.is_about_run(run)) {
-            self.analysis.advising = Some(AdviceState::of(run));
-        }
-    }
-
-    /// Opens the summary of these strategies and faults.
-    pub fn show_matrix(&mut self, sets: Sets) {
-        self.leave();
-        self.show_sets(sets);
-        self.screen = Screen::Summary;
-    }
-
-    /// Opens the current run with its selectors, from any screen.
-    pub(super) fn open_exploration(&mut self) {
-        if self.is_in_menu_quiz() {
-            self.return_to_lesson();
-        }
-        if self.lesson().is_some() {
-            self.explore_page();
-        }
-        self.close_challenge();
-        self.close_analysis();
-        self.screen = Screen::Run;
+    pub(super) fn open_overlay(&mut self, overlay: Overlay) {
+        self.pause_for_overlay();
+        self.overlay = Some(overlay);
     }
 
     pub(super) fn open_modal(&mut self, modal: Modal) {
         self.pause_for_overlay();
-        self.navigation.modal = Some(modal);
+        self.modal = Some(modal);
+    }
+
+    fn pause_for_overlay(&mut self) {
+        // An answer's playback is only suspended. Stopping it would show the explanation at the wrong time.
+        if !self.is_playing_answer() {
+            self.player.pause();
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Reasons why a bound key is currently unavailable. The footer and the help omit such keys.
 
-use super::{Analysis, App, Screen};
+use super::{Analysis, App, View};
 use crate::keys::Action::{
     self, Advise, Big, Cases, Challenges, Chapter, Check, Close, Code, Compare, Count, Details, Edit, Explore,
     ExploreTab, Finer, Hand, Hint, Kiosk, Lesson, Menu, Move, Notes, Nth, Open, PageBack, PageForward, Summary, WhatIf,
@@ -31,6 +31,12 @@ impl App {
         {
             return Some(reason);
         }
+        if let Some(reason) = self.missing_subject(action) {
+            return Some(reason);
+        }
+        if action == Action::Answers && self.talk.lesson.advanced_chapters().is_empty() {
+            return Some("This lesson has no prepared questions.");
+        }
         match self.lesson() {
             _ if matches!(action, PageBack | PageForward) && self.context() == Context::AudienceQuestions => None,
             // The arrows scroll the details.
@@ -39,25 +45,25 @@ impl App {
             _ if action == Action::Quiz && self.analysis.phones.is_some() => {
                 Some("The room votes on the lesson. Run retryscope quiz --room for the quiz.")
             }
-            _ if action == WhatIf && self.screen != Screen::WhatIf && self.would_reveal_answer() => {
+            _ if action == WhatIf && self.picture() != View::WhatIf && self.would_reveal_answer() => {
                 Some("What if would give the answer away. It opens after the answer.")
             }
             Some(lesson) if action == Why && lesson.has_open_question() && !lesson.is_quiz() => {
                 Some("Why would give the answer away. It opens after the answer.")
             }
             // A quiz from the menu can be abandoned.
-            Some(_) if action == Close && self.talk.suspended_lesson.is_some() => None,
+            Some(_) if action == Close && (self.depth() > 0 || self.talk.before_jump.is_some()) => None,
             Some(lesson) => refused_in_lesson(lesson, action),
-            None if matches!(action, PageBack | PageForward) && self.screen == Screen::Summary => {
+            None if matches!(action, PageBack | PageForward) && self.picture() == View::Summary => {
                 (!self.talk.lesson.begun).then_some("The lesson has not started. Press l to open it.")
             }
-            None if action == Chapter(StepDirection::Forward) && self.screen == Screen::Summary => {
-                (!self.has_prepared_questions()).then_some("This lesson has no prepared questions.")
+            None if action == Chapter(StepDirection::Forward) && self.picture() == View::Summary => {
+                self.refusal(Action::Answers)
             }
             None if matches!(action, Chapter(_) | Action::FirstPage | Kiosk | Action::Lock) => {
                 Some("That key works in the lesson. Press l to open it.")
             }
-            None if matches!(action, Hint | Check) && self.screen == Screen::Edit && !self.is_challenged() => {
+            None if matches!(action, Hint | Check) && self.view() == View::Editor => {
                 Some("No challenge is open. Press j to pick one.")
             }
             None if matches!(action, Move(_) | Finer(_)) && self.is_on_uniform_map() => {
@@ -66,13 +72,24 @@ impl App {
             None if matches!(action, Finer(_)) && self.appearance().is_plain() => {
                 Some("The finer map needs colours and Unicode.")
             }
-            None if matches!(action, Notes | Big) && !matches!(self.screen, Screen::Run | Screen::Summary) => {
-                Some("Notes and the large view work in the lesson, a run and the summary. Esc goes back.")
+            None if matches!(action, Notes | Big) && !matches!(self.picture(), View::Run | View::Summary) => {
+                Some("Notes and the large view work in the lesson, a run and the summary.")
             }
             None if matches!(action, Move(_) | Open) => self.empty_list_reason(action),
             None if self.is_observed() => self.refused_for_recording(action),
             None => None,
         }
+    }
+
+    /// The reason if the action opens a screen about the current run, and there is none that it may show.
+    fn missing_subject(&self, action: Action) -> Option<&'static str> {
+        let shows_outcome = matches!(action, Why | WhatIf | Compare | Edit | Explore | ExploreTab(_));
+        if shows_outcome && self.open_game().is_some_and(|game| !game.is_over()) {
+            return Some("That screen would show how this game ends. It opens after the game.");
+        }
+        let has_no_run = self.view() == View::Levels && self.depth() == 0;
+        (has_no_run && (shows_outcome || action == Details))
+            .then_some("No run is open. Play a challenge, or choose Explore in the menu.")
     }
 
     /// The reason if a list is empty, or has no other item to move to.
@@ -87,7 +104,7 @@ impl App {
             _ => return None,
         };
         match (listed, action) {
-            (0, _) => Some("There is nothing to select here. Esc goes back to the run."),
+            (0, _) => Some("There is nothing to select here."),
             (1, Move(Direction::Left | Direction::Right)) => Some("This is the only one."),
             _ => None,
         }
@@ -119,8 +136,8 @@ impl App {
         if self.lesson().is_some() {
             return lesson.has_open_question() || lesson.is_quiz();
         }
-        let is_its_run = self.screen != Screen::Summary && *self.spec() == lesson.beat_run();
-        lesson.begun && lesson.has_open_question() && is_its_run && self.at < self.end_of_run()
+        let is_its_run = self.picture() != View::Summary && *self.spec() == lesson.beat_run();
+        lesson.begun && lesson.has_open_question() && is_its_run && self.place.at < self.end_of_run()
     }
 
     fn is_on_uniform_map(&self) -> bool {

@@ -1,6 +1,6 @@
 //! The app's part in a room of seats.
 
-use super::{App, Layer};
+use super::{App, Layer, View};
 use crate::keys::Action;
 use crate::screens::challenges::audience::Audience;
 use crate::screens::menu::contents::Contents;
@@ -35,7 +35,7 @@ impl App {
     /// The reason if the app is a seat, which may not do this.
     pub(super) fn refusal_of_seat(&self, action: Action) -> Option<&'static str> {
         // Elsewhere, the page keys lead to the lesson.
-        let has_pages = matches!(self.layer(), Layer::OpenChallenge | Layer::Help { .. });
+        let has_pages = matches!(self.layer(), Layer::Place(View::Game | View::Fix) | Layer::Help { .. });
         let is_page_turn = matches!(action, Action::PageForward | Action::PageBack) && !has_pages;
         (self.is_seat() && (!action.works_in_seat() || is_page_turn))
             .then_some("That works only in the installed program.")

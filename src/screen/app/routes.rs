@@ -1,29 +1,25 @@
 //! Connects each screen to the app: how it opens, which keys it takes, who gets its actions, and who draws it.
 //!
-//! A new screen is a variant of [`Modal`], with an arm in each function here. The compiler lists most of them.
+//! A new screen is a variant of [`View`], with an arm in each function here. The compiler lists most of them.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::internal::spec::RunSpec;
 
-use super::{Analysis, App, Layer, Overlay, Screen};
+use super::{Analysis, App, Layer, Origin, Overlay, View};
 use crate::keys::{Action, Context, Tab};
 use crate::lesson::state::PageKind;
 use crate::runs::message_faults::WhatIf;
 use crate::screens::challenges::view::open::{self, ChallengeInput};
 use crate::screens::menu::view::MenuInput;
 use crate::screens::reply::Reply;
-use crate::screens::run::state::RunState;
-use crate::screens::what_if::state::QuestionList;
 use crate::screens::{
     advice, audience_questions, challenges, compare, details, editor, help, incidents, join, menu, run, search_map,
     summary, what_if, why,
 };
 use crate::stage::input::ViewInput;
 
-/// A screen that opens over the current one and takes its keys. An [`Overlay`] can cover it in turn.
-///
-/// New screens are added here, because [`Screen`] and [`Overlay`] are public and cannot grow.
+/// A list that opens over the current place and takes its keys. An [`Overlay`] can cover it in turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Modal {
     Menu {
@@ -35,24 +31,29 @@ pub(super) enum Modal {
     },
 }
 
-impl Modal {
-    /// The help's text for Esc.
-    pub(super) const fn escape_help(self) -> &'static str {
-        match self {
-            Self::Menu { .. } => "close the menu",
-            Self::Questions { .. } => "close the list",
-        }
-    }
-}
-
 /// The state of the screens for which the public [`Analysis`] and [`Evidence`](search_map::state::Evidence) have no field.
 #[derive(Debug, Default)]
 pub(super) struct ScreenStates {
-    pub(super) run: RunState,
-    /// The questions of What if. If `analysis.what_if` is set, its message is shown instead.
-    pub(super) question_list: Option<QuestionList>,
+    /// The run for which Advice was last opened.
+    pub(super) advised: Option<RunSpec>,
     /// The run of which the map varies the settings.
     pub(super) mapped: Option<RunSpec>,
+}
+
+const fn view_opened_by(action: Action) -> Option<View> {
+    Some(match action {
+        Action::PickRun => View::Run,
+        Action::Summary => View::Summary,
+        Action::Cases => View::Incidents,
+        Action::Why => View::Why,
+        Action::WhatIf => View::WhatIf,
+        Action::Compare => View::Compare,
+        Action::Explore => View::Search,
+        Action::Edit => View::Editor,
+        Action::Challenges => View::Levels,
+        Action::Advise => View::Advice,
+        _ => return None,
+    })
 }
 
 impl App {
@@ -60,25 +61,35 @@ impl App {
     pub(super) fn open_screen(&mut self, action: Action) {
         match action {
             Action::Menu => self.open_modal(Modal::Menu { selected: 0 }),
-            Action::Summary => self.toggle_summary(),
-            Action::Cases => self.toggle(Screen::Cases),
-            Action::Explore => self.toggle(Screen::Evidence),
-            Action::ExploreTab(tab) => self.open_explore(tab),
-            Action::Challenges => self.toggle_challenges(),
-            Action::Advise => self.toggle(Screen::Advice),
-            Action::Edit => self.open_over_page(Screen::Edit, Self::open_edit),
-            Action::Why => self.open_over_page(Screen::Why, Self::open_why),
-            Action::WhatIf => self.ask_what_if(),
-            Action::Compare => self.open_over_page(Screen::Compare, Self::open_compare),
+            Action::Answers => self.open_modal(Modal::Questions { selected: 0 }),
+            Action::Summary if self.view() == View::Summary => self.pop(),
+            Action::Summary => self.open_summary(Origin::Ordinary),
+            Action::ExploreTab(tab) => {
+                self.open(View::Search);
+                self.evidence.turn_to(tab);
+            }
             Action::Lesson => self.return_to_lesson(),
-            Action::PickRun => self.open_exploration(),
+            Action::PickRun if self.view() == View::Page => self.explore_page(),
             Action::Quiz => self.open_quiz(),
             Action::Details => self.open_overlay(Overlay::Details(0)),
             Action::Blank => self.open_overlay(Overlay::Blank),
             Action::Join if self.analysis.phones.is_some() => self.open_overlay(Overlay::Join),
             Action::Join => self.notify("No room is open: retryscope --room opens one."),
             Action::Help => self.open_overlay(Overlay::Help(0)),
-            _ => {}
+            _ => {
+                if let Some(view) = view_opened_by(action) {
+                    self.toggle(view);
+                }
+            }
+        }
+    }
+
+    /// Whether the screen that `action` opens is already open.
+    pub(crate) fn is_on_screen_of(&self, action: Action) -> bool {
+        match (self.view(), action) {
+            (View::Page, Action::Summary) => self.talk.lesson.is_on_final_summary(),
+            (View::Page, Action::Lesson) => !self.is_in_menu_quiz(),
+            (view, _) => view_opened_by(action) == Some(view),
         }
     }
 
@@ -90,22 +101,29 @@ impl App {
             Layer::Details { .. } => Context::Details,
             Layer::Modal(Modal::Menu { .. }) => Context::Menu,
             Layer::Modal(Modal::Questions { .. }) => Context::AudienceQuestions,
-            Layer::LessonPage if self.talk.lesson.page().kind == PageKind::Question => Context::Question,
-            Layer::LessonPage => Context::Lesson,
-            Layer::FinalPane | Layer::Summary => Context::Summary,
-            Layer::Run if self.live.is_some() => Context::Live,
-            Layer::Run if self.is_observed() => Context::Recorded,
-            Layer::Run => Context::Run,
-            Layer::Incidents => Context::Cases,
-            Layer::Why => Context::Why,
-            Layer::WhatIf => Context::WhatIf,
-            Layer::Compare => Context::Compare,
-            Layer::SearchAndMap if self.evidence.tab == Tab::Map => Context::Map,
-            Layer::SearchAndMap => Context::Search,
-            Layer::Editor => self.edit().map_or(Context::Edit, editor::actions::context),
-            Layer::OpenChallenge => challenges::actions::context(self.challenges(), self.edit()),
-            Layer::Challenges => Context::Challenges,
-            Layer::Advice => self.advising().map_or(Context::Advice, advice::actions::context),
+            Layer::Place(view) => self.context_of_view(view),
+        }
+    }
+
+    fn context_of_view(&self, view: View) -> Context {
+        match view {
+            View::Page if self.is_on_final_pane() => Context::Summary,
+            View::Page if self.talk.lesson.page().kind == PageKind::Question => Context::Question,
+            View::Page => Context::Lesson,
+            View::Summary => Context::Summary,
+            View::Run if self.live.is_some() => Context::Live,
+            View::Run if self.is_observed() => Context::Recorded,
+            View::Run => Context::Run,
+            View::Incidents => Context::Cases,
+            View::Why => Context::Why,
+            View::WhatIf => Context::WhatIf,
+            View::Compare => Context::Compare,
+            View::Search if self.evidence.tab == Tab::Map => Context::Map,
+            View::Search => Context::Search,
+            View::Editor => self.edit().map_or(Context::Edit, editor::actions::context),
+            View::Game | View::Fix => challenges::actions::context(self.challenges(), self.edit()),
+            View::Levels => Context::Challenges,
+            View::Advice => self.advising().map_or(Context::Advice, advice::actions::context),
         }
     }
 
@@ -114,7 +132,7 @@ impl App {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
         let listed = match self.context() {
             Context::Question => Some(self.talk.lesson.poll().hands.len()),
-            Context::Run | Context::Summary => Some(self.grid.strategies.len()),
+            Context::Run | Context::Summary => Some(self.place.grid.strategies.len()),
             Context::AudienceQuestions => Some(self.talk.lesson.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),
@@ -134,18 +152,17 @@ impl App {
 
     /// Gives an action to a layer. One whose state is missing ignores it.
     pub(super) fn reply_of(&mut self, layer: Layer, action: Action) -> Reply {
-        let Analysis { cases, why, what_if, compare, edit, challenges, advising, .. } = &mut self.analysis;
-        let reply = match layer {
-            Layer::Blank | Layer::Join => Some(Reply::Close),
+        match layer {
+            Layer::Blank | Layer::Join => Reply::Close,
             Layer::Help { mut page } => {
                 let reply = help::actions::act(&mut page, action);
                 self.overlay = Some(Overlay::Help(page));
-                Some(reply)
+                reply
             }
             Layer::Details { mut first_paragraph } => {
                 let reply = details::actions::act(&mut first_paragraph, action, self.details_input().paragraphs.len());
                 self.overlay = Some(Overlay::Details(first_paragraph));
-                Some(reply)
+                reply
             }
             Layer::Modal(mut modal) => {
                 let reply = match &mut modal {
@@ -154,32 +171,40 @@ impl App {
                         audience_questions::actions::act(selected, action, &self.talk.lesson)
                     }
                 };
-                self.navigation.modal = Some(modal);
-                Some(reply)
+                self.modal = Some(modal);
+                reply
             }
             // The lesson controls the other screens, so the app handles its actions.
-            Layer::LessonPage => self.act_in_lesson(action).then_some(Reply::Handled),
-            Layer::FinalPane => self.act_on_final_pane(action).then_some(Reply::Handled),
-            Layer::Run => {
-                Some(run::actions::act(action, &self.grid, self.at >= self.end_of_run() && !self.is_observed()))
+            Layer::Place(View::Page) if self.is_on_final_pane() => Reply::handled_if(self.act_on_final_pane(action)),
+            Layer::Place(view) => self.reply_of_view(view, action).unwrap_or(Reply::Ignored),
+        }
+    }
+
+    fn reply_of_view(&mut self, view: View, action: Action) -> Option<Reply> {
+        let asked_at = self.place_below().unwrap_or(&self.place).at;
+        let Analysis { cases, why, what_if, compare, edit, challenges, advising, .. } = &mut self.analysis;
+        match view {
+            View::Page => self.act_in_lesson(action).then_some(Reply::Handled),
+            View::Run => Some(run::actions::act(
+                action,
+                &self.place.grid,
+                self.place.at >= self.end_of_run() && !self.is_observed(),
+            )),
+            View::Summary => Some(self.act_in_summary(action)),
+            View::Incidents => Some(incidents::actions::act(cases, action)),
+            View::Why => why.as_mut().map(|why| why::actions::act(why, action, self.place.grid.open())),
+            View::WhatIf => {
+                Some(what_if::actions::act(self.place.questions.as_mut(), what_if, action, &self.place.grid, asked_at))
             }
-            Layer::Summary => Some(summary::actions::act(&mut self.grid, action)),
-            Layer::Incidents => Some(incidents::actions::act(cases, action)),
-            Layer::Why => why.as_mut().map(|why| why::actions::act(why, action, self.grid.open())),
-            Layer::WhatIf => {
-                let asked_at = self.navigation.clock_before_jump.unwrap_or(self.at);
-                Some(what_if::actions::act(self.screens.question_list.as_mut(), what_if, action, &self.grid, asked_at))
-            }
-            Layer::Compare => compare.as_mut().map(|compare| compare::actions::act(compare, action, &self.grid)),
-            Layer::SearchAndMap => Some(search_map::actions::act(&mut self.evidence, action, self.grid.open_spec())),
-            Layer::Editor => edit.as_mut().map(|edit| editor::actions::act(edit, action)),
-            Layer::OpenChallenge => {
+            View::Compare => compare.as_mut().map(|compare| compare::actions::act(compare, action, &self.place.grid)),
+            View::Search => Some(search_map::actions::act(&mut self.evidence, action, self.place.grid.open_spec())),
+            View::Editor => edit.as_mut().map(|edit| editor::actions::act(edit, action)),
+            View::Game | View::Fix => {
                 edit.as_mut().map(|edit| challenges::actions::act(challenges, edit, action, &self.spawner))
             }
-            Layer::Challenges => Some(challenges::actions::act_in_list(challenges, action)),
-            Layer::Advice => advising.as_mut().map(|advising| advice::actions::act(advising, action)),
-        };
-        reply.unwrap_or(Reply::Ignored)
+            View::Levels => Some(challenges::actions::act_in_list(challenges, action)),
+            View::Advice => advising.as_mut().map(|advising| advice::actions::act(advising, action)),
+        }
     }
 
     /// Draws a layer. Returns `None` if its state is missing.
@@ -190,10 +215,9 @@ impl App {
         layer: Layer,
         view: &ViewInput<'_>,
     ) -> Option<()> {
-        let Analysis { cases, why, what_if, compare, edit, phones, challenges, advising, .. } = &self.analysis;
         match layer {
             Layer::Blank => {}
-            Layer::Join => join::view::draw(frame, area, phones.as_ref()?, view.appearance),
+            Layer::Join => join::view::draw(frame, area, self.analysis.phones.as_ref()?, view.appearance),
             Layer::Help { page } => help::view::draw(frame, area, page, &self.help_input()),
             Layer::Details { first_paragraph } => {
                 details::view::draw(frame, area, &self.details_input(), first_paragraph, view);
@@ -210,23 +234,33 @@ impl App {
             Layer::Modal(Modal::Questions { selected }) => {
                 audience_questions::view::draw(frame, area, &self.talk.lesson, selected, view);
             }
-            Layer::LessonPage | Layer::FinalPane => self.draw_layer(frame, area, self.screen_layer(), view)?,
-            Layer::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(view))),
-            Layer::Summary => summary::view::draw(frame, area, &self.page_input(view)),
-            Layer::Incidents => incidents::view::draw(frame, area, cases, view),
-            Layer::Why => why::view::draw(frame, area, why.as_ref()?, view),
-            Layer::WhatIf => {
-                what_if::view::draw(frame, area, self.screens.question_list.as_ref(), what_if.as_ref(), view);
+            Layer::Place(place) => self.draw_view(frame, area, place, view)?,
+        }
+        Some(())
+    }
+
+    fn draw_view(&self, frame: &mut Frame<'_>, area: Rect, drawn: View, view: &ViewInput<'_>) -> Option<()> {
+        let Analysis { cases, why, what_if, compare, edit, challenges, advising, .. } = &self.analysis;
+        match drawn {
+            View::Page => self.draw_view(frame, area, self.picture(), view)?,
+            View::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(view))),
+            View::Summary => summary::view::draw(frame, area, &self.page_input(view)),
+            View::Incidents => incidents::view::draw(frame, area, cases, view),
+            View::Why => why::view::draw(frame, area, why.as_ref()?, view),
+            View::WhatIf => {
+                what_if::view::draw(frame, area, self.place.questions.as_ref(), what_if.as_ref(), view);
             }
-            Layer::Compare => compare::view::draw(frame, area, compare.as_ref()?, &self.page_input(view)),
-            Layer::SearchAndMap => search_map::view::draw(frame, area, &self.evidence, view),
-            Layer::Editor => editor::view::draw(frame, area, edit.as_ref()?, view),
-            Layer::OpenChallenge => open::draw(frame, area, &ChallengeInput { view, challenges, edit: edit.as_ref()? }),
-            Layer::Challenges => match self.audience() {
+            View::Compare => compare::view::draw(frame, area, compare.as_ref()?, &self.page_input(view)),
+            View::Search => search_map::view::draw(frame, area, &self.evidence, view),
+            View::Editor => editor::view::draw(frame, area, edit.as_ref()?, view),
+            View::Game | View::Fix => {
+                open::draw(frame, area, &ChallengeInput { view, challenges, edit: edit.as_ref()? });
+            }
+            View::Levels => match self.audience() {
                 Some(audience) => challenges::view::board::draw(frame, area, challenges, audience, view),
                 None => challenges::view::draw(frame, area, challenges, view),
             },
-            Layer::Advice => advice::view::draw(frame, area, advising.as_ref()?, view),
+            View::Advice => advice::view::draw(frame, area, advising.as_ref()?, view),
         }
         Some(())
     }

@@ -3,7 +3,7 @@
 use std::cell::LazyCell;
 use std::path::PathBuf;
 
-use super::{App, Modal, Screen};
+use super::{App, Modal, View};
 use crate::explain::code::CodeView;
 use crate::keys::Context;
 use crate::keys::menu::ENTRIES;
@@ -43,9 +43,9 @@ impl App {
         &self.analysis.challenges
     }
 
-    /// Whether a challenge is open.
+    /// Whether the top place is a challenge.
     pub(super) fn is_challenged(&self) -> bool {
-        self.challenges().open.is_some()
+        matches!(self.view(), View::Game | View::Fix)
     }
 
     pub fn advising(&self) -> Option<&AdviceState> {
@@ -54,17 +54,17 @@ impl App {
 
     /// Whether the advice screen shows a page after its questions.
     pub(crate) fn shows_advice(&self) -> bool {
-        self.screen == Screen::Advice && self.advising().is_some_and(|advising| advising.page() != Page::Questions)
+        self.picture() == View::Advice && self.advising().is_some_and(|advising| advising.page() != Page::Questions)
     }
 
     /// The list of questions, unless a message has taken its place.
     pub(crate) fn question_list(&self) -> Option<&QuestionList> {
-        self.screens.question_list.as_ref().filter(|_| self.analysis.what_if.is_none())
+        self.place.questions.as_ref().filter(|_| self.analysis.what_if.is_none())
     }
 
     /// Whether the menu's selection is a chapter of the lesson.
     pub(crate) fn is_on_chapters(&self) -> bool {
-        matches!(self.navigation.modal, Some(Modal::Menu { selected }) if selected >= ENTRIES.len())
+        matches!(self.modal, Some(Modal::Menu { selected }) if selected >= ENTRIES.len())
     }
 
     /// The run selected on the current tab. `None` if there is none or it exceeds the event limit.
@@ -81,20 +81,20 @@ impl App {
         let is_covered = (self.slide().is_some() && !self.is_on_recipe())
             || self.is_on_plain_question()
             || matches!(self.context(), Context::Details | Context::Menu);
-        self.screen == Screen::Run && !self.is_observed() && !is_covered
+        self.picture() == View::Run && !self.is_observed() && !is_covered
     }
 
     pub(crate) fn shows_code(&self) -> bool {
-        self.screens.run.shows_code && self.has_code()
+        self.place.run.shows_code && self.has_code()
     }
 
     /// Hides the code, until the page turns.
     pub const fn hide_code(&mut self) {
-        self.screens.run.shows_code = false;
+        self.place.run.shows_code = false;
     }
 
     /// The code that goes with the current page or run, at the current time. `None` if there is none to show.
     pub fn code(&self) -> Option<CodeView> {
-        self.screens.run.code(self.lesson(), &self.grid, &Snapshot::at(self.trace(), self.at))
+        self.place.run.code(self.lesson(), &self.place.grid, &Snapshot::at(self.trace(), self.place.at))
     }
 }

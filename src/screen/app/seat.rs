@@ -12,7 +12,7 @@ use ratatui::layout::{Position, Rect, Size};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Talk;
 
-use super::{App, Layer, Role, draw};
+use super::{App, Layer, Role, View, draw};
 use crate::keys::{self, Action};
 use crate::lesson::state::LessonState;
 use crate::model::{Fault, Scenario, Strategy};
@@ -28,7 +28,7 @@ use crate::widgets::picture::Picture;
 
 pub use buttons::SeatButton;
 
-/// The most edits, and the most steps back through screens, that a seat keeps.
+/// The most edits that a seat keeps.
 const UNDO_STEPS_MAX: usize = 30;
 /// The most moves of a game that it keeps. No built-in level has that many.
 const MOVES_MAX: usize = 100;
@@ -130,11 +130,6 @@ impl Seat {
     }
 
     fn limit_history(&mut self) {
-        // The first entry has the runs that the seat started with.
-        let history = &mut self.app.navigation.history;
-        if history.len() > UNDO_STEPS_MAX {
-            history.drain(1..=history.len() - UNDO_STEPS_MAX);
-        }
         if let Some(edit) = &mut self.app.analysis.edit {
             edit.limit_undo(UNDO_STEPS_MAX);
         }
@@ -176,17 +171,17 @@ impl Seat {
     fn size_for(&self, columns: u16, rows: u16) -> (u16, u16) {
         let layer = self.app.layer();
         let columns_min = match layer {
-            Layer::Summary | Layer::Compare => FOUR_RUNS_COLUMNS,
-            Layer::WhatIf => SIDE_BY_SIDE_COLUMNS,
-            Layer::Advice if self.app.shows_advice() => SIDE_BY_SIDE_COLUMNS,
+            Layer::Place(View::Summary | View::Compare) => FOUR_RUNS_COLUMNS,
+            Layer::Place(View::WhatIf) => SIDE_BY_SIDE_COLUMNS,
+            Layer::Place(View::Advice) if self.app.shows_advice() => SIDE_BY_SIDE_COLUMNS,
             _ => 0,
         };
         // On a phone that is upright, a list has rows to spare, and a finger needs them taller.
         let rows_max = match layer {
             _ if columns >= FOUR_RUNS_COLUMNS => rows,
             Layer::Modal(_) => SIZE_MIN.1,
-            Layer::Challenges | Layer::WhatIf => LIST_ROWS,
-            Layer::Advice if !self.app.shows_advice() => LIST_ROWS,
+            Layer::Place(View::Levels | View::WhatIf) => LIST_ROWS,
+            Layer::Place(View::Advice) if !self.app.shows_advice() => LIST_ROWS,
             _ => rows,
         };
         (columns.max(columns_min), rows.min(rows_max))
@@ -205,7 +200,7 @@ impl Seat {
             announcement.prompt.clone_from(text);
         }
         // A screen reader would repeat the progress of a search at every frame.
-        if self.app.layer() == Layer::OpenChallenge && self.app.challenges().grading.runs().is_some() {
+        if self.app.is_challenged() && !self.app.is_covered() && self.app.challenges().grading.runs().is_some() {
             "Grading. Esc stops.".clone_into(&mut announcement.prompt);
         }
         let items = self.annotations.targets.iter().filter(|(_, click)| matches!(click, Click::Action(_)));

@@ -1,6 +1,6 @@
 //! Switches the runs on screen: to another cell, contract or grid, or to the edited run.
 
-use super::{App, Screen};
+use super::{App, Place, View};
 use crate::explain::wording;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::model::{Contract, Time};
@@ -14,23 +14,24 @@ impl App {
     /// Switches to a cell's run, keeping the clock.
     pub(super) fn choose(&mut self, cell: Cell) {
         self.player.pause();
-        if self.grid.run(cell).is_none() {
-            self.told = Some(StatusMessage::Problem(format!("This run cannot be shown: {TooManyEvents}.")));
-            return;
+        if self.place.grid.run(cell).is_none() {
+            return self.report_too_many_events();
         }
-        if cell.strategy != self.grid.chosen.strategy {
-            self.screens.run.code = CodeSubject::Harness;
+        if cell.strategy != self.place.grid.chosen.strategy {
+            self.place.run.code = CodeSubject::Harness;
         }
-        self.at = self.grid.choose(cell, self.at);
+        self.place.at = self.place.grid.choose(cell, self.place.at);
+    }
+
+    pub(super) fn report_too_many_events(&mut self) {
+        self.told = Some(StatusMessage::Problem(format!("This run cannot be shown: {TooManyEvents}.")));
     }
 
     pub(super) fn open_grid(&mut self, grid: Grid) {
-        self.screens.run = RunState::default();
-        self.navigation.opened_from = None;
-        self.navigation.clock_before_jump = None;
+        self.place.run = RunState::default();
         match self.replace_run(grid) {
-            Ok(()) => self.at = Time::ZERO,
-            Err(error) => self.told = Some(StatusMessage::Problem(format!("This run cannot be shown: {error}."))),
+            Ok(()) => self.place.at = Time::ZERO,
+            Err(TooManyEvents) => self.report_too_many_events(),
         }
     }
 
@@ -39,30 +40,30 @@ impl App {
         if !grid.shows_seen {
             grid.run(grid.chosen).ok_or(TooManyEvents)?;
         }
-        grid.seen = self.grid.seen.take();
-        self.grid = grid;
-        self.set_clock(self.at);
+        grid.seen = self.place.grid.seen.take();
+        self.place.grid = grid;
+        self.set_clock(self.place.at);
         Ok(())
     }
 
     pub(super) fn turn_contract(&mut self, way: StepDirection) {
-        let contracts = self.grid.contracts();
-        self.show_under(contracts[wrapping_step(self.grid.contract_index(), contracts.len(), way)].clone());
+        let contracts = self.place.grid.contracts();
+        self.show_under(contracts[wrapping_step(self.place.grid.contract_index(), contracts.len(), way)].clone());
     }
 
     /// Switches every run to another contract, keeping the clock.
     pub(super) fn show_under(&mut self, contract: Contract) {
-        if let Err(error) = self.replace_run(self.grid.with(contract, self.grid.sets.clone())) {
+        if let Err(error) = self.replace_run(self.place.grid.with(contract, self.place.grid.sets.clone())) {
             self.told = Some(StatusMessage::Problem(format!("This contract cannot be shown: {error}.")));
             return;
         }
-        self.screens.run.code = CodeSubject::Service;
+        self.place.run.code = CodeSubject::Service;
         self.player.pause();
-        let number = self.grid.contract_index() + 1;
-        let count = self.grid.contracts().len();
-        let contract = &self.grid.base.contract;
+        let number = self.place.grid.contract_index() + 1;
+        let count = self.place.grid.contracts().len();
+        let contract = &self.place.grid.base.contract;
         // The summary describes the contract itself.
-        if self.screen != Screen::Summary {
+        if self.picture() != View::Summary {
             let promise = self.trace().scenario().task.effect().reword(&contract.brief());
             self.notify(&format!("Service {number} of {count}, {}: {promise}", wording::service(contract)));
         }
@@ -70,27 +71,45 @@ impl App {
 
     pub(super) fn show_sets(&mut self, sets: Sets) {
         // This cannot fail: every set includes the current run.
-        _ = self.replace_run(self.grid.with(self.grid.base.contract.clone(), sets));
+        _ = self.replace_run(self.place.grid.with(self.place.grid.base.contract.clone(), sets));
     }
 
     /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
     pub(super) fn show_edited(&mut self) {
         let Some(spec) = self.edit().map(|edit| edit.spec().clone()) else { return };
-        let was_at_end = self.at >= self.end_of_run();
-        if let (Err(error), Some(edit)) = (self.replace_run(self.grid.with_edit(&spec)), &mut self.analysis.edit) {
+        let was_at_end = self.place.at >= self.end_of_run();
+        if let (Err(error), Some(edit)) = (self.replace_run(self.place.grid.with_edit(&spec)), &mut self.analysis.edit)
+        {
             edit.undo();
             edit.refused = Some(format!("{error}."));
         } else if self.is_challenged() {
-            if self.analysis.challenges.grade_run(self.grid.open()) {
+            if self.analysis.challenges.grade_run(self.place.grid.open()) {
                 self.save = Some(SaveRequest::Progress);
             }
             self.set_clock(self.trace().end());
         } else {
-            // Going back to a list would discard the edits.
-            self.navigation.history.clear();
             if was_at_end {
                 self.set_clock(self.end_of_run());
             }
+            self.keep_current_run();
         }
+    }
+
+    /// Makes Esc lead to the current run, and to no earlier version of it, which would discard an edit or a reload.
+    pub(super) fn keep_current_run(&mut self) {
+        if self.depth() == 0 {
+            return;
+        }
+        let [run, top] = [View::Run, self.view()].map(|view| Place::new(view, self.grid().clone(), self.at()));
+        let edit = self.analysis.edit.take();
+        self.unwind_to(0);
+        match self.view() {
+            View::Run | View::Summary => self.replace(run),
+            _ => self.push(run),
+        }
+        if top.view() != View::Run {
+            self.push(top);
+        }
+        self.analysis.edit = edit;
     }
 }

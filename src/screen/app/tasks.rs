@@ -1,6 +1,6 @@
 //! Starts and stops the background tasks of the screens.
 
-use super::{Analysis, App, Screen};
+use super::{Analysis, App, View};
 use crate::runs::task::AnyTask;
 use crate::screens::challenges::actions::{self as challenges, Graded};
 use crate::screens::reply::SaveRequest;
@@ -8,18 +8,19 @@ use crate::screens::reply::SaveRequest;
 impl App {
     /// Starts the background tasks that the current screen needs and cancels the others.
     pub(super) fn update_tasks(&mut self) {
-        if self.screen != Screen::Why {
+        if self.picture() != View::Why {
             self.analysis.why = None;
         }
+        let is_advising = self.view() == View::Advice;
         if let Some(advising) = &mut self.analysis.advising {
-            if self.screen == Screen::Advice {
+            if is_advising {
                 advising.start_search_with(&self.spawner);
             } else {
                 advising.told.leave();
             }
         }
-        if self.screen == Screen::Evidence && self.lesson().is_none() {
-            self.evidence.show(self.grid.open_spec(), &mut self.screens.mapped, self.look, &self.spawner);
+        if self.picture() == View::Search && self.lesson().is_none() {
+            self.evidence.show(self.place.grid.open_spec(), &mut self.screens.mapped, self.look, &self.spawner);
         } else {
             self.evidence.leave();
         }
@@ -36,7 +37,7 @@ impl App {
 
     /// Whether the challenge on screen waits for a search.
     pub(super) fn is_grading(&self) -> bool {
-        self.screen == Screen::Edit && self.challenges().grading.is_running()
+        self.is_challenged() && self.challenges().grading.is_running()
     }
 
     /// Records the results of the challenge's searches that have ended.

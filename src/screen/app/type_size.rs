@@ -2,7 +2,7 @@
 
 use ratatui::layout::Size;
 
-use super::{App, Screen, draw};
+use super::{App, View, draw};
 use crate::screens::run::banner::Banner;
 use crate::stage::input::TypeSize;
 use crate::widgets::picture::Picture;
@@ -60,7 +60,7 @@ impl App {
             return;
         }
 
-        let shows_bar = self.screen == Screen::Run
+        let shows_bar = self.picture() == View::Run
             && self.with_page_input(|page| Banner::of(&self.run_input(page))) != Banner::Shown;
         let before = if shows_bar { TypeSize::Normal } else { self.type_size(screen) };
         self.big = Some(true);

@@ -230,6 +230,13 @@ impl Grid {
         actual
     }
 
+    /// The cell of `other` with the current strategy and fault, as far as it has them.
+    pub(crate) fn chosen_cell_in(&self, other: &Self) -> Cell {
+        let strategy = other.strategies.iter().position(|strategy| *strategy == self.strategies[self.chosen.strategy]);
+        let fault = other.faults.iter().position(|fault| *fault == self.faults[self.chosen.fault]);
+        Cell { strategy: strategy.unwrap_or(other.chosen.strategy), fault: fault.unwrap_or(other.chosen.fault) }
+    }
+
     const fn index(&self, cell: Cell) -> usize {
         cell.fault * self.strategies.len() + cell.strategy
     }

@@ -36,7 +36,7 @@ pub(crate) enum Reply {
 }
 
 impl Reply {
-    pub(super) const fn handled_if(is_handled: bool) -> Self {
+    pub(crate) const fn handled_if(is_handled: bool) -> Self {
         if is_handled { Self::Handled } else { Self::Ignored }
     }
 }
@@ -46,10 +46,9 @@ impl Reply {
 pub(crate) enum Target {
     /// The screen that an action of the menu opens.
     Screen(Action),
-    /// The run screen, with one of the compared runs. `None` is the recorded one.
-    ComparedRun(Option<Cell>),
-    /// The run that is selected in the summary.
+    /// The run that is selected in the summary or in Compare.
     SelectedRun,
+    /// The summary, which follows the end of a run.
     Summary,
     /// The challenge that is selected in the list.
     SelectedChallenge,

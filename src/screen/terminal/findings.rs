@@ -37,7 +37,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
         self.state.selected = index.min(self.state.entries.len().saturating_sub(1));
         self.run = (self.open_run)(self.state.selected, self.state.appearance);
         if let Some(run) = &mut self.run {
-            run.app_mut().navigation.opener = Opener::Findings;
+            run.app_mut().opener = Opener::Findings;
             self.size.into_iter().for_each(|size| run.resized(size));
         }
     }

@@ -388,11 +388,10 @@ fn an_abandoned_challenge_does_not_grade_other_runs() {
     play(&mut app, "j 4 Enter s 4 Enter i");
     assert_eq!(app.screen, Screen::Edit);
     press_in_vain(&mut app, "=");
-    play(&mut app, "Esc");
-    assert!(app.challenges().open.is_none());
+    // An edit closes the challenge, so file watching works again.
+    play(&mut app, "→ Esc");
+    assert!(app.challenges().open.is_none() && app.challenges().progress.is_empty());
     assert_eq!(app.screen, Screen::Run);
-    // Resuming the lesson closes the challenge, so file watching works again.
-    play(&mut app, "j Enter l Esc");
     assert!(app.follows_file());
 }
 
@@ -499,7 +498,8 @@ fn a_failed_fix_names_the_next_step() {
 
 #[test]
 fn the_summary_lists_the_players_fault_or_strategy_once() {
-    for (keys, name) in [("Enter s", "yours"), ("4 Enter → → s", "mine"), ("8 Enter ↓ ↓ ← s", "mine")] {
+    for (keys, name) in [("Enter Enter 1 Enter s", "yours"), ("4 Enter → → s", "mine"), ("8 Enter ↓ ↓ ← s", "mine")]
+    {
         let shown = text(&paint(&with_list(keys), (200, 55)));
         let (_title, table) = shown.split_once('\n').expect("several rows");
         assert_eq!(table.split_whitespace().filter(|word| *word == name).count(), 1, "{shown}");

@@ -302,7 +302,7 @@ fn reloading_a_run_over_the_event_limit_is_reported() {
     let before = app.trace().scenario().clone();
     let long = r#"{"strategy": {"key": "none", "verify": "none", "maxAttempts": 1000, "timeout": "1s", "backoff": "0s"},
         "fault": [{"down": {"from": "0s", "until": "1h", "sees": "nothing"}}], "others": [{}, {}, {}, {}, {}]}"#;
-    for keys in ["", "Esc"] {
+    for keys in ["", "Esc Esc"] {
         press(&mut app, keys);
         app.reload(Ok(Scenario::from_json(long).expect("a scenario")));
         assert!(app.file_is_wrong && screen(&app).contains("Not shown: "), "{}", screen(&app));

@@ -77,7 +77,7 @@ const MENU: [KeyContext; 13] = {
 
 #[test]
 fn the_menu_leads_from_every_screen_to_every_other() {
-    for opener in sampled(["", "s", "w", "l", "c", "o", "j Enter"], 3) {
+    for opener in sampled(["", "s", "w", "l", "c", "o", "j Enter Enter 1 Enter"], 3) {
         for (index, context) in MENU.into_iter().enumerate() {
             let mut app = open_at("naive-retry", "lost-ack", 35);
             press(&mut app, &format!("{opener} m"));
@@ -134,10 +134,10 @@ fn the_help_opens_on_the_main_keys_and_has_the_rest_behind_them() {
 #[test]
 fn the_help_says_where_esc_leads() {
     for (opener, help, context) in [
-        ("l", "explore this run yourself", KeyContext::Run),
+        ("l", "go back to the run", KeyContext::Run),
         ("l s", "go back to the lesson", KeyContext::Lesson),
         ("l m w", "go back to the lesson", KeyContext::Lesson),
-        ("l m i", "go back to the run", KeyContext::Run),
+        ("l m i", "go back to the lesson", KeyContext::Lesson),
         ("m", "close the menu", KeyContext::Run),
         ("s", "go back to the run", KeyContext::Run),
         ("End w", "go back to the run", KeyContext::Run),

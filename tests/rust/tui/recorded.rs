@@ -123,12 +123,12 @@ fn esc_restores_the_previous_run() {
         "o Enter e Enter Esc Esc Esc Esc",
         "j Enter o Enter Esc Esc Esc Esc",
         // The lesson has runs of its own.
-        "l ] ] Esc Esc Esc",
+        "l ] ] Esc Esc",
         "o Enter l Esc Esc Esc",
     ] {
         let mut app = open(&own, Appearance::default());
         // Move to another cell of the grid.
-        press(&mut app, "f ] ] ]");
+        press(&mut app, "f ] ]");
         let open = |app: &App| (app.trace().scenario().clone(), app.at(), app.grid().faults.clone(), app.future);
         let before = open(&app);
         for key in keys.split(' ') {
@@ -186,7 +186,7 @@ fn the_keys_of_a_lab_do_what_they_say() {
     press_in_vain(&mut app, "Enter");
     app.advance(Duration::from_millis(50));
     assert!(app.screen == Screen::Why && app.is_observed(), "the fixed run would disconnect the view from the lab");
-    press(&mut app, "Esc");
+    press(&mut app, "Esc Esc");
     press_unchecked(&mut app, "F2 f");
     let said = text(&paint(&app, (80, 24)));
     assert!(said.contains("gets the fault none"), "previous and next cancel out\n{said}");

@@ -115,7 +115,7 @@ fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     save("18");
     let left = press("Esc");
     assert!(left.contains("The scenario file was saved meanwhile."), "{left}");
-    let back = press("PgDn");
+    let back = press("F5");
     assert!(back.contains("─ 2/"), "{back}");
     press("Esc");
     save("04");

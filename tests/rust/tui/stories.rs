@@ -128,10 +128,10 @@ fn the_summary_opens_a_run() {
     Enter   00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
             Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock. Esc returns to the summary.
     s       Summary of the 16 runs
-    s       00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
+    s       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
     s       Summary of the 16 runs
-    Esc     00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
+    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
     ");
 }

@@ -1,9 +1,11 @@
 //! The summary as the lesson's last page. It is the same pane that `s` opens, and also turns pages.
 
-use crate::app::{App, Layer, Screen};
+use crate::app::{App, Layer, Origin, Place, View};
 use crate::keys::{Action, Direction};
 use crate::lesson::state::LessonState;
 use crate::runs::grid::Cell;
+use crate::screens::reply::Reply;
+use crate::screens::summary;
 use crate::stage::input::StatusMessage;
 
 impl App {
@@ -12,34 +14,47 @@ impl App {
         self.lesson().is_some_and(LessonState::offers_next_steps)
     }
 
+    /// If an arrow has led to the summary, or a talk is below it, `←` leads back as it does on the last page.
+    pub(in crate::app) fn act_in_summary(&mut self, action: Action) -> Reply {
+        let is_over_page =
+            self.place_below().is_some_and(|below| below.view() == View::Page) && !self.is_over_summary();
+        let arrow_leads_back =
+            self.lesson().is_none() && (is_over_page || matches!(self.place.origin, Origin::EndOfRun));
+        let is_at_edge = !self.place.is_selecting || self.grid().choice.strategy == 0;
+        if action == Action::Move(Direction::Left) && arrow_leads_back && is_at_edge {
+            return Reply::Close;
+        }
+        let before = self.grid().choice;
+        let reply = summary::actions::act(&mut self.place.grid, action);
+        self.place.is_selecting |= self.grid().choice != before;
+        reply
+    }
+
     /// Returns whether the action was handled.
     pub(in crate::app) fn act_on_final_pane(&mut self, action: Action) -> bool {
-        let Cell { strategy, fault } = self.grid.choice;
-        let is_unmoved = strategy == 0 && fault == self.grid.chosen.fault;
-        let is_rightmost = strategy + 1 == self.grid.strategies.len();
-        let is_lowest = fault + 1 == self.grid.faults.len();
+        let Cell { strategy, fault } = self.place.grid.choice;
+        let is_unmoved = !self.place.is_selecting;
+        let is_rightmost = strategy + 1 == self.place.grid.strategies.len();
+        let is_lowest = fault + 1 == self.place.grid.faults.len();
         let has_next_page = self.talk.lesson.next_index().is_some();
         match action {
             // Some clickers send arrows, so those turn the page until the speaker starts to select, and at the edges.
-            Action::Move(Direction::Left) if strategy == 0 => self.act(Action::PageBack),
+            Action::Move(Direction::Left) if is_unmoved || strategy == 0 => self.act(Action::PageBack),
             Action::Move(Direction::Right) if has_next_page && (is_unmoved || is_rightmost) => {
                 self.act(Action::PageForward);
             }
             Action::Move(Direction::Up) if fault == 0 && (strategy == 0 || is_rightmost) => self.act(Action::PageBack),
             Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
-            Action::Move(_) | Action::Nth(_) => return self.act_in(Layer::Summary, action),
-            Action::Open => {
-                self.leave();
-                self.open_selected_run();
-            }
+            Action::Move(_) | Action::Nth(_) => return self.act_in(Layer::Place(View::Summary), action),
+            Action::Open => self.open_selected_run(),
             Action::Summary if !self.talk.lesson.is_advanced() => {
                 let hint = "This is the summary. Enter opens the selected run.";
                 self.told = Some(StatusMessage::Elsewhere(hint.to_owned()));
             }
             // The page's words are about its own runs, so they make way until Esc.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
-                self.open_over_page(Screen::Summary, |_| {});
-                return self.act_in(Layer::Summary, action);
+                self.push(Place::new(View::Summary, self.grid().clone(), self.at()));
+                return self.act_in(Layer::Place(View::Summary), action);
             }
             Action::ResetContract => {}
             _ => return self.act_in_lesson(action),

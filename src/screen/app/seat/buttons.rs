@@ -1,7 +1,7 @@
 //! The buttons of a seat's page: the moves of a challenge, and then the keys from `keys::buttons`.
 
 use super::SeatInput;
-use crate::app::{App, Destination};
+use crate::app::{App, Escape, View};
 use crate::keys::buttons::{ADVICE_PAGES, KeyButton};
 use crate::keys::{self, Action, Context};
 use crate::screens::challenges::settings::Setting;
@@ -54,14 +54,14 @@ fn is_available(app: &App, action: Action) -> bool {
     if action == Action::Open && app.context_of_keys() == Context::FixIt {
         return app.refusal(Action::PageForward).is_some();
     }
-    let has_nowhere_to_go = action == Action::Close && app.context() == Context::Run && app.destination().is_none();
+    let has_nowhere_to_go = action == Action::Close && app.next_escape().is_none();
     app.overlay.is_some() || (app.refusal(action).is_none() && !has_nowhere_to_go)
 }
 
 fn escape_label(app: &App) -> Option<&'static str> {
-    match app.destination().filter(|_| app.overlay.is_none() && app.context() != Context::Typing)? {
-        Destination::Challenges => Some("levels"),
-        Destination::StoppedGrading => Some("stop"),
+    match app.next_escape().filter(|_| app.overlay.is_none() && app.context() != Context::Typing)? {
+        Escape::Back(View::Levels) => Some("levels"),
+        Escape::StopGrading => Some("stop"),
         _ => None,
     }
 }

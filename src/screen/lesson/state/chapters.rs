@@ -68,6 +68,11 @@ impl LessonState {
         self.open == self.summary_index()
     }
 
+    /// Whether this page is the last summary of the main lesson.
+    pub(crate) fn is_on_final_summary(&self) -> bool {
+        self.offers_next_steps() && !self.is_advanced()
+    }
+
     /// The run of the main lesson's last summary, if it has one.
     pub(crate) fn summary_run(&self) -> Option<RunSpec> {
         let beat = self.pages[self.summary_index()].beat;

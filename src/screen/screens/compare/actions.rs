@@ -14,7 +14,7 @@ pub(crate) fn act(compare: &mut Compare, action: Action, grid: &Grid) -> Reply {
         Action::Move(_) | Action::Nth(_) => {
             return Reply::handled_if(action.move_selection(&mut runs.row, runs.rows.len()));
         }
-        Action::Open => return Reply::Go(Target::ComparedRun(runs.rows[runs.row].cell)),
+        Action::Open => return Reply::Go(Target::SelectedRun),
         Action::Fault(way) => cell.fault = wrapping_step(cell.fault, grid.faults.len(), way),
         Action::Tab(way) => cell.strategy = wrapping_step(cell.strategy, grid.strategies.len(), way),
         Action::Compare if by == CompareBy::Strategies => by = CompareBy::Faults,

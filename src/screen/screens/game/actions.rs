@@ -10,7 +10,7 @@ use crate::screens::reply::{Reply, SaveRequest, Target};
 use crate::sim::TooManyEvents;
 use crate::stage::input::StatusMessage;
 
-pub(crate) const NOT_SOLVED: &str = "This challenge is not solved yet. Esc goes back to the list.";
+pub(crate) const NOT_SOLVED: &str = "This challenge is not solved yet. Press j for the list.";
 
 /// A result has other keys than a stop, so that one key too many never skips it.
 pub(crate) fn context(state: &GameState) -> Context {

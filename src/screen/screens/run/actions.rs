@@ -17,7 +17,6 @@ pub(crate) fn act(action: Action, grid: &Grid, is_at_end: bool) -> Reply {
         Action::Tick(StepDirection::Forward) | Action::Event(StepDirection::Forward) if is_at_end => {
             Reply::Go(Target::Summary)
         }
-        Action::Summary => Reply::Go(Target::Summary),
         _ => Reply::Ignored,
     }
 }

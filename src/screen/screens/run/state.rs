@@ -20,7 +20,7 @@ pub(crate) struct RunState {
 }
 
 /// Whose code is shown outside the lesson: the side that the user switched last.
-#[derive(Debug, Default)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) enum CodeSubject {
     #[default]
     Harness,

@@ -25,8 +25,6 @@ pub(crate) struct QuestionList {
     pub(crate) reason: String,
     /// The index of the message that Tab opened first. After the last of the others, Tab returns to the list.
     pub(crate) first_message: usize,
-    /// Whether it was opened for the run that is selected in the summary, to which Esc returns.
-    pub(crate) is_from_summary: bool,
 }
 
 /// The current run after the change that a question asks for.
@@ -45,8 +43,7 @@ impl QuestionList {
     pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
         let answers = Question::ALL.par_iter().map(|question| Variation::of(grid, *question, rewording)).collect();
         let runs = Runs::new(Vec::new(), 0);
-        let mut list =
-            Self { answers, selected: 0, runs, reason: String::new(), first_message: 0, is_from_summary: false };
+        let mut list = Self { answers, selected: 0, runs, reason: String::new(), first_message: 0 };
         list.select(grid, 0);
         list
     }

@@ -39,9 +39,20 @@ fn turning_back_retraces_every_page() {
 fn screens_opened_over_a_page_return_to_it() {
     let mut app = page_where(|lesson| lesson.page().kind == PageKind::Answer);
     let before = screen(&app);
-    for keys in
-        ["s", "d", "?", "e", "o", "j", "y", "s Enter ] Esc", "o Enter ] s s Esc", "j Enter Esc", "s o j", "y y o"]
-    {
+    for keys in [
+        "s",
+        "d",
+        "?",
+        "e",
+        "o",
+        "j",
+        "y",
+        "s Enter ] Esc",
+        "o Enter ] s s Esc",
+        "j Enter Esc",
+        "s o j Esc Esc",
+        "y y o",
+    ] {
         press(&mut app, keys);
         assert!(screen(&app) != before, "{keys}");
         // Otherwise Esc would stop the search instead.
@@ -60,7 +71,6 @@ fn leaving_explores_the_same_run_and_f5_resumes_the_page() {
     press(&mut app, "Esc");
     assert_eq!((app.key_context(), app.at()), (KeyContext::Run, at), "the same run at the same clock");
     press(&mut app, "End 4 f");
-    assert_eq!(press_unchecked(&mut app, "Esc"), ControlFlow::Continue, "Esc never quits");
     press(&mut app, "F5");
     assert_eq!((page(&app), app.at(), screen(&app)), (page_before, at, before.clone()));
     // A clicker sends F5 to start a presentation.
@@ -73,7 +83,7 @@ fn a_clicker_alone_gives_the_whole_lesson() {
     let mut app = lesson();
     while !app.lesson_state().is_at_end() {
         let before = page(&app);
-        for strayed in ["Esc", "Esc . . Esc"] {
+        for strayed in ["Esc", "Esc . . Esc Esc"] {
             press_unchecked(&mut app, strayed);
             assert_ne!(app.key_context(), KeyContext::Lesson, "page {before}, {strayed:?}");
             press_unchecked(&mut app, "PgDn");

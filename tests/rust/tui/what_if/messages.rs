@@ -75,7 +75,7 @@ fn the_original_and_the_changed_run_share_the_clock() {
     press(&mut app, "]");
     assert_eq!(secs(&app), 30);
     press(&mut app, "[ Esc");
-    assert_eq!((secs(&app), app.screen), (4, Screen::Run));
+    assert_eq!((secs(&app), app.screen), (1, Screen::Run), "the run keeps its own clock");
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn what_if_covers_lookups_and_leaves_the_clock_as_it_was() {
     press(&mut app, "x Tab");
     let text = screen(&app);
     assert!(text.contains("What if lookup 1") && text.contains("loses its response"), "{text}");
-    for keys in ["Esc", "x x", "x Tab Enter Esc Esc", "x s s"] {
+    for keys in ["Esc", "x x", "x Tab Enter Esc Esc", "x s s Esc"] {
         press(&mut app, keys);
         assert_eq!((secs(&app), app.screen), (32, Screen::Run), "{keys}: as if it had not been asked");
     }

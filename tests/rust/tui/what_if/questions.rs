@@ -221,8 +221,7 @@ fn it_opens_from_every_page_except_an_open_question_and_esc_returns_there() {
         if is_question {
             return press_in_vain(app, "x");
         }
-        let is_summary = app.screen == Screen::Summary;
-        for keys in ["x Esc", "x x", if is_summary { "x 9 Enter Esc Esc" } else { "x 9 Enter Esc" }] {
+        for keys in ["x Esc", "x x", "x 9 Enter Esc"] {
             press(app, keys);
             assert_eq!(screen(app), page, "{keys}");
         }
@@ -280,6 +279,9 @@ fn assert_every_question_works(scenario: &Scenario) {
         if let Some(shown) = shown {
             assert_eq!((app.screen, app.trace().spec()), (Screen::Run, &shown), "question {number}");
             assert_eq!(shown.check(), Ok(()), "question {number}");
+        } else {
+            // This dismisses the message that the question has no run.
+            press(&mut app, "Esc");
         }
         press(&mut app, "Esc");
         assert_eq!((app.screen, app.trace().scenario()), (Screen::Run, scenario), "question {number}");

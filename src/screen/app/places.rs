@@ -1,0 +1,288 @@
+//! The stack of places, which is the only record of where the user is.
+//!
+//! A *place* is a view with its runs and its clock. Opening a screen pushes a place, and closing it pops that place and
+//! restores the one below. The command chooses the root, which is never popped. For example, a speaker who asks a
+//! question of What if on a page, and then opens Why, has the stack `Page, Run, Why`.
+//!
+//! Only [`App::push`], [`App::pop`], [`App::replace`] and [`App::unwind_to`] change the stack.
+
+use std::mem;
+
+use retryscope_core::lesson::View as PageScreen;
+
+use super::{App, Screen};
+use crate::challenge::Kind;
+use crate::lesson::state::LessonState;
+use crate::model::Time;
+use crate::runs::grid::Grid;
+use crate::runs::message_faults::WhatIf;
+use crate::screens::compare::state::Compare;
+use crate::screens::editor::state::Edit;
+use crate::screens::run::state::RunState;
+use crate::screens::what_if::state::QuestionList;
+use crate::screens::why::state::Why;
+
+/// Questions and fixes can follow each other without end. Beyond this depth, the oldest of them is forgotten.
+const DEPTH_MAX: usize = 30;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum View {
+    /// A page of the lesson, of a quiz or of a prepared answer.
+    Page,
+    Run,
+    Summary,
+    Incidents,
+    Why,
+    WhatIf,
+    Compare,
+    /// Search and Map.
+    Search,
+    Editor,
+    /// The list of challenges.
+    Levels,
+    /// A challenge in which the player breaks a strategy, or reproduces a ledger.
+    Game,
+    /// A challenge in which the player fixes a strategy.
+    Fix,
+    Advice,
+}
+
+/// How a place was opened, as far as that changes how it is left.
+#[derive(Debug)]
+pub(super) enum Origin {
+    Ordinary,
+    /// By Esc on a page. That may have been an accident, so a clicker leads back until the user starts to explore.
+    LeftPage,
+    /// By a question of What if.
+    Question,
+    /// By a step past the end of a run.
+    EndOfRun,
+    /// A prepared answer. Afterwards, the lesson returns to the page with this index.
+    Answer {
+        page: usize,
+    },
+    /// A quiz from the menu, which has taken the place of this lesson.
+    Quiz {
+        lesson: Box<LessonState>,
+    },
+}
+
+#[derive(Debug)]
+pub(super) struct Place {
+    view: View,
+    pub(super) origin: Origin,
+    pub(super) grid: Grid,
+    pub(super) at: Time,
+    pub(super) run: RunState,
+    /// The questions of What if. If `analysis.what_if` is set, its message is shown instead.
+    pub(super) questions: Option<QuestionList>,
+    /// Whether the user has moved the selection of the summary.
+    pub(super) is_selecting: bool,
+}
+
+impl Place {
+    pub(super) fn new(view: View, grid: Grid, at: Time) -> Self {
+        Self {
+            view,
+            origin: Origin::Ordinary,
+            grid,
+            at,
+            run: RunState::default(),
+            questions: None,
+            is_selecting: false,
+        }
+    }
+
+    pub(super) fn opened_by(self, origin: Origin) -> Self {
+        Self { origin, ..self }
+    }
+
+    pub(super) const fn view(&self) -> View {
+        self.view
+    }
+}
+
+/// The places below the top one, root first.
+#[derive(Debug, Default)]
+pub(super) struct Stack(Vec<Entry>);
+
+/// A covered place, with the part of its state that is in released fields of [`App`] while it is on top.
+#[derive(Debug)]
+struct Entry {
+    place: Place,
+    future: bool,
+    why: Option<Why>,
+    what_if: Option<WhatIf>,
+    compare: Option<Compare>,
+    challenge_edit: Option<Edit>,
+}
+
+impl App {
+    /// Every place, from the root to the top.
+    pub(super) fn places(&self) -> impl DoubleEndedIterator<Item = &Place> + ExactSizeIterator {
+        let count = self.depth() + 1;
+        (0..count).map(|depth| self.place_at(depth))
+    }
+
+    /// The number of places below the top one.
+    pub(super) const fn depth(&self) -> usize {
+        self.stack.0.len()
+    }
+
+    pub(super) fn place_at(&self, depth: usize) -> &Place {
+        self.stack.0.get(depth).map_or(&self.place, |entry| &entry.place)
+    }
+
+    pub(super) fn place_below(&self) -> Option<&Place> {
+        self.stack.0.last().map(|entry| &entry.place)
+    }
+
+    /// The depth of the highest place with this view.
+    pub(super) fn depth_of(&self, view: View) -> Option<usize> {
+        self.places().rposition(|place| place.view == view)
+    }
+
+    pub(super) fn push(&mut self, mut place: Place) {
+        let is_challenge = matches!(self.place.view, View::Game | View::Fix);
+        let future = self.future;
+        if self.place.view == View::Page {
+            // The events that a page hides stay hidden.
+            self.future = self.shows_future();
+        }
+        place.grid.seen.clone_from(&self.place.grid.seen);
+        self.stack.0.push(Entry {
+            place: mem::replace(&mut self.place, place),
+            future,
+            why: self.analysis.why.take(),
+            what_if: self.analysis.what_if.clone(),
+            compare: self.analysis.compare.clone(),
+            challenge_edit: self.analysis.edit.take_if(|_| is_challenge),
+        });
+
+        let can_forget = |place: &Place| !matches!(place.view, View::Page | View::Levels | View::Game | View::Fix);
+        let oldest = self.places().skip(1).position(can_forget);
+        if let Some(oldest) = oldest.filter(|_| self.depth() > DEPTH_MAX) {
+            self.stack.0.remove(oldest + 1);
+        }
+        self.enter_top();
+    }
+
+    /// Closes the top place, unless it is the root.
+    pub(super) fn pop(&mut self) {
+        let Some(Entry { place, future, why, what_if, compare, challenge_edit }) = self.stack.0.pop() else { return };
+        self.replace(place);
+        self.future = future;
+        self.analysis.why = why;
+        self.analysis.what_if = what_if;
+        self.analysis.compare = compare;
+        if challenge_edit.is_some() {
+            self.analysis.edit = challenge_edit;
+        } else if self.place.view == View::Editor {
+            self.prepare_editor();
+        }
+    }
+
+    /// Closes the top place, and opens another at the same depth.
+    pub(super) fn replace(&mut self, place: Place) {
+        let closed = mem::replace(&mut self.place, place);
+        // A live run has grown meanwhile.
+        self.place.grid.seen = closed.grid.seen;
+        match closed.origin {
+            Origin::Answer { page } => self.talk.lesson.open_page(page),
+            Origin::Quiz { lesson } => self.talk.lesson = *lesson,
+            Origin::Ordinary | Origin::LeftPage | Origin::Question | Origin::EndOfRun => {}
+        }
+        if matches!(closed.view, View::Game | View::Fix) {
+            self.close_challenge();
+        }
+        self.enter_top();
+    }
+
+    /// Closes every place above this depth.
+    pub(super) fn unwind_to(&mut self, depth: usize) {
+        while self.depth() > depth {
+            self.pop();
+        }
+    }
+
+    fn enter_top(&mut self) {
+        self.player.pause();
+        self.mirror_screen();
+    }
+
+    /// Writes the released field `screen`. Nothing else in this crate does.
+    pub(super) fn mirror_screen(&mut self) {
+        self.screen = self.screen_of_place();
+    }
+
+    fn screen_of_place(&self) -> Screen {
+        match self.place.view {
+            View::Page => match self.talk.lesson.beat().screen {
+                PageScreen::Run => Screen::Run,
+                PageScreen::Summary => Screen::Summary,
+                PageScreen::CompareStrategies | PageScreen::CompareFaults => Screen::Compare,
+            },
+            View::Run => Screen::Run,
+            View::Summary => Screen::Summary,
+            View::Incidents => Screen::Cases,
+            View::Why => Screen::Why,
+            View::WhatIf => Screen::WhatIf,
+            View::Compare => Screen::Compare,
+            View::Search => Screen::Evidence,
+            View::Editor | View::Game | View::Fix => Screen::Edit,
+            View::Levels => Screen::Challenges,
+            View::Advice => Screen::Advice,
+        }
+    }
+
+    /// The view that gets the keys.
+    pub(super) fn view(&self) -> View {
+        if self.place.view == View::Page { View::Page } else { self.picture() }
+    }
+
+    /// The view that is drawn. A page is drawn as a run, a summary or a comparison. If a program has written another
+    /// value to `screen`, this follows it.
+    pub(super) fn picture(&self) -> View {
+        if self.place.view != View::Page && self.screen == self.screen_of_place() {
+            return self.place.view;
+        }
+        match self.screen {
+            Screen::Run => View::Run,
+            Screen::Summary => View::Summary,
+            Screen::Cases => View::Incidents,
+            Screen::Why => View::Why,
+            Screen::WhatIf => View::WhatIf,
+            Screen::Compare => View::Compare,
+            Screen::Evidence => View::Search,
+            Screen::Edit if self.challenges().open.is_some() => self.view_of_challenge(),
+            Screen::Edit => View::Editor,
+            Screen::Challenges => View::Levels,
+            Screen::Advice => View::Advice,
+        }
+    }
+
+    pub(super) fn view_of_challenge(&self) -> View {
+        if self.challenges().chosen().kind == Kind::Mend { View::Fix } else { View::Game }
+    }
+
+    /// Makes a place of the value that a program has written to `screen`. The runs and the clock stay.
+    pub(super) fn adopt_screen(&mut self) {
+        let view = self.view();
+        if view == self.place.view {
+            return;
+        }
+        let place = Place::new(view, self.place.grid.clone(), self.place.at);
+        let why = self.analysis.why.take();
+        let player = self.player;
+        match self.depth_of(view) {
+            Some(depth) if matches!(view, View::Levels | View::Game | View::Fix) => self.unwind_to(depth),
+            Some(depth) => {
+                self.unwind_to(depth);
+                self.replace(place);
+            }
+            None => self.push(place),
+        }
+        self.analysis.why = why.or(self.analysis.why.take());
+        self.player = player;
+    }
+}
