@@ -1,6 +1,5 @@
 //! Getting around the lesson: pages, chapters, the menu, and the ways out and back.
 
-use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::lesson::{LessonState, PageKind};
