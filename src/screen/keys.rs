@@ -93,13 +93,13 @@ pub(crate) fn action(context: Context, event: &KeyEvent) -> Option<Action> {
     Some(binding.action)
 }
 
-/// The key that a list of questions shows beside the one with this index, or a space if the keys have run out.
+/// The key that a list of questions shows beside the one with this index, or a space after the ninth.
 pub(crate) fn of_question(index: usize) -> String {
-    if index < 9 { (index + 1).to_string() } else { key_of(Action::Nth(index)).unwrap_or(" ").to_owned() }
+    if index < 9 { (index + 1).to_string() } else { " ".to_owned() }
 }
 
 /// The digit on the pressed key, if it has one.
-fn digit(event: &KeyEvent) -> Option<char> {
+pub(crate) fn digit(event: &KeyEvent) -> Option<char> {
     let typed = event.code.as_char().filter(|_| event.modifiers.difference(KeyModifiers::SHIFT).is_empty())?;
     if typed.is_ascii_digit() { Some(typed) } else { azerty_digit(typed) }
 }

@@ -120,6 +120,7 @@ impl App {
             Action::Tick(way) => self.tick_in_lesson(way),
             Action::Move(direction) => lesson.choose(direction.way()),
             Action::Hand(way) => lesson.count_hand(way),
+            Action::TypeCounts => lesson.start_typing_counts(),
             Action::Count => lesson.switch_round(),
             Action::Room if lesson.phones => lesson.show_votes(),
             Action::Room => lesson.room = !lesson.room,

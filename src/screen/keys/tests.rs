@@ -35,8 +35,7 @@ fn equivalent_actions(key: &str) -> Vec<Action> {
 #[test]
 fn a_key_means_the_same_on_every_screen() {
     let has_convention = |key| CONVENTIONS.iter().any(|(keys, _)| keys.split(' ').any(|other| other == key));
-    // A list of questions has more rows than there are digits, and shows the keys that it borrows.
-    for binding in BINDINGS.iter().filter(|binding| !matches!(binding.action, Action::Nth(9..))) {
+    for binding in BINDINGS {
         for key in binding.keys.split(' ') {
             let first = BINDINGS.iter().find(|row| row.has_key(key)).unwrap();
             let allowed = if has_convention(key) { equivalent_actions(key) } else { vec![first.action] };

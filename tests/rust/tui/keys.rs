@@ -181,8 +181,8 @@ fn why_does_not_open_during_a_question() {
 }
 
 #[test]
-fn every_question_of_what_if_has_a_key_that_the_list_shows() {
-    for (index, key) in "1234567890hk".chars().enumerate().skip(1) {
+fn the_first_nine_questions_of_what_if_have_a_digit_that_the_list_shows() {
+    for (index, key) in "123456789".chars().enumerate().skip(1) {
         let mut by_key = opened();
         let mut by_arrows = opened();
         press(&mut by_key, &format!("x {key}"));

@@ -297,6 +297,19 @@ fn both_voting_rounds_are_shown() {
 }
 
 #[test]
+fn counts_of_hands_can_be_typed_and_corrected() {
+    let mut app = first_question();
+    press(&mut app, "V 1 2 0 Enter 4 6 Back 5");
+    assert!(screen(&app).contains("Hands for answer 2: 45."), "{}", screen(&app));
+    press(&mut app, "Enter 8 Enter 3");
+    assert_eq!(app.lesson_state().poll().hands, [[120, 0], [45, 0], [9, 0]]);
+
+    press_unchecked(&mut app, "V Enter 7 Esc Tab V 9 8 7 6 5");
+    forward(&mut app);
+    assert_eq!(app.lesson_state().poll().hands, [[120, 9876], [7, 0], [9, 0]]);
+}
+
+#[test]
 fn only_questions_with_two_rounds_are_compared() {
     let mut app = first_question();
     let count_hands = |app: &mut App, right_hands: usize, wrong_hands: usize| {

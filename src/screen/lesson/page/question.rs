@@ -113,6 +113,10 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
     let lesson = input.lesson;
     let poll = lesson.poll();
     let is_first_round = poll.count == 0;
+    if let Some(option) = lesson.typed_option() {
+        let hands = poll.hands[option][poll.count];
+        return format!("Hands for answer {}: {hands}. Type the number, and press Enter.", option + 1);
+    }
     if lesson.phones {
         let round = if is_first_round { "Tab: second vote" } else { "This is the second vote" };
         let toggle = if poll.is_shown { "v hides them" } else { "v shows them" };
@@ -123,9 +127,9 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
     }
     match (poll.picked, lesson.is_quiz()) {
         _ if lesson.room && is_first_round => {
-            format!("First count: 1-{options} adds a hand. Tab: discuss and count again.")
+            format!("First count: 1-{options} adds a hand, V types numbers. Tab: discuss and count again.")
         }
-        _ if lesson.room => format!("Second count: 1-{options} adds a hand. Enter plays the answer."),
+        _ if lesson.room => format!("Second count: 1-{options} adds a hand, V types numbers. Enter plays the answer."),
         _ if poll.is_closed => "Already revealed. Press Home twice to start over.".to_owned(),
         (Some(_), true) => "Enter continues. You can change answers until the end.".to_owned(),
         (None, true) => format!("Press 1-{options} to answer. Results come at the end."),

@@ -37,7 +37,7 @@ pub struct Score {
     pub hands_right: [u32; 3],
 }
 
-const HANDS_MAX: u16 = 9_999;
+pub(super) const HANDS_MAX: u16 = 9_999;
 
 impl LessonState {
     /// The number of participants: 1, or in a room the highest turnout of any question.

@@ -17,6 +17,7 @@ use retryscope_core::internal::recipe;
 
 use super::state::Why;
 use crate::explain::causes::Explanation;
+use crate::model::Time;
 use crate::stage::annotations::Topic;
 use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
@@ -51,7 +52,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
         ..Scene::of(input, trace)
     };
     let circumstances = circumstances::line(input, "In this run,", columns_in(body));
-    let mut text = text(&scene, why, &explanation, circumstances, columns_in(body));
+    let premises = circumstances.into_iter().chain(plays_on(input, why, columns_in(body))).collect();
+    let mut text = text(&scene, why, &explanation, premises, columns_in(body));
     // The model's words need one more row.
     let picture_rows = PICTURE_ROWS + u16::from(input.grid.has_rewording());
     text.fit(body.height.saturating_sub(picture_rows));
@@ -63,17 +65,25 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     }
 }
 
+/// Says that the explanation goes beyond the clock, if it has effects that the previous screen did not show.
+fn plays_on(input: &ViewInput<'_>, why: &Why, columns: usize) -> Option<Line<'static>> {
+    let at = input.clock.at;
+    let is_ahead = at > Time::ZERO && why.charges.last().is_some_and(|effect| effect.at > at);
+    let sentence = format!(" Here the run plays on from {at} to its end.");
+    is_ahead.then(|| LineBuilder::new(input.appearance).cut(StyleRole::Late, &sentence, columns).line())
+}
+
 fn text(
     scene: &Scene<'_>,
     why: &Why,
     explanation: &Explanation,
-    circumstances: Option<Line<'static>>,
+    premises: Vec<Line<'static>>,
     columns: usize,
 ) -> TextBlock {
     let appearance = scene.appearance;
     let mut text = TextBlock::default();
     text.add_space();
-    text.add(Priority::Required, circumstances);
+    text.add(Priority::Required, premises);
     let headline = if explanation.causes.is_empty() { explanation.headline.clone() } else { question(scene, why) };
     text.add(Priority::Required, headline::lines(appearance, &headline, columns));
     text.add_space();

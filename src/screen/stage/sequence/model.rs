@@ -160,7 +160,8 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         label
             .with_styled(Rank::Required, appearance.style(StyleRole::Text).add_modifier(Modifier::CROSSED_OUT), words)
-            .with_optional(Rank::High, StyleRole::Lost, [IGNORED, appearance.glyph(Glyph::Failed)])
+            .with(StyleRole::Lost, [IGNORED])
+            .or_as_last_resort(appearance.glyph(Glyph::Failed))
     }
 
     /// The named arguments that end the first scripted call.

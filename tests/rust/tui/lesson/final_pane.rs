@@ -100,11 +100,11 @@ fn every_question_from_the_audience_is_listed_and_leads_back_with_one_key() {
     let chapters = lesson().lesson_state().lesson.chapters.clone();
     let questions = &chapters[last_page().lesson_state().beat().chapter + 1..];
     assert!(questions.len() > 5);
-    let mut own_keys = "1234567890hkuv".chars();
-    for question in questions {
-        let own_key = own_keys.next().expect("a key for each question");
+    let mut own_keys = "123456789".chars();
+    for (index, question) in questions.iter().enumerate() {
+        let own_key = own_keys.next().unwrap_or(' ');
         let label = format!("{own_key}  ");
-        let keys = format!("] {own_key}");
+        let keys = if index < 9 { format!("] {own_key}") } else { format!("] {}Enter", "↓ ".repeat(index)) };
         let mut app = last_page();
         press(&mut app, "]");
         assert!(screen(&app).starts_with("─ Q&A ─"), "{}", screen(&app));

@@ -298,7 +298,7 @@ fn the_key_is_saved_on_one_page_and_resent_on_the_next_under_a_green_banner() {
             assert!(rows[0].is_some() && rows.is_sorted(), "{}", stage.screen);
             assert_eq!(stage.screen.contains("ignored"), is_fixed, "{}", stage.screen);
             let has_banner = stage.screen.lines().skip(stage.bottom.into()).any(|row| row.contains('█'));
-            assert!(!is_fixed || has_banner == (size != SIZE), "{}", stage.screen);
+            assert_eq!(has_banner, is_fixed && size != SIZE, "{}", stage.screen);
         }
         forward(&mut app);
     }
@@ -348,4 +348,15 @@ fn the_same_key_with_another_amount_is_refused() {
     let shown = screen(&app);
     assert!(["$49", "$99", "= the same key", "! refused"].iter().all(|part| shown.contains(part)), "{shown}");
     assert_eq!(app.trace().ledger().len(), 1);
+}
+
+#[test]
+fn why_says_so_if_it_goes_beyond_the_page() {
+    let mut app = first_question();
+    for plays_on in [true, false] {
+        forward(&mut app);
+        press(&mut app, "w");
+        assert_eq!(screen(&app).contains("plays on from"), plays_on, "{}", screen(&app));
+        press(&mut app, "Esc");
+    }
 }
