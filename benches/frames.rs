@@ -5,18 +5,21 @@
 #[path = "frames/keys.rs"]
 mod keys;
 
+use std::time::Duration;
+
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use divan::Bencher;
 use ratatui::layout::Size;
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
-use retryscope::trace::Snapshot;
+use retryscope::trace::{Snapshot, Trace};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::Action;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Canvas;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::view;
+use retryscope_screen::internal::{FRAME, Pace, Schedule, Span, page_schedule, show_position, turn_page};
 
 #[global_allocator]
 static ALLOCATIONS: divan::AllocProfiler = divan::AllocProfiler::system();
@@ -113,6 +116,50 @@ fn summary(bencher: Bencher, size: (u16, u16)) {
     let mut app = app();
     app.screen = Screen::Summary;
     draw(bencher, &app, size);
+}
+
+/// Draws the frames of a schedule in a loop, at 120x40.
+fn play(bencher: Bencher, app: &mut App, schedule: &Schedule) {
+    let mut canvas = Canvas::new((120, 40));
+    let mut played = Duration::ZERO;
+    bencher.bench_local(|| {
+        played = if played + FRAME < schedule.duration() { played + FRAME } else { Duration::ZERO };
+        show_position(app, Some(schedule.position(played)));
+        canvas.update(|frame| view::draw(frame, app))
+    });
+}
+
+fn first_page_with(is_wanted: impl Fn(&App) -> bool) -> App {
+    let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
+    while !is_wanted(&app) {
+        assert!(turn_page(&mut app), "the lesson has no such page");
+    }
+    app
+}
+
+/// A frame of the run screen during playback.
+#[divan::bench(sample_count = 1_000)]
+fn playback_run(bencher: Bencher) {
+    let mut app = app();
+    let schedule = Schedule::new(&[app.trace()], Pace::RUN, Span::between(Time::ZERO, app.trace().end()));
+    play(bencher, &mut app, &schedule);
+}
+
+/// A frame of a lesson page with lanes.
+#[divan::bench(sample_count = 1_000)]
+fn playback_page(bencher: Bencher) {
+    let mut app = first_page_with(|app| retryscope_core::internal::lesson::has_lanes(app.lesson_state().staging()));
+    let schedule = page_schedule(app.lesson_state(), &[app.trace()]);
+    play(bencher, &mut app, &schedule);
+}
+
+/// A frame of the summary, while its 16 runs play.
+#[divan::bench(sample_count = 1_000)]
+fn playback_summary(bencher: Bencher) {
+    let mut app = first_page_with(|app| app.screen == Screen::Summary);
+    let runs: Vec<&Trace> = app.grid().cells().filter_map(|cell| app.grid().run(cell)).map(|run| &**run).collect();
+    let schedule = page_schedule(app.lesson_state(), &runs);
+    play(bencher, &mut app, &schedule);
 }
 
 /// The Explore tabs, after their computation has finished.

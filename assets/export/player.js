@@ -13,6 +13,12 @@ const narrow = matchMedia("(max-width: 639px), (max-height: 480px), (max-aspect-
 const short = matchMedia("(max-height: 780px)");
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
+const SPEEDS = [0.25, 0.5, 1, 1.5, 2, 4];
+/** A forward press this soon after a page turn turns the page again. */
+const SKIMMING_MS = 500;
+/** The variation selectors keep phones from drawing emoji. */
+const HURRIED = "▶\ufe0e▶\ufe0e";
+
 /** @type {Film} */
 let film;
 let current = sections[0];
@@ -20,14 +26,26 @@ let current = sections[0];
 let position = 0;
 /** The timer of the next step, or 0 while paused. */
 let timer = 0;
-/** Whether an answer is playing. Its question stays on screen until it ends. */
-let isAnswerPending = false;
+/** An index into `SPEEDS`. */
+let speed = SPEEDS.indexOf(1);
+/** Whether the page has yet to reach its end, even if it is paused. Its conclusion is hidden until then. */
+let isUnfinished = false;
+/** Whether the page has waited at its stop, to which going back then returns. */
+let hasStopped = false;
+/** When a forward press turned to this page. */
+let turnedAtMs = -Infinity;
 
 /** @type {() => boolean} Whether a page of a lesson is open. Otherwise a run is, and the controls move its clock. */
 const isOnPage = () => pages.includes(current);
 
 /** @type {(section?: HTMLElement) => Step[]} */
-const stepsOf = (section = current) => film.clips[Number(section.dataset.clip)] ?? [];
+const stepsOf = (section = current) => film.clips[Number(section.dataset.clip ?? section.dataset.summary)] ?? [];
+
+/** @type {() => number} The step at which the page waits for the speaker, or -1. */
+const stopIndex = () => stepsOf().findIndex(({ isStop }) => isStop);
+
+/** @type {() => boolean} */
+const isAtStop = () => isUnfinished && !timer && position === stopIndex();
 
 /** @type {(section: HTMLElement) => boolean} */
 const isAdvanced = (section) => section.id.startsWith("advanced-");
@@ -48,11 +66,14 @@ const isolateNames = (text) => text.replace(rightToLeftNames, "\u2068$&\u2069");
 // ── Rendering ──
 
 function showSection() {
-  const shown = isAnswerPending ? sections[sections.indexOf(current) - 1] : current;
-  if (shown.classList.contains("answer")) answers.reveal(shown);
+  // A question stays on screen while its answer plays.
+  const isAnswer = current.classList.contains("answer");
+  const shown = isAnswer && isUnfinished && !isAtStop() ? sections[sections.indexOf(current) - 1] : current;
+  if (isAnswer && !isUnfinished) answers.reveal(current);
+  showNarration(shown, { isUnfinished: isUnfinished && shown === current, hasReachedStop: stopIndex() >= 0 && position >= stopIndex() });
   for (const section of sections) section.classList.toggle("shown", section === shown);
   for (const link of all(document, "#runs a")) link.setAttribute("aria-current", String(link.getAttribute("href") === `#${current.id}`));
-  byId("stage").hidden = stepsOf().length === 0;
+  byId("stage").hidden = !current.dataset.clip;
   byId("playback").classList.toggle("still", stepsOf().length < 2);
   for (const [id, name] of [["back", "Previous"], ["forward", "Next"]]) {
     byId(id).title = `${name} ${isOnPage() ? "page" : "event"}`;
@@ -88,7 +109,7 @@ function showProgress(shown) {
   }));
   const questions = part.filter((section) => section.classList.contains("question"));
   for (const score of all(shown, ".score")) setText(score, answers.score(questions));
-  setEnabled({ canGoBack: current !== sections[0], canGoForward: index < part.length - 1 });
+  setEnabled({ canGoBack: current !== sections[0] || (hasStopped && !isUnfinished), canGoForward: isUnfinished || index < part.length - 1 });
 }
 
 /** @type {(ways: {canGoBack: boolean, canGoForward: boolean}) => void} A disabled button would lose the focus. */
@@ -97,20 +118,27 @@ function setEnabled({ canGoBack, canGoForward }) {
   byId("forward").setAttribute("aria-disabled", String(!canGoForward));
 }
 
-function showStep() {
-  const steps = stepsOf();
-  const step = steps[position];
-  if (!step) return;
+/** @type {(step: Step) => void} */
+function showPicture(step) {
   const narrowFormat = short.matches ? SHORT : NARROW;
   const { width, height } = drawStep(byId("picture"), film, step, narrow.matches ? narrowFormat : WIDE);
   byId("stage").style.setProperty("--aspect", String(height / width));
   byId("picture").setAttribute("aria-label", `Sequence diagram at ${step.clock}. ${step.caption}`);
+}
+
+function showStep() {
+  const steps = stepsOf();
+  const step = steps[position];
+  if (!step) return;
+  if (current.dataset.summary) showSummaryStep(current, step);
+  else showPicture(step);
+  setText(byId("speed"), `${SPEEDS[speed] === 1 ? "" : `${SPEEDS[speed]}× `}${timer && step.isHurried ? HURRIED : ""}`);
   byId("play").setAttribute("aria-label", timer ? "Pause" : "Play");
   all(current, ".code pre > *").forEach((line, index) => line.classList.toggle("current", index === step.line));
   showTimeline(steps, step);
   if (isOnPage()) return;
-  // During playback a caption stays until the next event, so that it can be read.
-  const described = (timer && steps.slice(0, position + 1).findLast(({ isEvent }) => isEvent)) || step;
+  // During playback an event's caption stays long enough to be read.
+  const described = (timer && steps.find(({ atMs }) => atMs === step.captionAtMs)) || step;
   const [caption] = all(current, ".caption");
   // Screen readers announce events, but not every tick.
   byId("sections").setAttribute("aria-live", described.isEvent ? "polite" : "off");
@@ -141,45 +169,72 @@ function seek(to) {
   clearTimeout(timer);
   timer = 0;
   position = Math.max(0, Math.min(to, stepsOf().length - 1));
-  if (isAnswerPending && position === stepsOf().length - 1) {
-    isAnswerPending = false;
-    showSection();
-  }
+  if (position >= stepsOf().length - 1) isUnfinished = false;
+  hasStopped ||= isAtStop();
+  showSection();
   showStep();
 }
 
-/** @type {(from: number) => void} */
-function playFrom(from) {
+/** @type {() => number} The step at which playback will pause: the page's stop, or else the end. */
+const nextPause = () => (isUnfinished && stopIndex() > position ? stopIndex() : stepsOf().length - 1);
+
+/** Plays from the current step. A slow device skips steps, and so keeps the pace. */
+function play() {
   const steps = stepsOf();
-  if (from >= steps.length - 1) return seek(from);
+  const last = nextPause();
+  if (position >= last) return seek(last);
+  const fromMs = steps[position].startMs;
+  const beganMs = performance.now();
+  const showDueStep = () => {
+    const playedMs = fromMs + (performance.now() - beganMs) * SPEEDS[speed];
+    while (position < last && steps[position + 1].startMs <= playedMs) position += 1;
+    if (position === last) return seek(last);
+    timer = setTimeout(showDueStep, Math.ceil((steps[position + 1].startMs - playedMs) / SPEEDS[speed]));
+    showStep();
+  };
   clearTimeout(timer);
-  position = from;
-  timer = setTimeout(() => playFrom(from + 1), steps[from].durationMs);
-  showStep();
+  showDueStep();
+  showSection();
+}
+
+function replay() {
+  position = 0;
+  isUnfinished = isOnPage();
+  play();
 }
 
 function playOrPause() {
   if (timer) seek(position);
-  else playFrom(position === stepsOf().length - 1 ? 0 : position);
+  else if (position === stepsOf().length - 1) replay();
+  else play();
 }
 
-/** @type {(by: number, isStop: (step: Step) => unknown) => void} */
-function seekNext(by, isStop) {
+/** @type {(by: number) => void} */
+function changeSpeed(by) {
+  speed = Math.max(0, Math.min(speed + by, SPEEDS.length - 1));
+  if (timer) play();
+  else showStep();
+}
+
+/** @type {(by: number, isWanted: (step: Step) => unknown) => void} */
+function seekNext(by, isWanted) {
   const steps = stepsOf();
   let to = position + by;
-  while (steps[to] && !isStop(steps[to])) to += by;
+  while (steps[to] && !isWanted(steps[to])) to += by;
   seek(to);
 }
 
 /** @type {(by: number) => void} */
-const stepTick = (by) => seekNext(by, ({ isBetweenTicks }) => !isBetweenTicks);
+const stepTick = (by) => seekNext(by, ({ atMs, isBetweenTicks }) => !isBetweenTicks && atMs !== stepsOf()[position].atMs);
 
 function seekToSlider() {
   const steps = stepsOf();
   const value = slider.valueAsNumber;
   /** @type {(step: Step) => number} */
   const distance = (step) => Math.abs(shareOf(steps, step) * Number(slider.max) - value);
-  seek(steps.indexOf(steps.reduce((nearest, step) => (distance(step) < distance(nearest) ? step : nearest))));
+  const nearest = steps.reduce((best, step) => (distance(step) < distance(best) ? step : best));
+  // Several steps can have the last time, and only the last of them finishes the page.
+  seek(shareOf(steps, nearest) === 1 ? Infinity : steps.indexOf(nearest));
   // Snapping to the step would undo the small increments of a screen reader.
   slider.valueAsNumber = value;
 }
@@ -191,10 +246,10 @@ function openSection(section, { isAnimated = false } = {}) {
   if (!section) return;
   const previous = current;
   current = section;
-  const plays = isAnimated && !reducedMotion.matches && stepsOf().length > 1;
-  isAnswerPending = plays && section.classList.contains("answer");
-  showSection();
-  if (plays) playFrom(0);
+  isUnfinished = false;
+  hasStopped = false;
+  turnedAtMs = -Infinity;
+  if (isAnimated && !reducedMotion.matches) replay();
   // A run of the summary opens at its start, so that the reader can predict it.
   else seek(section.classList.contains("cell-run") ? 0 : Infinity);
   if (pages.length > 0) scrollTo(0, 0);
@@ -225,14 +280,30 @@ function followCell(previous) {
 /** @type {(address: ?string | undefined) => HTMLElement | undefined} */
 const sectionAt = (address) => sections.find((section) => `#${section.id}` === address);
 
-/** @type {(by: number) => void} One page of a lesson, or one event of a run. */
+/** @type {(by: number) => void} One press of a clicker in a lesson, or one event of a run. */
 function advance(by) {
-  if (!isOnPage()) return seekNext(by, ({ isEvent }) => isEvent);
-  const next = pages[pages.indexOf(current) + by];
-  if (by < 0) return openSection(next);
+  if (!isOnPage()) seekNext(by, ({ isEvent }) => isEvent);
+  else if (by > 0) goForward();
+  else goBack();
+}
+
+function goForward() {
+  const isSkimming = performance.now() - turnedAtMs < SKIMMING_MS;
+  if (isUnfinished && !isSkimming && !current.classList.contains("opening")) {
+    return isAtStop() ? play() : seek(nextPause());
+  }
   // An answer that is skipped while it plays still counts.
-  if (isAnswerPending) seek(Infinity);
-  if (currentPart().includes(next)) openSection(next, { isAnimated: true });
+  if (isUnfinished) seek(Infinity);
+  const next = pages[pages.indexOf(current) + 1];
+  if (!currentPart().includes(next)) return;
+  openSection(next, { isAnimated: !(isSkimming && next.dataset.summary) });
+  turnedAtMs = performance.now();
+}
+
+function goBack() {
+  if (isUnfinished || !hasStopped) return openSection(pages[pages.indexOf(current) - 1]);
+  isUnfinished = true;
+  seek(stopIndex());
 }
 
 /** @type {(by: number) => void} Going back stops at the start of this chapter first. */
@@ -244,7 +315,7 @@ function turnChapter(by) {
 
 /** @type {(option: number) => void} Choosing the same option again shows the answer. */
 function pick(option) {
-  if (current.classList.contains("question") && answers.pick(current, option)) advance(1);
+  if (current.classList.contains("question") && !isUnfinished && answers.pick(current, option)) advance(1);
 }
 
 /** @type {(strategy: ?number, faults: number) => void} Opens a run of the table, `faults` rows further down. */
@@ -273,6 +344,9 @@ const COMMON_KEYS = {
   "<": () => stepTick(-1),
   ">": () => stepTick(1),
   " ": playOrPause,
+  r: replay,
+  "+": () => changeSpeed(1),
+  "-": () => changeSpeed(-1),
   t: toggleTheme,
   "?": () => keysDialog.showModal(),
 };
@@ -283,7 +357,10 @@ const PAGE_KEYS = {
   ...digitKeys(pick),
   ArrowLeft: () => advance(-1),
   ArrowRight: () => advance(1),
+  ArrowUp: () => advance(-1),
+  ArrowDown: () => advance(1),
   Enter: () => advance(1),
+  " ": () => (position < stepsOf().length - 1 ? playOrPause() : advance(1)),
   "[": () => turnChapter(-1),
   "]": () => turnChapter(1),
   Home: () => openSection(pages[0]),
@@ -314,6 +391,8 @@ function onKey(press) {
   if (key.length === 1 && !(/** @type {HTMLInputElement} */ (byId("shortcuts")).checked)) return;
   const isActivation = target instanceof Element && target.matches(key === "Enter" ? "a, button, summary" : "button, summary");
   if (isActivation && [" ", "Enter"].includes(key)) return;
+  // Some clickers send these keys, but a page that is taller than its window needs them for scrolling.
+  if (["ArrowUp", "ArrowDown"].includes(key) && (root.scrollHeight > innerHeight || target === slider)) return;
   const action = (isOnPage() ? PAGE_KEYS : RUN_KEYS)[(target === slider && { ArrowLeft: "<", ArrowRight: ">" }[key]) || key];
   if (!action) return;
   press.preventDefault();
@@ -382,7 +461,8 @@ async function main() {
   all(document, "body:not(.lesson) h2, .cell-run h2, details pre").forEach((text) => setText(text, isolateNames(text.textContent ?? "")));
   root.classList.add("ready");
   listen();
-  openSection(sectionAt(location.hash) ?? sections.find((section) => section.classList.contains("start")) ?? sections[0]);
+  const first = sectionAt(location.hash) ?? sections.find((section) => section.classList.contains("start")) ?? sections[0];
+  openSection(first, { isAnimated: first === pages[0] && !first.dataset.summary });
 }
 
 main();

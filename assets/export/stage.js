@@ -3,8 +3,10 @@
 /**
  * @typedef {{width: number, height: number, fontSize: number}} Format
  * @typedef {{classes: string, path?: string, text?: string, x?: number, y?: number, length?: ?number}} Shape
- * @typedef {{pictures: number[][], atMs: number, clock: string, durationMs: number, caption: string, tone: string,
- *   isEvent?: boolean, isBetweenTicks?: boolean, line?: number}} Step
+ * @typedef {{tone: string, count: number, noun: string, status: string}} CellProgress
+ * @typedef {{pictures: number[][], atMs: number, clock: string, startMs: number, caption: string, captionAtMs?: number,
+ *   tone: string, isEvent?: boolean, isStop?: boolean, isHurried?: boolean, isBetweenTicks?: boolean, line?: number,
+ *   cells?: (CellProgress | null)[]}} Step
  * @typedef {{formats: Format[], shapes: Shape[], clips: Step[][]}} Film
  */
 

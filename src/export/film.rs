@@ -12,10 +12,10 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::drawing::{Format, Palette, Shape};
-use super::playback::Frame;
+use super::playback::{Frame, caption_at};
+use crate::model::Time;
 use crate::tui::app::{App, Screen};
 use crate::tui::theme::{StyleRole, Theme};
-use crate::tui::view::caption_text;
 
 /// The themes of an exported page. The first is the default.
 pub const THEMES: [Theme; 2] = [Theme::Dark, Theme::Light];
@@ -44,24 +44,62 @@ impl Rows {
 }
 
 /// A frame with its pictures and its words.
-#[derive(PartialEq, Serialize)]
+#[derive(Default, PartialEq, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Step {
     /// The indices of the shapes, in each format.
     pictures: [Vec<usize>; FORMATS],
     at_ms: u64,
     clock: String,
-    duration_ms: u32,
+    /// The playing time at which it appears.
+    start_ms: u32,
+    /// During playback, the caption of this simulated time is shown instead.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    caption_at_ms: Option<u64>,
     pub(super) caption: String,
     /// The CSS class of the caption.
     pub(super) tone: &'static str,
     #[serde(skip_serializing_if = "Not::not")]
-    is_event: bool,
+    pub(super) is_event: bool,
+    #[serde(skip_serializing_if = "Not::not")]
+    is_stop: bool,
+    #[serde(skip_serializing_if = "Not::not")]
+    is_hurried: bool,
     #[serde(skip_serializing_if = "Not::not")]
     is_between_ticks: bool,
     /// The index of the line of code that is executing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) line: Option<usize>,
+    /// The cells of a summary, row by row. `None` for a run that has ended.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) cells: Vec<Option<CellProgress>>,
+}
+
+impl Step {
+    pub(super) fn without_picture(frame: Frame) -> Self {
+        let Frame { position, is_between_ticks, is_stop } = frame;
+        Self {
+            at_ms: position.at.as_ms(),
+            clock: position.at.to_string(),
+            start_ms: frame.start_ms(),
+            caption_at_ms: position.caption.map(Time::as_ms),
+            is_stop,
+            is_hurried: position.is_hurried,
+            is_between_ticks,
+            ..Self::default()
+        }
+    }
+}
+
+/// A cell of a summary whose run is still going on.
+#[derive(PartialEq, Serialize)]
+pub(super) struct CellProgress {
+    /// The CSS class of the cell.
+    pub(super) tone: &'static str,
+    pub(super) count: usize,
+    pub(super) noun: String,
+    pub(super) status: String,
 }
 
 pub(super) struct Film {
@@ -80,6 +118,7 @@ impl Film {
 
     /// Moves the app to a frame and captures it.
     pub(super) fn step(&mut self, app: &mut App, frame: Frame) -> Step {
+        let (role, caption) = caption_at(app, frame.position.at);
         frame.show(app);
         let pictures = self.formats.map(|format| {
             // The page has its own timeline, which replaces the last two rows of the run screen.
@@ -87,22 +126,13 @@ impl Film {
             let shapes = self.palette.draw(app, size, format);
             shapes.into_iter().map(|shape| self.index(shape)).collect()
         });
-        let (role, caption) = caption_text(app);
-        Step {
-            pictures,
-            at_ms: frame.at.as_ms(),
-            clock: frame.at.to_string(),
-            duration_ms: frame.duration_ms,
-            caption,
-            tone: match role {
-                StyleRole::Good => "good",
-                StyleRole::Bad => "bad",
-                _ => "",
-            },
-            is_event: frame.is_event,
-            is_between_ticks: frame.is_between_ticks(),
-            line: None,
-        }
+        let tone = match role {
+            StyleRole::Good => "good",
+            StyleRole::Bad => "bad",
+            _ => "",
+        };
+        let is_event = !frame.is_between_ticks && !app.trace().events_at(frame.position.at).is_empty();
+        Step { pictures, caption, tone, is_event, ..Step::without_picture(frame) }
     }
 
     fn index(&mut self, shape: Shape) -> usize {

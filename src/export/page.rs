@@ -9,6 +9,7 @@ mod code;
 mod lesson;
 mod link;
 mod outcomes;
+mod progress;
 mod question;
 mod runs;
 mod summary;
@@ -26,9 +27,10 @@ pub use runs::{matrix, run};
 
 const TEMPLATE: &str = include_str!("../../assets/export/page.html");
 const STYLE: &str = include_str!("../../assets/export/player.css");
-const SCRIPTS: [&str; 3] = [
+const SCRIPTS: [&str; 4] = [
     include_str!("../../assets/export/stage.js"),
     include_str!("../../assets/export/questions.js"),
+    include_str!("../../assets/export/narration.js"),
     include_str!("../../assets/export/player.js"),
 ];
 

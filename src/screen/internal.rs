@@ -120,3 +120,18 @@ pub fn tried_fixes(app: &App) -> Option<String> {
 pub fn advice_to_save(app: &App) -> Option<retryscope_core::internal::advise::SpecAdvice> {
     app.advising()?.whole_advice_to_save()
 }
+
+/// The playback of a lesson's open page, which shows these runs.
+pub fn page_schedule(lesson: &crate::lesson::state::LessonState, runs: &[&crate::trace::Trace]) -> Schedule {
+    lesson.schedule(runs, lesson.page_start())
+}
+
+/// Makes the app draw what is open as playing at a position, or with `None` as finished.
+pub fn show_position(app: &mut App, position: Option<Position>) {
+    app.show_position(position);
+}
+
+/// Opens the lesson's next page, finished. Returns `false` on a last page.
+pub fn turn_page(app: &mut App) -> bool {
+    app.show_next_page()
+}

@@ -15,6 +15,7 @@ mod keys;
 mod ladder;
 mod lesson;
 mod nouns;
+mod pace;
 mod paint;
 mod places;
 mod recorded;

@@ -1,14 +1,14 @@
 //! A whole lesson, with a section for each of its pages and for each run of its summaries.
 
-use retryscope_core::internal::lesson::{Bar, bars, decisions, steps};
+use retryscope_core::internal::lesson::{Bar, bars, decisions, setup, steps, stop};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self as harness, StepKind};
-use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences, tried_fixes};
+use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_page};
 
 use super::clips::{Clips, discussed_code};
 use super::summary::Summaries;
-use super::{Keys, Page, code, link, question};
+use super::{Keys, Page, code, link, progress, question};
 use crate::export::film::{Film, Rows};
 use crate::export::markup::{Element, element};
 use crate::lesson::{Chat, Pane, Roles, Slide};
@@ -22,11 +22,14 @@ use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::theme::Appearance;
 
 const KEYS: Keys = &[
-    ("← → PageUp PageDown", "Previous or next page"),
+    ("→ PageDown", "Skip to the stop or the end, play on, or turn the page"),
+    ("← PageUp", "Back to the stop, or the previous page"),
     ("[ ]", "Previous or next chapter"),
     ("Home End", "First or last page"),
     ("1 2 3 4", "Answer a question"),
-    ("Space", "Play the page again, or pause"),
+    ("Space", "Pause, play on, or turn a finished page"),
+    ("r", "Play the page again"),
+    ("+ -", "Faster or slower"),
     ("< >", "Step the clock"),
     ("← →", "In a run of the summary: one tick back or forward"),
     ("Esc", "Back to the summary"),
@@ -59,8 +62,7 @@ struct Recording {
 /// The pages from the current one to the end of the main lesson, or of the advanced chapters.
 fn part(app: &mut App, recording: &mut Recording) -> Vec<Element> {
     let mut sections = vec![section(app, recording)];
-    while !app.lesson_state().is_at_end() {
-        app.update(Some(Action::PageForward));
+    while !app.lesson_state().is_at_end() && turn_page(app) {
         sections.push(section(app, recording));
     }
     sections
@@ -79,13 +81,15 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
         (PageKind::Question, _) => "question",
         (PageKind::Answer, _) => "answer",
         (_, Some(Slide::Text { .. })) if bars(lesson.staging()).is_empty() => "title",
+        _ if lesson.is_title_page() && lesson.staging().chat.is_some() => "plain opening",
         _ => "plain",
     };
     let section = element("section")
         .attribute("id", id)
         .class(kind)
         .attribute("data-chapter", lesson.beat().chapter)
-        .optional_attribute("data-clip", clip);
+        .optional_attribute("data-clip", clip)
+        .optional_attribute("data-summary", is_summary.then(|| film.add(progress::steps(app))));
     let options = lesson.beat().question.as_ref().map(|asked| match lesson.page().kind {
         PageKind::Question => question::options(asked),
         _ => question::answers(asked, lesson.staging().headline.is_some()),
@@ -93,7 +97,20 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
     let facts = if is_summary { summary_sentences(app) } else { Vec::new() };
     let facts = facts.into_iter().map(|sentence| element("p").text(sentence));
     let hint = is_summary.then(|| element("p").class("hint").text("Select a cell to step through its run."));
-    section.child(text(app).children(facts).children(hint)).children(figure).children(options).children(ending(lesson))
+    let text = text(app).children(facts).children(hint).children(cues(app, is_summary));
+    section.child(text).children(figure).children(options).children(ending(lesson))
+}
+
+/// The sentences that take the text's place while the page plays. The script shows one of them at a time.
+fn cues(app: &App, is_summary: bool) -> Option<Element> {
+    let staging = app.lesson_state().staging();
+    let cue = |class: &str, words: &str| element("p").class(format!("cue {class}")).prose(words);
+    let setup = setup(staging).map(Text::as_str).or(is_summary.then_some("All runs play on one clock."));
+
+    let mut parts = Vec::from_iter(setup.map(|words| cue("setup", words)));
+    parts.extend(stop(staging).map(|stop| cue("stop", &stop.say)));
+    parts.extend(is_summary.then(|| element("p").class("totals").attribute("aria-live", "off")));
+    (!parts.is_empty()).then(|| element("div").class("cues").children(parts))
 }
 
 /// The chapter, the headline, the sentences and the source.

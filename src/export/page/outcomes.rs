@@ -8,10 +8,10 @@ use crate::export::markup::{Element, element};
 use crate::trace::{OutcomeKind, Report};
 use crate::tui::grid::{Cell, Grid};
 
-/// `link` gives the section that a cell leads to.
+/// `link` gives the section that a cell leads to. Without `needs_reports`, only a large window shows the reports.
 pub(super) fn table(
     grid: &Grid,
-    has_reports: bool,
+    needs_reports: bool,
     is_marked: impl Fn(Cell) -> bool,
     link: impl Fn(Cell) -> Option<String>,
 ) -> Element {
@@ -23,24 +23,21 @@ pub(super) fn table(
                 Some(section) => element("a").attribute("href", format!("#{section}")),
                 None => element("div"),
             };
-            element("td").optional_attribute("class", is_marked(cell).then_some("marked")).child(outcome(
-                content,
-                grid,
-                cell,
-                has_reports,
-            ))
+            element("td")
+                .optional_attribute("class", is_marked(cell).then_some("marked"))
+                .child(outcome(content, grid, cell))
         });
         let description = fault_description(row).map(|words| element("small").text(words));
         element("tr").child(heading("row", &row.name).children(description)).children(cells)
     });
     element("table")
-        .class("outcomes")
+        .class(if needs_reports { "outcomes" } else { "outcomes same-report" })
         .child(element("thead").child(element("tr").child(element("td")).children(strategies)))
         .child(element("tbody").children(rows))
 }
 
 /// `✓ 1 charge, reported: completed`. A duplicate has no mark, which would read as "times".
-fn outcome(content: Element, grid: &Grid, cell: Cell, has_report: bool) -> Element {
+fn outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
     let Some((tally, kind)) = grid.outcome(cell) else { return content.class("other").text("too long") };
     let has_caveat = grid.run(cell).is_some_and(|run| caveat::of_run(run).is_some());
     let (class, mark) = match kind {
@@ -61,5 +58,5 @@ fn outcome(content: Element, grid: &Grid, cell: Cell, has_report: bool) -> Eleme
         .class(class)
         .child(element("b").text(format!("{mark} {number} ").trim_start()))
         .child(element("span").text(format!("{noun} ")))
-        .children(has_report.then(|| element("small").child(element("i").text("reported: ")).text(reports.join(" / "))))
+        .child(element("small").child(element("i").text("reported: ")).text(reports.join(" / ")))
 }

@@ -5,8 +5,8 @@ use retryscope_core::internal::spec::RunSpec;
 use super::{Keys, Page, outcomes};
 use crate::export::film::{Film, Rows};
 use crate::export::markup::{Element, element};
-use crate::export::playback::{Pace, frames};
-use crate::model::{Scenario, Time};
+use crate::export::playback::{Ticks, run_frames};
+use crate::model::Scenario;
 use crate::report;
 use crate::trace::{OutcomeKind, Trace};
 use crate::tui::app::{App, Medium};
@@ -14,14 +14,13 @@ use crate::tui::grid::Grid;
 use crate::tui::lesson::LessonState;
 use crate::tui::theme::Appearance;
 
-/// Every tick has a frame, so that the reader can step through them.
-const PACE: Pace = Pace { event_ms: 1_600, tick_ms: 320, wait_ms: 3_000, wait_frames: usize::MAX };
-
 const KEYS: Keys = &[
     ("← →", "One tick back or forward"),
     ("PageUp PageDown", "Previous or next event"),
     ("Home End", "Start or end of the run"),
     ("Space", "Play or pause"),
+    ("r", "Play again"),
+    ("+ -", "Faster or slower"),
 ];
 const MATRIX_KEYS: Keys = &[("1 2 3 4", "Choose the strategy"), ("f F", "Next or previous fault")];
 
@@ -70,7 +69,7 @@ fn section_id(scenario: &Scenario) -> String {
 pub(super) fn section(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
     let mut app = App::showing(run.clone(), LessonState::built_in(), Appearance { ascii, ..Appearance::default() });
     app.medium = Medium::Page;
-    let frames = frames(run, Time::ZERO..=run.end(), PACE)?;
+    let frames = run_frames(run, Ticks::Every)?;
     let steps: Vec<_> = frames.into_iter().map(|frame| film.step(&mut app, frame)).collect();
     let caption = steps.last().map(|last| element("p").class(format!("caption {}", last.tone)).text(&last.caption));
     let text = element("div").class("text").child(element("h2").class("place").text(title)).children(caption);

@@ -1,4 +1,4 @@
-//! A run as a looping SVG: its title, the caption of the latest event, and the stage.
+//! A run as a looping SVG: its title, the caption of the latest event, the stage and the Timeline.
 //!
 //! It is animated with CSS alone, so it also plays in an `<img>` and in a README. A shape is written once for each interval
 //! in which it stays on screen. Viewers that do not animate, or that prefer reduced motion, show the last frame.
@@ -9,15 +9,12 @@ use std::fmt::Write as _;
 use super::{Image, ROW_HEIGHT, elements};
 use crate::export::drawing::{CELL_WIDTH, Format, Palette, Shape};
 use crate::export::markup::{Element, element};
-use crate::export::playback::{Pace, frames};
-use crate::model::Time;
+use crate::export::playback::{Ticks, caption_at, run_frames};
 use crate::model::text::{fit, wrap};
 use crate::tui::app::{App, Medium};
 use crate::tui::theme::{StyleRole, Theme};
-use crate::tui::view::{SIZE_MIN, caption_text};
+use crate::tui::view::SIZE_MIN;
 
-/// A caption stays while the next message crosses, so an event needs only a short pause.
-const PACE: Pace = Pace { event_ms: 1_300, tick_ms: 400, wait_ms: 2_400, wait_frames: 14 };
 /// The loop starts with the last frame, so that the first glance shows the whole run.
 const LAST_FRAME_FIRST_MS: u32 = 3_000;
 const LAST_FRAME_MS: u32 = 6_000;
@@ -73,8 +70,7 @@ impl<T: Ord> Intervals<T> {
 ///
 /// Fails if the run has too many events to animate.
 pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &str) -> Result<String, String> {
-    let end = app.trace().end();
-    let frames = frames(app.trace(), Time::ZERO..=end, PACE)?;
+    let frames = run_frames(app.trace(), Ticks::Sampled)?;
     let rows = size.1.saturating_sub(HEADER_ROWS).max(SIZE_MIN.1);
     let format = Format { columns: size.0, rows, row_height: ROW_HEIGHT };
     let mut palette = Palette::new(theme);
@@ -83,18 +79,22 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
     let mut captions = Intervals::new();
     let mut now_ms = 0;
     let medium = std::mem::replace(&mut app.medium, Medium::Page);
-    for frame in frames {
+    // Of several frames within a millisecond, only the last can be seen.
+    for frame in frames.chunk_by(|one, next| one.start_ms() == next.start_ms()).filter_map(<[_]>::last) {
+        now_ms = frame.start_ms();
         frame.show(app);
         let (behind, in_front): (Vec<_>, Vec<_>) =
             palette.draw(app, format.size(), format).into_iter().partition(Shape::is_background);
         backgrounds.show(now_ms, behind);
         foregrounds.show(now_ms, in_front);
-        if frame.is_event {
-            let (role, caption) = caption_text(app);
+        // An event's caption stays through the wait after it, whose own caption would change in every frame.
+        let described = if frame.is_last() { Some(frame.position.at) } else { frame.position.caption };
+        if let Some(at) = described {
+            let (role, caption) = caption_at(app, at);
             captions.show(now_ms, [(palette.of_role(role), caption)]);
         }
-        now_ms += if frame.at == end { LAST_FRAME_MS } else { frame.duration_ms };
     }
+    now_ms += LAST_FRAME_MS;
     app.medium = medium;
 
     let text_colour = palette.of_role(StyleRole::Text);

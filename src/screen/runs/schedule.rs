@@ -140,6 +140,19 @@ impl Schedule {
         Some(next_caption.map_or(next_frame, |caption| caption.start.min(next_frame)).saturating_sub(played))
     }
 
+    /// The playing times at which a segment or a caption starts, in no particular order.
+    pub fn boundaries(&self) -> impl Iterator<Item = Duration> {
+        self.segments.iter().map(|segment| segment.start).chain(self.captions.iter().map(|caption| caption.start))
+    }
+
+    /// Whether two positions give the same picture.
+    pub fn looks_the_same(&self, one: Position, other: Position) -> bool {
+        match self.picture {
+            Picture::Chat => one == other,
+            Picture::Diagram | Picture::Table => one == Position { played: one.played, left: one.left, ..other },
+        }
+    }
+
     fn segment_at(&self, played: Duration) -> Option<&Segment> {
         self.segments.get(self.segments.partition_point(|segment| segment.end() <= played))
     }

@@ -395,3 +395,46 @@ fn the_reworded_retry_suits_the_argument() {
         assert_eq!(retryscope_core::internal::lesson::reworded_argument(&task), expected);
     }
 }
+
+#[test]
+fn a_stop_must_name_one_point_that_its_page_reaches() {
+    let event = |name: &str| json!({ "event": name });
+    let versus = json!({ "fault": "none", "titles": ["One", "Two"] });
+    for (mut beat, error) in [
+        (json!({ "stop": { "say": "Now." } }), "stop: found neither at nor before"),
+        (json!({ "stop": { "at": "1s", "before": event("paused"), "say": "Now." } }), "stop: found both"),
+        (json!({ "stop": { "at": "1s", "say": " " } }), "stop.say: found no words"),
+        (
+            json!({ "stop": { "at": event("reported"), "say": "Now." } }),
+            "stop.at: found a stop at 00:35, allowed: up to 00:30",
+        ),
+        (
+            json!({ "stop": { "before": event("person-decides"), "say": "Now." } }),
+            "stop.before: found \"person-decides\", which never",
+        ),
+        (
+            json!({ "stop": { "before": event("paused"), "say": "Now." }, "versus": versus }),
+            "stop.before: found before on a page with versus",
+        ),
+        (
+            json!({ "stop": { "at": "1s", "say": "Now." }, "hide": ["agent", "wire", "ledger"] }),
+            "stop: found a stop on a page without a diagram",
+        ),
+        (
+            json!({ "stop": { "at": "1s", "say": "Now." }, "screen": "summary" }),
+            "stop: found a stop that a summary cannot have",
+        ),
+        (json!({ "stop": { "at": "1s", "say": "Now." }, "screen": "text" }), "stop: found stop on the screen text"),
+        (json!({ "setup": "Watch.", "screen": "compare-faults" }), "setup: found setup on the screen compare-faults"),
+        (json!({ "setup": "" }), "setup: found no words"),
+        (json!({ "lanes": true, "screen": "summary" }), "lanes: found lanes on the screen summary"),
+    ] {
+        beat["at"] = json!("30s");
+        beat["say"] = json!(["One."]);
+        let errors = found(&with(&[("/chapters/0/beats/1", beat)]));
+        assert!(errors.len() == 1 && errors[0].starts_with(&format!("chapters[0].beats[1].{error}")), "{errors:?}");
+    }
+
+    let in_answer = json!({ "at": event("reported"), "say": "Now." });
+    assert!(found(&with(&[("/chapters/0/beats/1/question/reveal/stop", in_answer)])).is_empty());
+}

@@ -6,6 +6,7 @@ mod banners;
 mod drawn_point;
 mod final_pane;
 mod last_pages;
+mod mid_play;
 mod navigation;
 mod own_talk;
 mod pages;

@@ -109,7 +109,7 @@ impl Stage<'_> {
         let mut tracks: Vec<Track<'_>> = Vec::new();
         for lane in &self.diagram.lanes {
             let message = self.scene.trace.message(lane.message);
-            if message.sent_at > self.scene.revealed() || lane.bottom.is_some_and(|bottom| bottom < in_view.start) {
+            if !self.scene.shows_departure(message) || lane.bottom.is_some_and(|bottom| bottom < in_view.start) {
                 continue;
             }
             let has_turned = lane.bottom.is_some_and(|bottom| self.has_turned(message, bottom));

@@ -22,6 +22,7 @@ use super::agent::key_name;
 use super::diagram::{CARD_MARGIN, Emphasis, SIGN_ROWS};
 use super::label::{Label, Rank};
 use crate::model::text::width;
+use crate::runs::schedule::FRAME;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
 use crate::trace::{Key, Message, Payload};
@@ -34,7 +35,7 @@ use crate::widgets::pane::{Border, fill};
 const CARD_COLUMNS: u16 = 27;
 /// The width of an In flight column in which a request's name fits on the arrow beside its key.
 const NAME_BESIDE_KEY_FROM: u16 = 30;
-const WITHHELD: &str = "not sent yet";
+const WITHHELD: &str = "just leaving";
 
 /// A row in which a request with a key crosses, leaves or lands.
 #[derive(Clone, Copy)]
@@ -58,7 +59,9 @@ impl Stage<'_> {
 
     /// Whether a request leaves at the moment of a question, to which its key would be the answer.
     pub(super) fn is_withheld(&self, message: &Message) -> bool {
-        !self.scene.beliefs && message.sent_at == self.scene.revealed() && self.key_on_arrow(message).is_some()
+        // Earlier requests leave while the page plays towards its question.
+        let is_at_question = !self.scene.beliefs && self.scene.position.is_none_or(|position| position.left < FRAME);
+        is_at_question && message.sent_at == self.scene.revealed() && self.key_on_arrow(message).is_some()
     }
 
     pub(super) fn withholds_a_key(&self) -> bool {

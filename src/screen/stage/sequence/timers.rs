@@ -17,7 +17,9 @@ const BAR_COLUMNS: [usize; 6] = [24, 18, 12, 8, 6, 4];
 impl Stage<'_> {
     pub(super) fn draw_timers(&self, frame: &mut Frame<'_>) {
         let world = &self.scene.world;
-        if world.ended || self.scene.revealed() > world.at || self.withholds_a_key() {
+        // Within an instant, the old timer has run out and the next has not started.
+        let is_mid_instant = self.scene.event_limit.is_some();
+        if world.ended || is_mid_instant || self.scene.revealed() > world.at || self.withholds_a_key() {
             return;
         }
         let column = self.columns.agent_text();

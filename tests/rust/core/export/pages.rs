@@ -8,15 +8,15 @@ use regex_lite::Regex;
 use retryscope::export::page;
 use retryscope::lesson::Talk;
 use retryscope::model::text::escape_markup;
-use retryscope::model::{Scenario, gallery};
+use retryscope::model::{Scenario, Time, gallery};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope_core::internal::recipe;
-use retryscope_screen::internal::offers_next_steps;
+use retryscope_screen::internal::{Pace, Schedule, Span, offers_next_steps};
 use serde_json::{Value, json};
 
 use super::{run, scenario};
 
-const BYTES_MAX: usize = 500_000;
+const BYTES_MAX: usize = 1_000_000;
 /// The pictures of a step: for a wide window, a narrow one and a short one.
 const FORMATS: [usize; 3] = [0, 1, 2];
 
@@ -153,7 +153,7 @@ fn nothing_gives_away_an_open_question() {
         assert_eq!(steps.last().expect("a step")["atMs"], page.beat().at.as_ms(), "the timeline ends at the question");
         assert!(steps.iter().all(|step| step["caption"] == "" && step["tone"] == ""));
         for step in steps.iter().filter(|_| !page.staging().hide.is_empty()) {
-            assert!(step.get("isEvent").is_none() && step["durationMs"] == steps[0]["durationMs"], "{step}");
+            assert!(step.get("isEvent").is_none(), "{step}");
             assert!(FORMATS.iter().all(|format| !LESSON.words(step, *format).contains("ch_1")), "{step}");
         }
     }
@@ -173,15 +173,16 @@ fn feedback_is_inside_its_own_option() {
 }
 
 #[test]
-fn a_chat_after_a_title_shows_the_end_of_its_run_and_stands_still() {
+fn a_chat_after_a_title_plays_to_the_end_of_its_run() {
     let chat = json!({ "user": "Charge acme.", "agent": "Done!", "records": "Statement" });
     let run = json!({ "strategy": "naive-retry", "fault": "lost-ack" });
     let page = Page::of_beats(&json!([
         { "screen": "text", "title": "Hello" },
         { "run": run, "at": "end", "chat": chat, "say": ["Why are there two?"] },
     ]));
-    let [step] = page.steps(page.sections()[1]) else { panic!("the chat is animated") };
+    let [first, .., step] = page.steps(page.sections()[1]) else { panic!("the chat stands still") };
     for format in FORMATS {
+        assert!(!page.words(first, format).contains("Done!"));
         let words = page.words(step, format);
         assert!(["Done!", "Reported: completed", "2 charges"].iter().all(|part| words.contains(part)), "{words}");
     }
@@ -264,7 +265,7 @@ fn the_summary_counts_the_sixteen_runs() {
     };
     assert_eq!(found, Scenario::presets().map(of_run).collect::<Vec<_>>());
     assert!(summary.contains("hashed key gives 2 charges") && summary.contains("response is lost"), "{summary}");
-    assert_eq!(summary.matches("completed").count(), 1, "{summary}");
+    assert_eq!(between(summary, "<tbody>", "</tbody>").matches("completed").count(), 16, "{summary}");
     assert_eq!(summary.matches("<td class=\"marked\">").count(), page.beat().mark.len());
 }
 
@@ -286,6 +287,11 @@ fn each_cell_of_the_summary_opens_every_tick_of_its_run_and_leads_back() {
         assert_eq!(between(section, "class=\"return\" href=\"#", "\""), between(summary, "id=\"", "\""));
         let steps = LESSON.steps(section);
         let ticks = steps.iter().filter(|step| step.get("isBetweenTicks").is_none()).map(|step| step["atMs"].clone());
+        let schedule = Schedule::new(&[&run], Pace::RUN, Span::between(Time::ZERO, run.end()));
+        for step in steps.iter().filter(|step| step["isEvent"] == true) {
+            let at = Time::from_ms(step["atMs"].as_u64().expect("a time"));
+            assert_eq!(step["startMs"], json!(schedule.playing_time(at).as_millis()), "the terminal's pace");
+        }
         assert!(ticks.eq((0..=run.end().as_ms()).step_by(1_000).map(Value::from)), "{}", run.title());
         for format in FORMATS {
             let words = LESSON.words(steps.last().expect("a step"), format);
@@ -329,4 +335,17 @@ fn a_run_has_every_tick_in_every_format_and_no_label_is_shortened() {
         }
         assert!(!words.contains('…'), "{words}");
     }
+}
+
+#[test]
+fn the_summary_stops_once_every_agent_has_reported() {
+    let clip: usize = between(main_summary().1, "data-summary=\"", "\"").parse().expect("an index");
+    let steps = LESSON.film["clips"][clip].as_array().expect("steps");
+    let stop = steps.iter().find(|step| step["isStop"] == true).expect("a stop");
+    assert_eq!(stop["clock"], "00:39");
+    assert_eq!(stop["caption"], "Completed: 16 · Duplicates: 4 · Requests in flight: 4");
+
+    let open: Vec<&Value> = stop["cells"].as_array().expect("cells").iter().filter(|cell| !cell.is_null()).collect();
+    assert_eq!(open, [open[0]; 4], "the pinned key's cell gives its outcome away");
+    assert_eq!(steps[steps.len() - 1]["caption"], "Completed: 16 · Duplicates: 7 · Requests in flight: 0");
 }

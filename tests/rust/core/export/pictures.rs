@@ -139,8 +139,8 @@ fn the_pictures_are_up_to_date() {
     let open =
         |screen: Screen| screen.open(run(&scenario("verify-then-retry", "late-commit")), None, Appearance::default());
     let title = "verify then retry under late-commit";
-    let animation = svg::animation(&mut open(Screen::Run), (100, 30), None, title).expect("few instants");
-    assert!(animation.len() < 64_000, "{} bytes", animation.len());
+    let animation = svg::animation(&mut open(Screen::Run), (100, 34), None, title).expect("few instants");
+    assert!(animation.len() < 128_000, "{} bytes", animation.len());
     let still = |mut app: App, size, title| svg::picture(&mut app, size, None, title);
     let pictures = [
         ("late-commit", animation),

@@ -43,7 +43,7 @@ impl Stage<'_> {
             Wire::Landing(_) => self.has_turned(message, index),
             Wire::Whole(_) | Wire::Departure(_) => true,
         };
-        if !is_drawn || message.sent_at > self.scene.revealed() || self.is_withheld(message) {
+        if !is_drawn || !self.scene.shows_departure(message) || self.is_withheld(message) {
             return false;
         }
         let segment = match wire {

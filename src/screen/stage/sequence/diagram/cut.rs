@@ -1,0 +1,70 @@
+//! Cuts a diagram between two events of one instant, for the stop of a lesson page.
+//!
+//! The clock reveals rows by their time, so everything after the cut is dated a millisecond later. No row moves, and
+//! the rows that only lead up to the next event stay visible: the model's words, or a person's look at the ledger.
+
+use super::{AgentEntry, Cell, Diagram, LedgerEntry, Row};
+use crate::model::{SimDuration, Time};
+use crate::stage::scene::Scene;
+use crate::trace::EventKind;
+
+impl Diagram {
+    pub(in crate::stage::sequence) fn cut_at_stop(&mut self, scene: &Scene<'_>) {
+        let Some(event_limit) = scene.event_limit else { return };
+        let now = scene.world.at;
+        let postpone = |at: &mut Time| {
+            if *at == now {
+                *at = now + SimDuration::ms(1);
+            }
+        };
+
+        let mut is_past_cut = false;
+        for index in 0..self.rows.len() {
+            let row = self.rows[index];
+            let has_pending_agent = row.agent.is_some_and(|cell| is_pending_in_agent(scene, cell, event_limit));
+            let has_pending_ledger = row.ledger.is_some_and(|cell| is_pending_in_ledger(scene, cell));
+            let has_pending_wire = row.at == now && self.has_unsent_message(scene, &row);
+
+            // A row may hold both a message that has arrived and what will come of it.
+            let has_sent_message = row.wire.is_some() && !has_pending_wire;
+            let is_partly_visible = has_sent_message || (row.agent.is_some() && !has_pending_agent);
+            let reaches_cut = has_pending_agent || has_pending_ledger || has_pending_wire;
+            let row = &mut self.rows[index];
+            if is_past_cut || (reaches_cut && !is_partly_visible) {
+                postpone(&mut row.at);
+            }
+            if is_past_cut || has_pending_agent {
+                row.agent.iter_mut().for_each(|cell| postpone(&mut cell.at));
+            }
+            if is_past_cut || has_pending_ledger {
+                row.ledger.iter_mut().for_each(|cell| postpone(&mut cell.at));
+            }
+            is_past_cut |= reaches_cut;
+        }
+    }
+
+    fn has_unsent_message(&self, scene: &Scene<'_>, row: &Row) -> bool {
+        self.message_in(row).is_some_and(|id| !scene.shows_departure(scene.trace.message(id)))
+    }
+}
+
+fn is_pending_in_agent(scene: &Scene<'_>, cell: Cell<AgentEntry>, event_limit: usize) -> bool {
+    if cell.at != scene.world.at {
+        return false;
+    }
+    if let AgentEntry::Step(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
+        return step.after_events as usize >= event_limit;
+    }
+
+    let mut own_events = scene.pending_events().filter(|event| event.agent == cell.agent);
+    own_events.any(|event| match (cell.entry, event.what) {
+        (AgentEntry::Attempt { number, .. }, EventKind::AttemptStarted { attempt, .. }) => number == attempt,
+        (AgentEntry::Sent(id), EventKind::Sent(message)) => id == message.id,
+        (AgentEntry::Received(id), EventKind::Arrived(arrived)) => id == arrived,
+        (entry, what) => entry == AgentEntry::Event(what),
+    })
+}
+
+fn is_pending_in_ledger(scene: &Scene<'_>, cell: Cell<LedgerEntry>) -> bool {
+    scene.pending_events().any(|event| event.at == cell.at && cell.entry == LedgerEntry::Event(event.what))
+}
