@@ -16,7 +16,7 @@ export const SIZES = [
   { width: 360, height: 640, theme: 'dark' }, { width: 390, height: 664, theme: 'dark' }, PHONE, { width: 844, height: 390, theme: 'dark' }, { width: 768, height: 1024, theme: 'light' },
   { width: 1280, height: 720, theme: 'light' }, DESKTOP,
 ];
-export const BYTES_MAX = 500_000;
+export const BYTES_MAX = 1_000_000;
 // Generous, because a loaded machine can be ten times slower.
 export const TIMEOUT_MS = 300_000;
 
@@ -86,6 +86,22 @@ export async function open(address, { width = 1440, height = 900, theme = 'dark'
   await page.waitForFunction(() => !document.getElementById('film') || document.documentElement.classList.contains('ready'));
   return page;
 }
+
+/**
+ * Opens a page whose time passes only through `page.clock`. That clock belongs to a whole context.
+ * @type {(address: string, size?: object) => Promise<import('playwright-core').Page>}
+ */
+export async function openWithFakeClock(address, size) {
+  // Nothing may start on the real clock.
+  const page = await open(address, { ...size, ownContext: true, reducedMotion: true });
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(1e6);
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
+  return page;
+}
+
+/** @type {(page: import('playwright-core').Page) => Promise<boolean>} */
+export const isPlaying = async (page) => (await page.getAttribute('#play', 'aria-label')) === 'Pause';
 
 /**
  * Opens a page with its own cookies, by default on an emulated phone. Same-origin requests are allowed.

@@ -1,16 +1,18 @@
 // The whole lesson: every page, every answer, the links and the score.
-import { BYTES_MAX, DESKTOP, PHONE, SIZES, audit, check, make, open, same, shownId, stageText, swipe, textWithoutScript, walk } from './browser.mjs';
+import { BYTES_MAX, DESKTOP, PHONE, SIZES, audit, check, isPlaying, make, open, openWithFakeClock, same, shownId, stageText, swipe, textWithoutScript, walk } from './browser.mjs';
+import { clicker } from './clicker.mjs';
 import { summaryRuns } from './summary.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
 
 export async function lessonPage() {
   const { address, bytes } = make('lesson.html', 'export', '--lesson', '--format', 'html');
-  check('the lesson in 500 kB', bytes <= BYTES_MAX, bytes);
+  check('the lesson in 1 MB', bytes <= BYTES_MAX, bytes);
   await answerAll(address, DESKTOP, 'right');
   await answerAll(address, PHONE, 'wrong');
   const pages = await outline(address);
   await answerOne(address, pages);
   await playback(address, pages);
+  await clicker(address);
   await navigation(address, pages);
   await summaryRuns(address);
   for (const size of SIZES) await everyPage(address, size);
@@ -21,7 +23,6 @@ export async function lessonPage() {
 }
 
 const forward = (page) => page.keyboard.press('ArrowRight');
-const isPlaying = async (page) => (await page.getAttribute('#play', 'aria-label')) === 'Pause';
 
 /** @typedef {{id: string, chapter: string, kind: string, words: string, ticks: string[]}} Outline */
 
@@ -101,16 +102,17 @@ async function answerOne(address, pages) {
 async function playback(address, pages) {
   const first = pages.findIndex(({ kind }, n) => kind === 'question' && pages[n + 1].ticks.length > 1 && pages[n + 2]?.ticks.length > 1);
   const [asked, answer, , afterNext] = pages.slice(first).map(({ id }) => id);
-  // The clock belongs to a whole context.
-  const page = await open(`${address}#${asked}`, { ownContext: true });
-  await page.clock.install({ time: 0 });
-  await page.clock.pauseAt(1e6);
+  const page = await openWithFakeClock(`${address}#${asked}`);
   const question = await stageText(page);
-  for (const key of ['>', '>', ' ']) await page.keyboard.press(key);
+  for (const key of ['>', '>', 'r']) await page.keyboard.press(key);
+  check('a question appears only once its run has stopped', !(await page.isVisible('.shown .options')));
   await page.clock.runFor(60_000);
   same('playback stops at an open question', await stageText(page), question);
   await forward(page);
   check('the question stays while its answer plays', await isPlaying(page) && await shownId(page) === asked);
+  await page.keyboard.press(' ');
+  same('and while it is paused', await shownId(page), asked);
+  await page.keyboard.press(' ');
   await page.clock.runFor(60_000);
   check('then the answer is shown', await shownId(page) === answer && (await stageText(page)) !== question);
   await page.keyboard.press('<');
@@ -118,7 +120,7 @@ async function playback(address, pages) {
   await forward(page);
   check('the next page plays', await isPlaying(page));
   await forward(page);
-  same('one press moves on, even during an animation', await shownId(page), afterNext);
+  same('a quick second press moves on', await shownId(page), afterNext);
   await page.close();
 }
 

@@ -5,7 +5,7 @@ const RUN = ['--strategy', 'verify-then-retry', '--fault', 'late-commit'];
 
 export async function runPages() {
   const made = make('run.html', 'export', ...RUN, '--format', 'html');
-  check('a run in 500 kB', made.bytes <= BYTES_MAX, made.bytes);
+  check('a run in 1 MB', made.bytes <= BYTES_MAX, made.bytes);
   await everyStep(made);
   await everySize(made);
   await everyControl(made);

@@ -33,7 +33,7 @@ impl PlayingPage {
 
 #[test]
 fn a_stop_before_an_event_shows_what_leads_up_to_it_in_its_final_place() {
-    let reworded = json!({ "strategy": { "key": "pinned" }, "fault": "lost-ack", "whatIf": ["model-rewords"] });
+    let reworded = json!({ "strategy": { "key": "pinned", "maxAttempts": 2 }, "fault": "lost-ack", "whatIf": ["model-rewords"] });
     let second = json!({ "id": "invoice-8", "tool": "charge", "args": { "customer": "acme", "amountCents": 4_900 } });
     let mut first = second.clone();
     first["id"] = json!("invoice-7");
