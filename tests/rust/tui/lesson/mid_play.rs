@@ -33,7 +33,7 @@ impl PlayingPage {
 
 #[test]
 fn a_stop_before_an_event_shows_what_leads_up_to_it_in_its_final_place() {
-    let reworded = json!({ "strategy": { "key": "pinned", "maxAttempts": 2 }, "fault": "lost-ack", "whatIf": ["model-rewords"] });
+    let reworded = json!({ "strategy": { "key": "pinned", "material": ["amountCents"] }, "fault": "lost-ack", "whatIf": ["model-rewords"] });
     let second = json!({ "id": "invoice-8", "tool": "charge", "args": { "customer": "acme", "amountCents": 4_900 } });
     let mut first = second.clone();
     first["id"] = json!("invoice-7");
@@ -44,7 +44,7 @@ fn a_stop_before_an_event_shows_what_leads_up_to_it_in_its_final_place() {
     let naive = json!({ "strategy": "naive-retry", "fault": "lost-ack" });
 
     for (run, compare, event, nth, shown, withheld) in [
-        (&reworded, "keys", "attempt-started", 2, "Bill for March", "not sent"),
+        (&reworded, "keys", "attempt-started", 2, "Bill for March", "ignored"),
         (&skipped, "arguments", "call-skipped", 1, "invoice-8", "never sent"),
         (&decided, "keys", "person-decides", 1, "finds no", "\"failed\""),
         (&naive, "keys", "committed", 2, "request 2", "ch_2"),
