@@ -27,6 +27,7 @@ mod sizes;
 mod stage;
 mod stories;
 mod summary;
+mod timeline;
 mod verdicts;
 mod vocabulary;
 mod what_if;

@@ -84,6 +84,7 @@ impl Figures {
             "◀" => self.add_arrowhead(cell, LEFT),
             "▼" => self.add_arrowhead(cell, DOWN),
             "▲" => self.add_arrowhead(Piece { y: y - cell.height / 4, ..cell }, UP),
+            "▏" => self.push(Piece { width: 1, ..cell }),
             "▒" | "▓" => self.push(Piece { pen: Pen::Shade, ..cell }),
             "▰" => self.add_timer(Piece { pen: Pen::Solid, ..cell }),
             "▱" => self.add_timer(Piece { pen: Pen::Shade, ..cell }),

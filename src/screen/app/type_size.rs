@@ -1,9 +1,9 @@
 //! The size of the type in which a verdict and a headline are shown.
 
-use ratatui::layout::Size;
+use ratatui::layout::{Position, Rect, Size};
 
 use super::{App, View, draw};
-use crate::screens::run::banner::Banner;
+use crate::screens::run;
 use crate::stage::input::TypeSize;
 use crate::widgets::picture::Picture;
 
@@ -60,8 +60,10 @@ impl App {
             return;
         }
 
-        let shows_bar = self.picture() == View::Run
-            && self.with_page_input(|page| Banner::of(&self.run_input(page))) != Banner::Shown;
+        let area = Rect::from((Position::ORIGIN, screen));
+        let view = self.view_input(area);
+        let shows_bar =
+            self.picture() == View::Run && run::view::shows_bar(area, &self.run_input(&self.page_input(&view)));
         let before = if shows_bar { TypeSize::Normal } else { self.type_size(screen) };
         self.big = Some(true);
         self.big = Some(self.type_size(screen) != before);

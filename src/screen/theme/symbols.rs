@@ -46,6 +46,11 @@ impl Appearance {
         if matches!(stroke, Stroke::Heavy) && !self.ascii { "┰" } else { self.junction(LEFT | RIGHT | DOWN) }
     }
 
+    /// A thin line at the left edge of a cell.
+    pub(crate) const fn left_edge(self) -> &'static str {
+        if self.ascii { "|" } else { "▏" }
+    }
+
     /// An empty box in a checklist.
     pub(crate) const fn checkbox(self) -> &'static str {
         if self.ascii { "o" } else { "□" }

@@ -82,6 +82,9 @@ fn styles(appearance: Appearance) -> Vec<(String, Style)> {
     for role in StyleRole::iter() {
         styles.push((format!("{role:?}"), appearance.style(role)));
         styles.push((format!("filled {role:?}"), appearance.filled(role)));
+        if appearance.theme.tint(role).is_some() {
+            styles.push((format!("tinted {role:?}"), appearance.tinted(role)));
+        }
     }
     styles.into_iter().map(|(name, style)| (name, appearance.background().patch(style))).collect()
 }
@@ -135,6 +138,7 @@ fn a_duplicate_is_white_on_strong_red() {
 #[test]
 fn cascadia_mono_has_every_glyph() {
     let has = |symbol: char| matches!(symbol, ' '..='ÿ' | '─'..='◿') || "†‡•…←↑→↓↔↕↲≈≠≡≤≥✓".contains(symbol);
+    assert!(Appearance::default().left_edge().chars().all(has));
     for glyph in Glyph::ALL {
         assert!(glyph.forms().0.chars().all(has), "{glyph:?}");
     }

@@ -3,7 +3,7 @@
 use ratatui::layout::Size;
 use retryscope::model::Time;
 use retryscope::tui::Program;
-use retryscope::tui::app::{App, Screen};
+use retryscope::tui::app::Screen;
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
 
@@ -16,21 +16,20 @@ use crate::tui::stage::Stage;
 const SIZES: [(u16, u16); 5] = [(80, 24), (100, 30), (120, 40), (160, 50), (200, 55)];
 
 #[test]
-fn the_stage_keeps_its_rows_and_only_a_large_listing_lowers_its_top() {
+fn the_stage_keeps_its_top_and_lanes_never_take_the_rows_of_a_usual_run() {
     for size in sampled(SIZES, 5) {
-        let rows = |app: &App| {
-            let stage = Stage::of(app, size);
-            [stage.top, stage.bottom, find(&stage.screen, "Timeline").y]
-        };
-        let expected = rows(&opened());
+        let usual = Stage::of(&opened(), size);
         for scenario in presets_and_cases() {
             let app = at_end(&scenario);
-            let shown = text(&paint(&app, size));
+            let Stage { top, bottom, screen: shown, .. } = Stage::of(&app, size);
             // Code is shown whole, so a listing that is longer or wider than those of the 16 runs may lower the top.
             let lines = app.code().expect("code").lines;
             let is_large = lines.len() > 7 || lines.iter().any(|line| line.text.len() > 45);
-            let skipped = usize::from(is_large && shown.contains("for attempt"));
-            assert_eq!(rows(&app)[skipped..], expected[skipped..], "{shown}");
+            let has_lanes = shown.lines().any(|row| row.trim_start().starts_with("In flight "));
+            // In the smallest window with lanes, they take the blank row above the caption.
+            let expected = usual.top + u16::from(size.1 == 24 && !has_lanes);
+            assert!(top == expected || (is_large && shown.contains("for attempt")), "{shown}");
+            assert!(!has_lanes || bottom - top > 10, "{shown}");
         }
     }
 }
@@ -40,7 +39,7 @@ fn block_letters_appear_on_request_or_if_there_is_room_and_keep_the_stage() {
     for size in SIZES {
         let mut app = opened();
         press(&mut app, "End");
-        assert_eq!(text(&paint(&app, size)).contains('█'), size.1 >= 40, "{size:?}");
+        assert_eq!(text(&paint(&app, size)).contains('█'), size.1 >= 48, "{size:?}");
         press(&mut app, "g");
         let shown = Stage::of(&app, size).screen;
         for part in ["█", "ch_2", "Timeline", "Reported: completed"] {
@@ -52,11 +51,21 @@ fn block_letters_appear_on_request_or_if_there_is_room_and_keep_the_stage() {
 #[test]
 fn the_key_for_large_type_switches_it_off_if_it_is_on_by_default() {
     let mut app = opened();
-    app.resized((120, 40).into());
+    app.resized((120, 50).into());
     press_unchecked(&mut app, "End g");
-    assert!(!text(&paint(&app, (120, 40))).contains('█'));
+    assert!(!text(&paint(&app, (120, 50))).contains('█'));
     press(&mut app, "g");
+    assert!(text(&paint(&app, (120, 50))).contains('█'));
+}
+
+#[test]
+fn the_key_for_large_type_brings_back_the_banners_whose_rows_the_lanes_took() {
+    let mut app = opened();
+    app.resized((120, 40).into());
+    press(&mut app, "End g");
     assert!(text(&paint(&app, (120, 40))).contains('█'));
+    press(&mut app, "g");
+    assert!(!text(&paint(&app, (120, 40))).contains('█'));
 }
 
 #[test]

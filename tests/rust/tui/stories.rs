@@ -26,7 +26,7 @@ fn frame(app: &App) -> String {
         return if bar.is_empty() { "(nothing)".to_owned() } else { bar.join(", ") };
     };
     let words = |text: &str| text.replace(['─', '╰', '╯'], " ").split_whitespace().collect::<Vec<_>>().join(" ");
-    let caption: String = (3..7).map(|y| row(&screen, y)).collect();
+    let caption: String = (3..6).map(|y| row(&screen, y)).collect();
     format!("{clock} {state}, {run}: {}\n{}", words(&status), words(&caption))
 }
 
@@ -59,9 +59,9 @@ fn why_verify_then_retry_charges_twice() {
             The lookup reads the ledger and finds no charge for acme and $49.00. Request 1 is still in flight.
     ]       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
-    ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: 1 charge, $49.00
+    ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: 1 charge, $49.00 so far
             The service charges acme $49.00 for request 2: ch_1. Request 1 is still in flight.
-    ]       00:39 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 1 charge, $49.00
+    ]       00:39 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 1 charge, request 1 in flight
             The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.
     ]       01:30 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 2 charges, $98.00, DUPLICATE
             The agent believes there is one charge, but the ledger holds 2 charges. The service charges acme $49.00 for request 1: ch_2.
@@ -96,7 +96,7 @@ fn a_wrong_key_loses_nothing() {
     press(&mut app, "] ] ] ]");
     let before = frame(&app);
     assert_snapshot!(storyboard(&mut app, "1 Tab f F2 3 2"), @r"
-    1       00:35 ▮▮ paused, naive retry × late-commit: Reported: completed Ledger: 1 charge, $49.00
+    1       00:35 ▮▮ paused, naive retry × late-commit: Reported: completed Ledger: 1 charge, request 1 in flight
             The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.
     Tab     00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
@@ -104,7 +104,7 @@ fn a_wrong_key_loses_nothing() {
             The network delivered request 1 twice. Without a key, the service could not spot the repeat.
     F2      00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
-    3       00:35 ▮▮ paused, new key per attempt × late-commit: Reported: completed Ledger: 1 charge, $49.00
+    3       00:35 ▮▮ paused, new key per attempt × late-commit: Reported: completed Ledger: 1 charge, request 1 in flight
             The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.
     2       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.

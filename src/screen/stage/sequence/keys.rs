@@ -95,14 +95,19 @@ impl Stage<'_> {
         self.with_chip(self.label().with_optional(Rank::High, role, name), Rank::Required, key)
     }
 
-    /// Whether the page has several keys to compare, and its whole picture is in view. Cards would hide a lane.
+    /// Whether the page has several keys to compare, and its whole picture is in view.
     pub(super) fn has_room_for_cards(&self) -> bool {
+        self.top == 0 && self.rows_with_cards().is_some_and(|rows| rows <= self.in_view().len())
+    }
+
+    /// The rows of the picture with its cards. `None` if there are no keys to compare, or cards would hide a lane.
+    pub(super) fn rows_with_cards(&self) -> Option<usize> {
         let end = self.scene.page_end.unwrap_or(self.scene.until);
         let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
         let is_copy = |row: &KeyRow<'_>| matches!(row.message.payload, Payload::Request { copy_of: Some(_), .. });
         let below_cards = rows.last().map_or(0, |row| row.index + CARD_MARGIN + 1);
-        let fits = self.diagram.rows_until(end).max(below_cards) <= self.in_view().len() && self.top == 0;
-        rows.len() > 1 && fits && self.diagram.lanes.is_empty() && !rows.iter().any(is_copy)
+        let has_cards = rows.len() > 1 && self.diagram.lanes.is_empty() && !rows.iter().any(is_copy);
+        has_cards.then(|| self.diagram.rows_until(end).max(below_cards))
     }
 
     pub(super) fn draw_keys(&self, frame: &mut Frame<'_>) {

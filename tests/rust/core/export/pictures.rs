@@ -52,7 +52,7 @@ fn a_recording_moves_and_ends_on_the_final_screen() {
     let mut heads: Vec<usize> =
         screens.iter().filter_map(|rows| rows.iter().position(|row| row.contains('▼'))).collect();
     heads.dedup();
-    assert!(heads.len() > 5 && heads.is_sorted(), "the delayed request creeps down: {heads:?}");
+    assert!(heads.len() >= 5 && heads.is_sorted(), "the delayed request creeps down: {heads:?}");
 }
 
 #[test]

@@ -14,7 +14,8 @@ const LARGE: (u16, u16) = (120, 40);
 
 /// The first and last row of the stage, and whether there are block letters below it.
 fn layout(app: &App) -> ([u16; 2], bool) {
-    let buffer = paint(app, LARGE);
+    // Below 48 rows, the lanes of free exploration take the banner's rows.
+    let buffer = paint(app, if app.lesson().is_some() { LARGE } else { (120, 48) });
     let stage = Stage::on(&buffer);
     let has_banner = stage.screen.lines().skip(stage.bottom.into()).any(|row| row.contains(['█', '▀', '▄']));
     ([stage.top, stage.bottom], has_banner)

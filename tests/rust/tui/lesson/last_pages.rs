@@ -57,14 +57,14 @@ fn the_recipe_shows_its_steps_and_decisions_and_its_code_on_request() {
 }
 
 #[test]
-fn the_summary_states_the_report_once_and_starts_on_the_pinned_key() {
+fn the_summary_states_every_report_and_starts_on_the_pinned_key() {
     assert_shows("End", &["All 16 runs report \"completed\", and 7 end in a duplicate.", "hash", "Pin the key."]);
 
     let mut app = lesson();
     press(&mut app, "End");
     for size in SIZES {
         let shown = text(&paint(&app, size));
-        assert_eq!((shown.matches("completed").count(), shown.matches("CHARGES").count()), (1, 7 + 1), "{shown}");
+        assert_eq!((shown.matches("completed").count(), shown.matches("CHARGES").count()), (16 + 1, 7 + 1), "{shown}");
         assert!(!shown.contains('×') && shown.contains("twice"), "{shown}");
     }
     press(&mut app, "Enter");

@@ -98,17 +98,22 @@ fn the_stage_stays_in_place_whatever_is_answered() {
     let stages = |app: &App| [SIZE, (120, 40), (200, 55)].map(|size| Stage::of(app, size));
     let first = stages(&lesson());
     for answer in sampled(["1", "2", "3"], 3) {
+        let mut bottoms_of_question = None;
         each_page(lesson(), |app| {
+            let asked = bottoms_of_question.take();
             if is_question(app.lesson_state()) {
                 press(app, answer);
             }
             let lesson = app.lesson_state();
             if shows_run(app) && lesson.staging().code.is_none() && lesson.staging().versus.is_none() {
-                for (stage, first) in stages(app).iter().zip(&first) {
+                let stages = stages(app);
+                for (stage, first) in stages.iter().zip(&first) {
                     let may_rise = lesson.beat().question.is_none() && stage.screen.contains("key of request");
                     assert!(stage.top == first.top || (may_rise && stage.top < first.top), "{}", stage.screen);
-                    assert!(lesson.beat().question.is_none() || stage.bottom == first.bottom, "{}", stage.screen);
                 }
+                let bottoms = stages.each_ref().map(|stage| stage.bottom);
+                assert!(asked.is_none_or(|asked| asked == bottoms), "{}", stages[1].screen);
+                bottoms_of_question = is_question(lesson).then_some(bottoms);
             }
         });
     }

@@ -27,7 +27,7 @@ fn the_ledger_shows_each_decision_and_what_became_of_each_key() {
     ];
     let ledgers = ledgers.map(|(strategy, contract)| {
         let app = finished(&format!(r#"{{"strategy": {strategy}, "fault": "lost-ack", "contract": {contract}}}"#));
-        Stage::of(&app, (120, 30)).ledger().join("\n")
+        Stage::of(&app, (120, 36)).ledger().join("\n")
     });
     assert_snapshot!(ledgers.join("\n\n"), @r"
     ch_1 acme $49.00 00:02
@@ -155,7 +155,7 @@ fn a_changed_call_gives_the_model_and_the_harness_a_row_each() {
     let agent = |key: &str| {
         let drift = r#"{"fromAttempt": 2, "args": {"amountCents": 5100}, "keyFollows": false}"#;
         let app = finished(&format!(r#"{{"strategy": {{"key": "{key}", "drift": {drift}}}, "fault": "lost-ack"}}"#));
-        Stage::of(&app, (80, 30)).agent().join("\n")
+        Stage::of(&app, (80, 35)).agent().join("\n")
     };
     assert_snapshot!(["none", "per-intent"].map(agent).join("\n\n"), @r#"
     model writes a call with

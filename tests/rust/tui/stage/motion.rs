@@ -127,17 +127,6 @@ fn so_does_every_step_of_an_incident() {
 }
 
 #[test]
-fn the_timeline_has_no_marks_beyond_the_playhead() {
-    for seconds in [0, 29, 30, 36, 89] {
-        let stage = Stage::of(&open_at("verify-then-retry", "late-commit", seconds), SIZE);
-        let row = stage.screen.lines().find(|row| row.starts_with(" Timeline ")).expect("a timeline");
-        let bar: Vec<char> = row.split(' ').nth(2).expect("a bar").chars().collect();
-        let played = bar.iter().rposition(|symbol| *symbol != '─').expect("a playhead");
-        assert_eq!(played as u64, seconds * (bar.len() as u64 - 1) / 92, "it is to scale\n{row}");
-    }
-}
-
-#[test]
 fn a_timer_counts_down_to_its_deadline() {
     for (seconds, left) in [(0, "30 s left"), (12, "18 s left"), (29, "1 s left")] {
         let stage = Stage::of(&open_at("naive-retry", "lost-ack", seconds), SIZE);

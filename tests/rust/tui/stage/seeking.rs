@@ -36,12 +36,11 @@ impl Window {
         title.split(' ').find_map(|word| word.parse().ok().filter(|_| word.contains(':'))).expect(&title)
     }
 
-    /// The cells of the Timeline row's bar.
+    /// The cells of the Timeline's first row.
     fn timeline(&self) -> Vec<Position> {
         let screen = text(&self.buffer());
         let start = find(&screen, "Timeline ");
-        let bar = screen.lines().nth(start.y.into()).and_then(|row| row.split_whitespace().nth(1)).expect("a bar");
-        (start.x + 9..).take(bar.chars().count()).map(|x| Position::new(x, start.y)).collect()
+        (start.x + 10..self.size.0).map(|x| Position::new(x, start.y)).collect()
     }
 
     /// The cells of the stage's time axis.
@@ -96,6 +95,6 @@ fn no_click_seeks_past_an_open_question() {
         let times: Vec<Time> = axis.into_iter().map(|position| window.click(position)).collect();
         assert_eq!((times.iter().min(), times.iter().max()), (Some(&Time::ZERO), Some(&asked_at)));
     }
-    window.click(*window.timeline().last().expect("a bar"));
+    window.click(*window.gutter().last().expect("a row"));
     assert!(text(&window.buffer()).contains("Make your prediction"));
 }

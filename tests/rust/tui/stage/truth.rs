@@ -194,7 +194,7 @@ fn the_timeline_keeps_the_end_time_to_itself_until_the_end() {
     let timeline = |second| {
         let app = open_at("naive-retry", "late-commit", second);
         let shows_end =
-            Stage::of(&app, SIZE).screen.lines().any(|row| row.starts_with(" Timeline") && row.ends_with("01:32"));
+            Stage::of(&app, SIZE).screen.lines().any(|row| row.starts_with(" Timeline") && row.contains("01:32"));
         (Snapshot::at(app.trace(), app.at()).ended, shows_end)
     };
     assert_eq!([0, 91, 92].map(timeline), [(false, false), (false, false), (true, true)]);

@@ -1,18 +1,20 @@
-//! One cell of the summary: the count in the ledger and, if the runs differ in it, the reported status.
+//! One cell of the summary: the count in the ledger and, if there is room, the reported status.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 use ratatui::text::Line;
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::names;
 use retryscope_core::internal::outcome::words;
 
 use crate::lesson::input::PageInput;
+use crate::model::Time;
 use crate::model::text::width;
 use crate::runs::grid::Cell;
+use crate::stage::pending::Pending;
 use crate::theme::{Appearance, StyleRole, Theme};
-use crate::trace::{OutcomeKind, Report};
+use crate::trace::world::Activity;
+use crate::trace::{OutcomeKind, Report, Snapshot, Trace};
 use crate::widgets::letters::{self, FULL, QUARTER};
 use crate::widgets::lines::{best_fit, centered, extent, join_values, lower, write};
 use crate::widgets::outcome::{WITH_CAVEAT, is_wrong, outcome_style};
@@ -20,14 +22,24 @@ use crate::widgets::{geometry, pane};
 
 /// The width that the text keeps next to a count in block letters.
 const TEXT_MIN: u16 = 9;
+/// The width of `"completed"`.
+const REPORT_COLUMNS: u16 = 11;
 
 pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, input: &PageInput<'_>, cell: Cell) {
     let appearance = input.view.appearance;
-    let Some((tally, kind)) = input.view.grid.outcome(cell) else {
+    let Some(((tally, kind), run)) = input.view.grid.outcome(cell).zip(input.view.grid.run(cell)) else {
         return centered(frame, area, "too long", appearance.style(StyleRole::Bad));
     };
-    let scenario = &input.view.grid.scenario(cell);
-    let caveat = input.view.grid.run(cell).and_then(|run| caveat::of_run(run));
+    if let Some(now) = input.view.clock.summary.filter(|now| *now < run.end()) {
+        return draw_count(frame, area, input, run, now);
+    }
+    let scenario = run.scenario();
+    let caveat = caveat::of_run(run);
+    let is_plain = matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate) && caveat.is_none();
+    if is_plain && super::states_report(input) {
+        return draw_count(frame, area, input, run, run.end());
+    }
+
     let outcome = if caveat.is_some() { WITH_CAVEAT } else { outcome_style(kind) };
     let counts = tally.charged_each(scenario);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
@@ -39,19 +51,6 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, input: &PageInput<'_>,
         pane::fill(frame, area, " ", style(outcome.role));
     }
     let counted = scenario.task.effect().counted_each(&counts);
-    let is_plain = matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate) && caveat.is_none();
-    if is_plain && super::states_report(input) {
-        let effect = scenario.task.effect();
-        let noun = if counts == [1] { &effect.noun } else { &effect.plural };
-        return draw_count(
-            frame,
-            area,
-            input,
-            kind,
-            &Count { number: &number, noun, whole: &counted },
-            style(outcome.role),
-        );
-    }
 
     let [figure, rest] = geometry::split(area, QUARTER.width * extent(number.len()) + 2);
     if super::is_large(input) && area.height >= QUARTER.height && rest.width >= TEXT_MIN {
@@ -95,44 +94,92 @@ pub(super) fn count_label(appearance: Appearance, kind: OutcomeKind, counted: &s
     }
 }
 
-/// `2`, `charges` and `2 charges`.
-struct Count<'a> {
-    number: &'a str,
-    noun: &'a str,
-    whole: &'a str,
+/// A run's count at one time.
+struct Count {
+    number: String,
+    /// The word beside a number in large type.
+    noun: String,
+    /// Alternatives in normal type, longest first.
+    labels: [String; 2],
+    role: StyleRole,
 }
 
-/// Draws only the count, in the largest letters that fit beside its noun.
-fn draw_count(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    input: &PageInput<'_>,
-    kind: OutcomeKind,
-    count: &Count<'_>,
-    style: Style,
-) {
+impl Count {
+    fn of(appearance: Appearance, run: &Trace, world: &Snapshot<'_>) -> Self {
+        let effect = run.scenario().task.effect();
+        let counts = world.charged_each();
+        let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
+        let noun = if counts == [1] { &effect.noun } else { &effect.plural };
+        let plain = [effect.counted_each(&counts), number.clone()];
+        let labels_of = |kind| plain.each_ref().map(|count| count_label(appearance, kind, count));
+        let is_completed = run.agents().all(|agent| matches!(world.report_of(agent), Some((_, Report::Completed))));
+
+        let (role, noun, labels) = if world.is_duplicate() {
+            (StyleRole::Alarm, noun.to_uppercase(), labels_of(OutcomeKind::QuietDuplicate))
+        } else if world.charged() == 0 {
+            (StyleRole::Dim, noun.to_string(), plain)
+        } else if !is_completed || counts.contains(&0) {
+            (StyleRole::Title, noun.to_string(), plain)
+        } else if Pending::in_run(run, world).is_some() {
+            (StyleRole::Late, "so far".to_owned(), [format!("{number} so far"), number.clone()])
+        } else {
+            let right = outcome_style(OutcomeKind::Right);
+            (right.role, format!("{noun} {}", appearance.glyph(right.glyph)), labels_of(OutcomeKind::Right))
+        };
+        Self { number, noun, labels, role }
+    }
+}
+
+/// The report or, until there is one, what the agent is doing. Longest first.
+fn agent_words(run: &Trace, world: &Snapshot<'_>) -> [String; 2] {
+    if let Some(agent) = run.agents().find(|agent| world.report_of(*agent).is_none()) {
+        let verb = match world.doing_of(agent) {
+            Activity::Attempting(2..) => "retries",
+            Activity::LookingUp(_) => "checks",
+            Activity::Down { .. } => "crashed",
+            _ => "waits",
+        };
+        return [format!("agent {verb}"), verb.to_owned()];
+    }
+    let reports = run.agents().filter_map(|agent| world.report_of(agent));
+    let status = join_values(reports.map(|(_, report)| names::of_report(report).to_owned()));
+    [format!("\"{status}\""), status]
+}
+
+/// Draws the count at a time, in the largest letters that fit beside its noun, and below that the agent's status.
+fn draw_count(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run: &Trace, now: Time) {
     let appearance = input.view.appearance;
-    let Count { number, noun, whole } = *count;
-    let noun = match kind {
-        OutcomeKind::Right => format!("{noun} {}", appearance.glyph(outcome_style(kind).glyph)),
-        _ => count_label(appearance, kind, noun),
-    };
-    let noun_columns = extent(width(&noun)).max(TEXT_MIN);
+    let world = Snapshot::at(run, now);
+    let Count { number, noun, labels, role } = Count::of(appearance, run, &world);
+    let style = appearance.line_style(role);
+    let mut agent_style = appearance.style(StyleRole::Dim);
+    if role == StyleRole::Alarm {
+        pane::fill(frame, area, " ", style);
+        agent_style = appearance.quiet(role);
+    }
+    let agent = agent_words(run, &world);
+    let agent = |room: u16| agent.iter().find(|words| width(words) <= room.into()).map_or("", String::as_str);
+
+    // Every noun gets the same columns, so that the number stays in place.
+    let effect = run.scenario().task.effect();
+    let noun_columns = extent(width(&effect.plural).max(width(&effect.noun)) + 2).max(TEXT_MIN);
     let fonts = [FULL, QUARTER].into_iter().filter(|_| super::is_large(input));
     let mut fonts = fonts.map(|font| (font, font.width * extent(number.len())));
     let Some((font, columns)) =
         fonts.find(|(font, columns)| font.height <= area.height && columns + 1 + noun_columns <= area.width)
     else {
-        let forms = [whole, number].map(|count| count_label(appearance, kind, count));
         let row = lower(area, usize::from(area.height.saturating_sub(1) / 2));
-        return centered(frame, row, &best_fit(appearance, &forms, area.width.into()), style);
+        centered(frame, row, &best_fit(appearance, &labels, area.width.into()), style);
+        return centered(frame, lower(row, 1), agent(area.width.saturating_sub(2)), agent_style);
     };
 
     let both = lower(
-        geometry::centered_columns(area, columns + 1 + noun_columns),
+        geometry::centered_columns(area, columns + 1 + noun_columns.max(REPORT_COLUMNS)),
         usize::from((area.height - font.height).div_ceil(2)),
     );
     let [figure, rest] = geometry::split(both, columns + 1);
-    letters::draw_centered(frame, figure, appearance, font, number, style);
-    write(frame, lower(rest, usize::from(font.height / 2)), &Line::styled(noun, style));
+    let rest = lower(Rect { width: area.right() - rest.x, ..rest }, usize::from(font.height / 2 - 1));
+    letters::draw_centered(frame, figure, appearance, font, &number, style);
+    write(frame, rest, &Line::styled(noun, style));
+    write(frame, lower(rest, 1), &Line::styled(agent(rest.width), agent_style));
 }

@@ -1,0 +1,72 @@
+//! Why the count in a ledger is not final yet.
+//!
+//! The answer uses only the events up to the clock. A request is pending even if the service will recognise its key,
+//! because anything else would give the outcome away.
+
+use retryscope_core::internal::steps::{self, StepKind};
+
+use super::scene::Scene;
+use crate::model::AgentId;
+use crate::runs::clock::events_until;
+use crate::trace::world::Activity;
+use crate::trace::{Belief, EventKind, MessageId, Payload, Snapshot, Trace};
+
+/// How many of the latest events or steps are read, which keeps the cost of a frame independent of the run's length.
+const RECENT: usize = 48;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Pending {
+    /// This request has yet to reach the service.
+    Request(MessageId),
+    /// An agent, a person or the service is still working on an operation.
+    Operation,
+}
+
+impl Pending {
+    /// At a stop within an instant, the rest of that instant is pending too.
+    pub(crate) fn in_scene(scene: &Scene<'_>) -> Option<Self> {
+        Self::in_run(scene.trace, &scene.world).or(scene.event_limit.map(|_| Self::Operation))
+    }
+
+    pub(crate) fn in_run(trace: &Trace, world: &Snapshot<'_>) -> Option<Self> {
+        if world.ended {
+            return None;
+        }
+        if let Some(request) = requests_in_flight(world).next() {
+            return Some(Self::Request(request));
+        }
+        let is_open = trace.agents().any(|agent| is_at_work(trace, world, agent))
+            || is_processing(trace, world)
+            || awaits_person(trace, world);
+        is_open.then_some(Self::Operation)
+    }
+}
+
+/// The requests that are on their way, without the lost ones.
+pub(crate) fn requests_in_flight(world: &Snapshot<'_>) -> impl Iterator<Item = MessageId> {
+    let messages = world.wire.iter().map(|in_flight| &in_flight.message);
+    messages
+        .filter(|message| matches!(message.payload, Payload::Request { .. }) && message.arrives_at().is_some())
+        .map(|message| message.id)
+}
+
+fn is_at_work(trace: &Trace, world: &Snapshot<'_>, agent: AgentId) -> bool {
+    match world.doing_of(agent) {
+        Activity::Reported => false,
+        Activity::Nothing if world.report_of(agent).is_some() => false,
+        // A real client may never report.
+        Activity::Nothing if trace.observed().is_some() => world.belief_of(agent) == Belief::Unknown,
+        _ => true,
+    }
+}
+
+fn is_processing(trace: &Trace, world: &Snapshot<'_>) -> bool {
+    let mut recent = (0..events_until(trace, world.at)).rev().take(RECENT).filter_map(|index| trace.event(index));
+    recent.any(|event| matches!(event.what, EventKind::Began { until, .. } if until > world.at))
+}
+
+fn awaits_person(trace: &Trace, world: &Snapshot<'_>) -> bool {
+    let steps = steps::all(trace);
+    let mut recent = steps[..steps.partition_point(|step| step.at <= world.at)].iter().rev().take(RECENT);
+    recent.any(|step| matches!(step.what, StepKind::PersonWaits(until) if until > world.at))
+}
