@@ -42,6 +42,7 @@ pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, termin
 /// Like [`run`], for the walkthrough, which draws each page in full, and its headline in double size if it can.
 pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
     runtime.app_mut().share_circumstances();
+    runtime.app_mut().start_motion();
     terminal::run_with(runtime, choice, &Runtime::EXTENSIONS)
 }
 
@@ -134,4 +135,14 @@ pub fn show_position(app: &mut App, position: Option<Position>) {
 /// Opens the lesson's next page, finished. Returns `false` on a last page.
 pub fn turn_page(app: &mut App) -> bool {
     app.show_next_page()
+}
+
+/// Plays the opening page and the moves of a game, as in a terminal.
+pub fn start_motion(app: &mut App) {
+    app.start_motion();
+}
+
+/// Whether the terminal drops a key that was last pressed `interval` ago.
+pub fn ignores_repeat(app: &App, key: &crossterm::event::KeyEvent, interval: std::time::Duration) -> bool {
+    app.ignores_repeat(key, interval)
 }

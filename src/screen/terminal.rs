@@ -43,6 +43,8 @@ pub(crate) fn threads() -> Spawner {
 pub(crate) struct Extensions<P> {
     /// The lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
     page: fn(&P) -> Option<Page>,
+    /// Whether to drop a key that was last pressed this long ago.
+    ignores_repeat: fn(&P, &KeyEvent, Duration) -> bool,
     /// Called once the terminal has shown that it can draw a line in double size.
     enable_double_lines: fn(&mut P),
     /// Replaces [`Program::draw`]. Returns the upper one of two rows that form a line in double size.
@@ -55,7 +57,7 @@ impl<P: Program> Extensions<P> {
             program.draw(frame);
             None
         };
-        Self { page: |_| None, enable_double_lines: |_| {}, draw }
+        Self { page: |_| None, ignores_repeat: |_, _, _| false, enable_double_lines: |_| {}, draw }
     }
 }
 
@@ -171,6 +173,7 @@ fn event_loop<P: Program>(
     let mut since: Option<Instant> = None;
     let mut last_size = None;
     let mut last_page = None;
+    let mut last_key: Option<(KeyEvent, Instant)> = None;
     loop {
         let size = output::size().map_err(cannot(WRITE))?;
         if last_size.replace(size) != Some(size) {
@@ -184,13 +187,22 @@ fn event_loop<P: Program>(
         screen.draw(size, |frame| (extensions.draw)(program, frame)).map_err(cannot(WRITE))?;
         let wake = program.wake().map(|wake| wake.max(WAKE_MIN));
         since = wake.and(since.or_else(|| Some(Instant::now())));
-        let messages = inbox.wait(wake);
+        // Drawing has used up part of the time until the next frame.
+        let messages =
+            inbox.wait(wake.zip(since).map(|(wake, since)| wake.saturating_sub(since.elapsed()).max(WAKE_MIN)));
         if let (Some(wake), Some(last)) = (wake, since) {
             let now = Instant::now();
             program.advance((now - last).min(wake + LATE_MAX));
             since = Some(now);
         }
         for message in messages {
+            if let Message::Input(InputEvent::Key(key)) = &message
+                && let Some((previous, pressed)) = last_key.replace((*key, Instant::now()))
+                && previous == *key
+                && (extensions.ignores_repeat)(program, key, pressed.elapsed())
+            {
+                continue;
+            }
             if let Some(status) = handle(message, program, screen, choice, extensions)? {
                 return Ok(status);
             }

@@ -4,7 +4,6 @@ use ratatui::layout::Position;
 
 use super::{App, Layer, Modal, Origin, View, draw};
 use crate::keys::Action;
-use crate::model::Time;
 use crate::screens::game::state::GameState;
 use crate::stage::input::Click;
 
@@ -41,10 +40,12 @@ impl App {
             Click::Seek(at) => {
                 self.apply(None);
                 self.seek(at);
+                self.sync_phones();
             }
             Click::Run(_) if self.is_locked() => {}
             Click::Run(cell) if self.picture() == View::Summary => {
                 self.apply(None);
+                self.finish_playback();
                 if self.lesson().is_some() && !self.is_on_final_pane() {
                     self.apply(Some(Action::Summary));
                 }
@@ -54,20 +55,10 @@ impl App {
             Click::Run(cell) => {
                 self.apply(None);
                 self.place.origin = Origin::Ordinary;
-                self.choose(cell);
+                self.switch_run(cell);
                 self.update_tasks();
                 self.sync_phones();
             }
         }
-    }
-
-    fn seek(&mut self, at: Time) {
-        if self.lesson().is_some() {
-            return self.seek_in_lesson(at);
-        }
-        if let Some(live) = &mut self.live {
-            live.follows = false;
-        }
-        self.step(at.min(self.end_on_screen()));
     }
 }

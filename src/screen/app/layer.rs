@@ -42,13 +42,21 @@ impl App {
         self.overlay.is_some() || self.modal.is_some()
     }
 
-    /// The context whose keys the key bar and the help list.
+    /// The context of the top layer.
     pub(crate) fn context(&self) -> Context {
         self.context_of(self.layer())
     }
 
-    /// The context in which the next key is looked up. It differs from [`Self::context`] only in the help.
+    /// The context in which the next key is looked up.
     pub(super) fn context_of_keys(&self) -> Context {
-        if matches!(self.layer(), Layer::Help { .. }) { Context::Help } else { self.context() }
+        if matches!(self.layer(), Layer::Help { .. }) { Context::Help } else { self.context_of_bindings() }
+    }
+
+    /// The context whose keys the key bar and the help list. The opening page has more keys than other pages.
+    pub(super) fn context_of_bindings(&self) -> Context {
+        match self.context() {
+            Context::Lesson if self.is_on_opening_page() && !self.is_locked() => Context::Opening,
+            context => context,
+        }
     }
 }

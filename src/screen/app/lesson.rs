@@ -16,8 +16,10 @@ use crate::keys::{Action, Direction};
 use crate::lesson::notes::PresenterNotes;
 use crate::lesson::state::{LessonState, PageKind};
 use crate::model::Text;
+use crate::runs::grid::Cell;
 use crate::stage::input::{Medium, StatusMessage};
 
+pub(super) use playback::Progress;
 pub(super) use unsaved::QuizSave;
 
 impl App {
@@ -76,6 +78,7 @@ impl App {
             Some(Overlay::Blank) => Some("The screen is blank. Press any key to restore it."),
             Some(_) => Some("An overlay covers the page. Esc closes it."),
             None if self.lesson().is_none() => Some("You have left the lesson. F5 goes back to this page."),
+            None if self.is_at_stop() => Some("The run waits at its stop. The forward key plays on."),
             None if self.is_playing_answer() => Some("The answer is playing. Its explanation follows."),
             None if self.is_locked() => Some("Locked to the presentation keys. Ctrl-L unlocks."),
             None => None,
@@ -97,27 +100,35 @@ impl App {
 
     /// Runs after the clock has advanced. In loop mode, turns the page once its reading time has passed.
     pub(super) fn advance_loop(&mut self, elapsed: Duration) {
-        self.sync_phone_results();
         let Some(open) = self.talk.kiosk else { return };
         if self.player.playing {
             return;
         }
         let is_read = open + elapsed >= self.reading_time();
         self.talk.kiosk = Some(if is_read { Duration::ZERO } else { open + elapsed });
-        if is_read && self.talk.lesson.is_at_end() {
+        if is_read && self.is_animating() {
+            self.play_on();
+        } else if is_read && self.talk.lesson.is_at_end() {
             self.talk.lesson.restart();
             self.show_page();
+            self.play_page();
         } else if is_read {
             self.page_forward();
         }
     }
 
     pub(super) fn act_in_lesson(&mut self, action: Action) -> bool {
-        let plays_out = self.is_playing_answer();
+        let is_text_hidden = self.interim_sentence().is_some();
         let lesson = &mut self.talk.lesson;
         match action {
+            Action::Nth(strategy) if lesson.is_title_page() => {
+                self.explore_page();
+                self.switch_run(Cell { strategy, ..self.grid().chosen });
+                self.play_on();
+            }
+            // An option that was not on screen cannot have been meant.
+            Action::Nth(_) if is_text_hidden => self.seek_in_lesson(self.page_time()),
             Action::Nth(n) if lesson.page().kind == PageKind::Question => lesson.pick(n),
-            Action::Tick(way) => self.tick_in_lesson(way),
             Action::Move(direction) => lesson.choose(direction.way()),
             Action::Hand(way) => lesson.count_hand(way),
             Action::TypeCounts => lesson.start_typing_counts(),
@@ -125,9 +136,8 @@ impl App {
             Action::Room if lesson.phones => lesson.show_votes(),
             Action::Room => lesson.room = !lesson.room,
             Action::Lock => lesson.locked = !lesson.locked,
-            Action::PageForward => self.page_forward(),
-            Action::PageBack if plays_out => lesson.back_before_reveal(),
-            Action::PageBack => lesson.turn_back(),
+            Action::PageForward => self.press_forward(),
+            Action::PageBack => self.press_back(),
             // An export has no list to pick from, and takes the advanced chapters in order.
             Action::Chapter(StepDirection::Forward)
                 if lesson.leads_to_advanced_chapters() && self.medium == Medium::Terminal =>
@@ -143,24 +153,27 @@ impl App {
             Action::Kiosk => self.talk.kiosk = Some(Duration::ZERO),
             _ => return false,
         }
-        if matches!(
-            action,
-            Action::PageBack | Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary | Action::Kiosk
-        ) {
+        if matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary | Action::Kiosk) {
             self.show_page();
         }
         self.close_finished_answer(action);
         true
     }
 
-    /// Some clickers send ↓ and ↑. On a lesson page, those turn the page unless they select an answer.
-    pub(super) fn as_page_turn(&self, action: Action) -> Action {
-        let turns_page = self.layer() == Layer::Place(View::Page)
-            && !self.is_on_final_pane()
-            && !self.talk.lesson.has_open_question();
+    /// Some clickers send ↓ and ↑, which turn the page unless they select an answer. Space turns a finished page.
+    pub(super) fn action_on_page(&self, action: Action) -> Action {
+        if self.layer() != Layer::Place(View::Page) {
+            return action;
+        }
+        let lesson = &self.talk.lesson;
+        let selects_answer = lesson.has_open_question() && self.interim_sentence().is_none();
+        let selects = selects_answer || (self.is_on_final_pane() && !self.is_animating());
+        let is_last_summary = self.is_on_final_pane() && lesson.next_index().is_none();
         match action {
-            Action::Move(Direction::Down) if turns_page => Action::PageForward,
-            Action::Move(Direction::Up) if turns_page => Action::PageBack,
+            Action::Move(Direction::Down | Direction::Right) | Action::Open if !selects => Action::PageForward,
+            Action::Move(Direction::Up | Direction::Left) if !selects => Action::PageBack,
+            Action::Play if !self.has_more_to_play() && !is_last_summary => Action::PageForward,
+            Action::Hand(way) if !lesson.room => Action::Speed(way),
             _ => action,
         }
     }
@@ -226,6 +239,9 @@ impl App {
     }
 
     fn reading_time(&self) -> Duration {
+        if let Some(sentence) = self.interim_sentence() {
+            return Duration::from_millis(350 * sentence.split_whitespace().count() as u64);
+        }
         let beat = self.talk.lesson.beat();
         let words = self.talk.lesson.page_text().iter().map(|text| text.split_whitespace().count()).sum::<usize>();
         let question = beat.question.as_ref().map_or(0, |question| 8 + 6 * question.options.len());

@@ -250,8 +250,8 @@ impl App {
     }
 
     fn pause_for_overlay(&mut self) {
-        // An answer's playback is only suspended. Stopping it would show the explanation at the wrong time.
-        if !self.is_playing_answer() {
+        // A page plays on once it is uncovered.
+        if self.lesson().is_none() {
             self.player.pause();
         }
     }

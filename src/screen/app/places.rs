@@ -10,6 +10,8 @@ use std::mem;
 
 use retryscope_core::lesson::View as PageScreen;
 
+use super::lesson::Progress;
+use super::player::Playhead;
 use super::{App, Screen};
 use crate::challenge::Kind;
 use crate::lesson::state::LessonState;
@@ -73,6 +75,9 @@ pub(super) struct Place {
     pub(super) origin: Origin,
     pub(super) grid: Grid,
     pub(super) at: Time,
+    pub(super) playhead: Option<Playhead>,
+    /// How far a page has played.
+    pub(super) progress: Progress,
     pub(super) run: RunState,
     /// The questions of What if. If `analysis.what_if` is set, its message is shown instead.
     pub(super) questions: Option<QuestionList>,
@@ -87,6 +92,8 @@ impl Place {
             origin: Origin::Ordinary,
             grid,
             at,
+            playhead: None,
+            progress: Progress::Skipped,
             run: RunState::default(),
             questions: None,
             is_selecting: false,
@@ -207,6 +214,7 @@ impl App {
 
     fn enter_top(&mut self) {
         self.player.pause();
+        self.talk.skim_window = None;
         self.mirror_screen();
     }
 

@@ -130,9 +130,9 @@ impl App {
     /// The number of items that the digit keys select from.
     pub fn selectable_count(&self) -> usize {
         let Analysis { why, what_if, compare, .. } = &self.analysis;
-        let listed = match self.context() {
+        let listed = match self.context_of_bindings() {
             Context::Question => Some(self.talk.lesson.poll().hands.len()),
-            Context::Run | Context::Summary => Some(self.place.grid.strategies.len()),
+            Context::Run | Context::Summary | Context::Opening => Some(self.place.grid.strategies.len()),
             Context::AudienceQuestions => Some(self.talk.lesson.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),

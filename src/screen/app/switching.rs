@@ -23,6 +23,19 @@ impl App {
         self.place.at = self.place.grid.choose(cell, self.place.at);
     }
 
+    /// Switches to a cell's run at its start. It plays if the previous run was playing.
+    pub(super) fn switch_run(&mut self, cell: Cell) {
+        let was_playing = self.player.playing;
+        self.choose(cell);
+        if self.grid().chosen != cell {
+            return;
+        }
+        self.step(Time::ZERO);
+        if was_playing {
+            self.play_on();
+        }
+    }
+
     pub(super) fn report_too_many_events(&mut self) {
         self.told = Some(StatusMessage::Problem(format!("This run cannot be shown: {TooManyEvents}.")));
     }

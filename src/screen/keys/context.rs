@@ -8,12 +8,16 @@ pub(crate) enum Context {
     Anywhere,
     #[strum(serialize = "in the lesson")]
     Lesson,
+    #[strum(serialize = "on the first page")]
+    Opening,
     #[strum(serialize = "at a question")]
     Question,
     #[strum(serialize = "in the list of questions from the audience")]
     AudienceQuestions,
     #[strum(serialize = "on screens with a clock")]
     Clock,
+    #[strum(serialize = "on a page or in the summary")]
+    Playback,
     #[strum(serialize = "on the run screen")]
     Run,
     #[strum(serialize = "on a recorded run")]
@@ -63,15 +67,17 @@ impl Context {
     pub(crate) fn scopes(self) -> impl Iterator<Item = Self> {
         let (before, after) = match self {
             Self::Run | Self::Recorded | Self::WhatIf | Self::Compare => (Some(Self::Clock), None),
-            Self::Question => (None, Some(Self::Lesson)),
+            Self::Question | Self::Opening => (None, Some(Self::Lesson)),
             Self::Search | Self::Map => (None, Some(Self::Explore)),
             _ => (None, None),
         };
+        // At a question, the keys for the speed also count hands.
+        let plays = matches!(self, Self::Lesson | Self::Opening | Self::Summary);
         let global = (self != Self::Anywhere).then_some(Self::Anywhere);
-        [before, Some(self), after, global].into_iter().flatten()
+        [before, Some(self), after, plays.then_some(Self::Playback), global].into_iter().flatten()
     }
 
     pub(crate) const fn is_lesson(self) -> bool {
-        matches!(self, Self::Lesson | Self::Question)
+        matches!(self, Self::Lesson | Self::Opening | Self::Question)
     }
 }

@@ -26,6 +26,7 @@ fn equivalent_actions(key: &str) -> Vec<Action> {
         "Tab" => vec![Action::Tab(Forward), Action::Count],
         "Home" => vec![Action::Start, Action::FirstPage],
         "space" => vec![Action::Play, Action::PageForward],
+        "r" => vec![Action::Replay, Action::ResetLedger],
         "Enter" => vec![Action::Open, Action::PageForward],
         "Backspace" => vec![Action::Remove, Action::PageBack],
         _ => panic!("{key} has no convention"),

@@ -1,7 +1,7 @@
 //! The input of a screen that can be a lesson page.
 
 use super::state::LessonState;
-use crate::model::Time;
+use crate::model::{Text, Time};
 use crate::stage::input::ViewInput;
 
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
@@ -15,6 +15,8 @@ pub(crate) struct PageInput<'a> {
     pub(crate) is_playing_answer: bool,
     /// Whether the user has stepped the clock away from the page's moment.
     pub(crate) is_stepped: bool,
+    /// The setup or the stop's sentence, which replaces the page's text until its run has ended.
+    pub(crate) interim_sentence: Option<&'a Text>,
     pub(crate) shows_code: bool,
     /// The presenter's note, if notes are switched on.
     pub(crate) note: Option<String>,

@@ -42,15 +42,36 @@ pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
             ending(text, input, columns, Priority::Required);
         }
     }
-    if input.is_stepped && lesson.staging().hide.is_empty() {
+    add_stepped_caption(text, input, scene, columns);
+    if input.shows_code {
+        text.add_space();
+    }
+}
+
+/// The text that stands in for the page's own while its run plays. Its headline starts in the same row.
+pub(crate) fn interim_text(
+    finished: &TextBlock,
+    input: &PageInput<'_>,
+    scene: &Scene<'_>,
+    columns: usize,
+) -> Option<TextBlock> {
+    let sentence = input.interim_sentence?;
+    let mut text = TextBlock::default();
+    text.is_tall = finished.is_tall;
+    text.add(Priority::High, finished.lines().take_while(|line| line.spans.is_empty()).cloned());
+    headline::add(&mut text, input.view.appearance, sentence, columns);
+    text.add_space();
+    add_stepped_caption(&mut text, input, scene, columns);
+    Some(text)
+}
+
+fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
+    if input.is_stepped && input.lesson.staging().hide.is_empty() {
         let event = |rows| {
             styled(input.view.appearance, StyleRole::Request, caption::lines(scene, columns, rows).1)
                 .collect::<Vec<_>>()
         };
         text.add_expandable(Priority::High, event(1), event(2));
-    }
-    if input.shows_code {
-        text.add_space();
     }
 }
 

@@ -21,7 +21,7 @@ pub(crate) enum Reply {
     Open(RunSpec),
     /// Opens a run in the same way, and plays it.
     Play(RunSpec),
-    /// Switches to another run of the grid, keeping the clock.
+    /// Switches to another run of the grid, at its start.
     Choose(Cell),
     /// Switches to other strategies or faults.
     Show(Sets),

@@ -57,9 +57,17 @@ pub(crate) fn forward(app: &mut App) {
     let before = app.lesson_state().page();
     press_unchecked(app, "PgDn");
     assert_ne!(app.lesson_state().page(), before, "the page does not turn");
-    while app.wake().is_some() {
-        app.advance(Duration::from_millis(500));
+    play_out(app);
+}
+
+/// Lets the page play to its end, past any stop.
+pub(crate) fn play_out(app: &mut App) {
+    app.advance(Duration::from_secs(60));
+    if app.is_animating() {
+        press_unchecked(app, "space");
+        app.advance(Duration::from_secs(60));
     }
+    assert!(!app.is_animating());
 }
 
 /// Goes to the next page, in the advanced chapters if need be. Returns whether there is one.

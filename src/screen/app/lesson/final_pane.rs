@@ -1,5 +1,6 @@
 //! The summary as the lesson's last page. It is the same pane that `s` opens, and also turns pages.
 
+use super::Progress;
 use crate::app::{App, Layer, Origin, Place, View};
 use crate::keys::{Action, Direction};
 use crate::lesson::state::LessonState;
@@ -39,7 +40,11 @@ impl App {
         let has_next_page = self.talk.lesson.next_index().is_some();
         match action {
             // Some clickers send arrows, so those turn the page until the speaker starts to select, and at the edges.
-            Action::Move(Direction::Left) if is_unmoved || strategy == 0 => self.act(Action::PageBack),
+            Action::Move(Direction::Left) if is_unmoved || strategy == 0 => {
+                // One press leaves the summary, without returning to its stop.
+                self.place.progress = Progress::Skipped;
+                self.act(Action::PageBack);
+            }
             Action::Move(Direction::Right) if has_next_page && (is_unmoved || is_rightmost) => {
                 self.act(Action::PageForward);
             }

@@ -18,16 +18,17 @@ impl App {
     pub(in crate::app) fn sync_phones(&mut self) {
         let in_lesson = self.lesson().is_some();
         let is_covered = self.overlay == Some(Overlay::Join);
+        let has_appeared = self.has_page_ended() || self.interim_sentence().is_none();
         if let Some(phones) = &mut self.analysis.phones {
             // Voting opens once the question has been on screen. A later overlay does not close it.
-            phones.sync(&mut self.talk.lesson, in_lesson && (!is_covered || phones.asked.is_some()));
+            phones.sync(&mut self.talk.lesson, in_lesson && has_appeared && (!is_covered || phones.asked.is_some()));
         }
         self.sync_phone_results();
     }
 
     /// Phones show the result only once the answer has finished playing.
-    pub(in crate::app) fn sync_phone_results(&mut self) {
-        let is_revealed = self.talk.lesson.page().kind == PageKind::Answer && !self.is_playing_answer();
+    fn sync_phone_results(&mut self) {
+        let is_revealed = self.talk.lesson.page().kind == PageKind::Answer && self.has_page_ended();
         if let Some(phones) = &mut self.analysis.phones {
             phones.show_answer(&self.talk.lesson, is_revealed);
         }

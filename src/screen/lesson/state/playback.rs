@@ -1,5 +1,4 @@
 //! How the current page plays: its start, its setup sentence, its stop and its lanes.
-#![allow(dead_code, reason = "the player is not wired yet")]
 
 use retryscope_core::internal::lesson::{self, StopPoint};
 use retryscope_core::lesson::View;

@@ -97,7 +97,10 @@ fn draw_stage(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let appearance = input.view.appearance;
     let game = input.state.game();
     let held: Vec<_> = game.held().map(|message| message.id).collect();
-    let scene = if game.is_over() {
+    let scene = if let Some(position) = input.view.clock.position {
+        let until = if game.is_over() { game.trace().end() } else { game.now() };
+        Scene { motion: position.motion, until, held: &held, ..Scene::of_game(appearance, game.trace(), position.at) }
+    } else if game.is_over() {
         let scene = Scene::whole(appearance, game.trace());
         let centre = scene.world.ledger.iter().rfind(|charge| charge.nth > 1).map(|duplicate| duplicate.at);
         Scene { centre, ..scene }

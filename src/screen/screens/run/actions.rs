@@ -1,7 +1,7 @@
 //! Actions on the run screen. The app handles the clock's keys, which several screens share.
 
-use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
+use crate::keys::{Action, Direction};
 use crate::runs::grid::{Cell, Grid};
 use crate::screens::reply::{Reply, Target};
 
@@ -12,6 +12,9 @@ pub(crate) fn act(action: Action, grid: &Grid, is_at_end: bool) -> Reply {
         Action::Nth(strategy) => Reply::Choose(Cell { strategy, fault }),
         Action::Tab(way) => {
             Reply::Choose(Cell { strategy: wrapping_step(strategy, grid.strategies.len(), way), fault })
+        }
+        Action::Move(direction @ (Direction::Up | Direction::Down)) => {
+            act(Action::Fault(direction.way()), grid, is_at_end)
         }
         Action::Fault(way) => Reply::Choose(Cell { strategy, fault: wrapping_step(fault, grid.faults.len(), way) }),
         Action::Tick(StepDirection::Forward) | Action::Event(StepDirection::Forward) if is_at_end => {

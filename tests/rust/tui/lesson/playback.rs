@@ -7,59 +7,168 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::lesson::PageKind;
 use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::{ignores_repeat, start_motion};
 use serde_json::json;
 
-use super::{first_question, forward, is_question, lesson, page, present, question};
-use crate::tui::paint::{press, press_in_vain, press_unchecked, screen, words};
+use super::{first_question, is_question, lesson, page, play_out, present, question};
+use crate::tui::paint::{key, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen, words};
+
+const SECOND: Duration = Duration::from_secs(1);
+const MINUTE: Duration = Duration::from_secs(60);
+
+/// Three pages, of which the second has a setup and a stop, and has been playing for a second.
+fn playing_page() -> App {
+    let slide = json!({ "screen": "text", "title": "A slide" });
+    let beat = json!({
+        "run": { "strategy": "naive-retry", "fault": "lost-ack" }, "at": "end", "headline": "The conclusion.",
+        "say": ["The details."], "setup": "The setup.", "stop": { "at": { "event": "timed-out" }, "say": "The stop." }
+    });
+    let mut app = present(&json!([slide, beat, slide]), Appearance::default());
+    press(&mut app, "PgDn");
+    app.advance(SECOND);
+    app
+}
+
+/// The page, the one sentence that it shows, and whether it moves.
+fn state(app: &App) -> (usize, String, bool) {
+    let shown = screen(app);
+    let sentences = ["setup", "stop", "conclusion"].into_iter().filter(|word| shown.contains(&format!("The {word}.")));
+    (page(app), sentences.collect(), app.player.playing)
+}
 
 #[test]
-fn page_turns_animate_briefly_and_pause_at_each_event() {
-    let mut app = lesson();
-    assert_eq!(app.wake(), None);
-    while !app.lesson_state().is_at_end() {
-        let before = app.lesson_state().beat().clone();
-        press_unchecked(&mut app, "PgDn");
-        // A question can be about the very moment of the page before it.
-        let beat = app.lesson_state().beat();
-        let stays = is_question(app.lesson_state()) && (&beat.scenario, beat.at) == (&before.scenario, before.at);
-        assert_eq!(
-            app.is_animating(),
-            app.screen == Screen::Run && app.slide().is_none() && !stays,
-            "page {}",
-            page(&app)
-        );
-        let start = app.at();
-        let mut elapsed = Duration::ZERO;
-        let mut since_step = Duration::ZERO;
-        while let Some(wait) = app.wake() {
-            let at = app.at();
-            app.advance(wait);
-            elapsed += wait;
-            since_step += wait;
-            if app.at() != at {
-                let is_event = at > start && !app.trace().events_at(at).is_empty();
-                assert!(!is_event || since_step >= Duration::from_millis(100), "page {} at {at}", page(&app));
-                since_step = Duration::ZERO;
-            }
+fn every_kind_of_clicker_follows_the_table_of_playback() {
+    let stories = [
+        ("", 2, "setup", true),
+        ("space", 2, "setup", false),
+        ("space space", 2, "setup", true),
+        ("NEXT", 2, "stop", false),
+        ("space NEXT", 2, "stop", false),
+        ("> NEXT", 2, "stop", false),
+        ("NEXT NEXT", 2, "stop", true),
+        ("NEXT space", 2, "stop", true),
+        ("NEXT NEXT NEXT", 2, "conclusion", false),
+        ("NEXT NEXT NEXT r", 2, "setup", true),
+        ("NEXT NEXT NEXT NEXT", 3, "", false),
+        ("NEXT NEXT NEXT space", 3, "", false),
+        ("BACK", 1, "", false),
+        ("NEXT BACK", 1, "", false),
+        ("NEXT NEXT NEXT BACK", 2, "stop", false),
+        ("NEXT NEXT NEXT NEXT BACK", 2, "conclusion", false),
+        ("NEXT NEXT NEXT NEXT BACK BACK", 1, "", false),
+        ("BACK NEXT NEXT", 3, "", false),
+        ("NEXT x Esc", 2, "stop", false),
+    ];
+    for (next, back) in sampled([("→", "←"), ("PgDn", "PgUp"), ("↓", "↑"), ("Enter", "Back")], 2) {
+        for (keys, page, sentence, moves) in stories {
+            let mut app = playing_page();
+            let keys = keys.replace("NEXT", next).replace("BACK", back);
+            press_unchecked(&mut app, &keys);
+            assert_eq!(state(&app), (page, sentence.to_owned(), moves), "{keys}");
         }
-        assert!(!app.is_stepped(), "page {} stops at its moment", page(&app));
-        assert!(elapsed <= Duration::from_secs(7), "page {}: {elapsed:?}", page(&app));
     }
 }
 
 #[test]
-fn any_other_key_skips_an_animation_and_stays_on_the_page() {
-    for open in [lesson as fn() -> App, first_question] {
-        let mut finished = open();
-        forward(&mut finished);
-        for key in ["z", "2", "f", "Esc", "?", ".", "t"] {
-            let mut app = open();
-            press_unchecked(&mut app, "PgDn");
-            assert!(app.is_animating());
-            press(&mut app, key);
-            assert_eq!((page(&app), app.at(), app.wake()), (page(&finished), finished.at(), None), "{key}");
-            assert!(app.lesson().is_some(), "{key}");
+fn a_page_does_no_work_at_its_stop_or_while_paused_and_steps_from_the_time_on_screen() {
+    let mut app = playing_page();
+    app.advance(2 * SECOND);
+    let at = app.at();
+    press(&mut app, ">");
+    assert_eq!((app.at().since(at), app.wake()), (SimDuration::secs(1), None));
+    press(&mut app, "space");
+    app.advance(MINUTE);
+    assert_eq!((app.at(), app.wake()), (Time::from_ms(30_000), None));
+}
+
+#[test]
+fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_six_keys() {
+    let mut app = lesson();
+    let stage_row = |shown: &str| shown.lines().position(|line| line.contains('╭'));
+    while !app.lesson_state().is_at_end() {
+        press_unchecked(&mut app, "PgDn");
+        let start = screen(&app);
+        let is_answer = app.is_playing_answer();
+        app.advance(9 * SECOND);
+        assert_eq!(app.wake(), None, "{start}");
+        play_out(&mut app);
+        let end = screen(&app);
+        assert!(is_answer || stage_row(&start) == stage_row(&end), "{start}\n{end}");
+        assert!(!app.is_stepped(), "{end}");
+        assert!(row(&paint(&app, (120, 24)), 23).trim().split("  ").count() <= 6, "{end}");
+    }
+}
+
+#[test]
+fn the_opening_page_plays_and_turns_at_the_first_press() {
+    let mut app = lesson();
+    let finished = screen(&app);
+    start_motion(&mut app);
+    assert_ne!(screen(&app), finished);
+    app.advance(3 * SECOND);
+    assert_eq!(screen(&app), finished);
+    press(&mut app, "r →");
+    assert_eq!(page(&app), 2);
+}
+
+#[test]
+fn the_summary_plays_only_if_the_talk_leads_there() {
+    let mut app = lesson();
+    (1..app.lesson_state().progress().1).for_each(|_| _ = press_unchecked(&mut app, "→"));
+    assert!(app.screen == Screen::Summary && !app.is_animating(), "skimming takes one press for each page");
+    let finished = screen(&app);
+
+    press(&mut app, "← →");
+    app.advance(MINUTE);
+    let shown = words(&screen(&app));
+    assert!(shown.contains("00:39") && shown.contains("Completed: 16 Duplicates: 4"), "{}", screen(&app));
+    press(&mut app, ">");
+    assert!(screen(&app).contains("00:40"), "{}", screen(&app));
+    press(&mut app, "→");
+    assert_eq!(screen(&app), finished);
+    press(&mut app, "←");
+    assert_ne!(app.screen, Screen::Summary);
+}
+
+#[test]
+fn a_held_key_stops_on_the_outcome_and_at_the_question_of_a_room() {
+    let is_dropped = |app: &App, ms| ignores_repeat(app, &key("→"), Duration::from_millis(ms));
+    let mut app = opened();
+    assert!(!is_dropped(&app, 30));
+    press(&mut app, "End");
+    assert!(is_dropped(&app, 30) && !is_dropped(&app, 300));
+    let outcome = screen(&app);
+    press(&mut app, "→ ←");
+    assert_eq!(screen(&app), outcome);
+
+    let mut app = first_question();
+    assert!(!is_dropped(&app, 300));
+    press(&mut app, "v");
+    assert!(is_dropped(&app, 300) && !is_dropped(&app, 600));
+}
+
+#[test]
+fn a_move_of_a_game_travels_for_less_than_a_second_and_delays_no_key() {
+    let mut still = opened();
+    let mut moving = opened();
+    start_motion(&mut moving);
+    for keys in ["j Enter Enter", "1 Enter"] {
+        for app in [&mut still, &mut moving] {
+            press_unchecked(app, keys);
+            app.finish_tasks();
         }
+        assert_ne!(screen(&moving), screen(&still));
+        moving.advance(Duration::from_millis(999));
+        assert_eq!((screen(&moving), moving.wake()), (screen(&still), None));
+    }
+}
+
+#[test]
+fn no_pause_and_no_stray_key_reveals_an_answer() {
+    for keys in ["space", "z", "2", ">", "? Esc", ". .", "t", "Esc Esc", "+"] {
+        let mut app = first_question();
+        press_unchecked(&mut app, &format!("PgDn {keys}"));
+        assert!(app.is_playing_answer() && words(&screen(&app)).contains(&*question(&app).ask), "{keys}");
     }
 }
 
@@ -92,20 +201,20 @@ fn ticks_move_the_clock_but_not_past_a_question() {
 }
 
 #[test]
-fn an_animation_continues_from_the_stepped_clock() {
+fn a_page_continues_from_the_moment_of_the_previous_page() {
     let run = json!({ "strategy": "naive-retry", "fault": "lost-ack" });
     let beats = json!([{ "run": run, "at": "4s", "say": ["One."] }, { "at": "end", "say": ["Two."] }]);
     let mut app = present(&beats, Appearance::default());
     press(&mut app, "> >");
     assert!(app.is_stepped());
     press(&mut app, "→");
-    assert_eq!((app.at(), app.is_animating()), (Time::from_ms(6_000), true));
+    assert_eq!((app.at(), app.is_animating()), (Time::from_ms(4_000), true));
 }
 
 #[test]
 fn a_strategy_and_fault_can_be_picked_from_the_title_page() {
     let mut app = lesson();
-    press(&mut app, "Esc 2 f");
+    press(&mut app, "2 ↓");
     let scenario = app.trace().scenario();
     assert_eq!((&*scenario.strategy.name, &*scenario.fault.name), ("verify-then-retry", "late-commit"));
     assert_eq!(app.key_context(), KeyContext::Run);
