@@ -84,13 +84,14 @@ impl Palette {
 
 /// The CSS variables that give a page's own text the colours of its pictures.
 pub(in crate::export) fn css_variables() -> String {
-    const ROLES: [(&str, StyleRole); 7] = [
+    const ROLES: [(&str, StyleRole); 8] = [
         ("text", StyleRole::Text),
         ("accent", StyleRole::Key),
         ("code", StyleRole::Other),
         ("good", StyleRole::Good),
         ("bad", StyleRole::Bad),
         ("other", StyleRole::Unknown),
+        ("late", StyleRole::Late),
         ("on-alarm", StyleRole::Alarm),
     ];
     let mut css = String::new();

@@ -61,10 +61,11 @@ fn step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
     let lesson = app.lesson_state();
     // The marks on the timeline would give away the events of a hidden column.
     step.is_event &= lesson.staging().hide.is_empty();
-    // A caption would describe what the page hides, and a question may ask what the agent believes.
+    // A caption would describe what the page or its stop hides, and a question may ask what the agent believes.
     let has_caption = lesson.staging().hide.is_empty()
         && lesson.staging().chat.is_none()
         && lesson.page().kind != PageKind::Question
+        && frame.position.event_limit.is_none()
         && app.screen == Screen::Run;
     if !has_caption {
         (step.caption, step.tone) = (String::new(), "");

@@ -68,7 +68,7 @@ impl RunState<'_> {
         let (tone, noun) = if self.world.is_duplicate() {
             ("bad", noun)
         } else if reports.is_some() && self.requests_in_flight() > 0 {
-            ("other", "so far")
+            ("late", "so far")
         } else {
             ("", noun)
         };
