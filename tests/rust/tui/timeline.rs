@@ -88,7 +88,7 @@ fn colour(role: StyleRole) -> Color {
 
 #[test]
 fn the_lanes_and_the_status_agree_with_the_trace_at_every_tick() {
-    let runs = [SIZE, LARGE].into_iter().flat_map(|size| Scenario::presets().into_iter().map(move |run| (run, size)));
+    let runs = [SIZE, LARGE].into_iter().flat_map(|size| Scenario::presets().map(move |run| (run, size)));
     for (scenario, size) in sampled(runs, 5) {
         let mut app = open(&scenario, Appearance::default());
         for at in ticks(&app) {
@@ -279,7 +279,7 @@ fn every_theme_has_the_same_words() {
 
 #[test]
 fn the_playing_summary_counts_what_its_runs_hold_and_keeps_its_table_in_place() {
-    let apps: Vec<App> = Scenario::presets().into_iter().map(|scenario| at_end(&scenario)).collect();
+    let apps: Vec<App> = Scenario::presets().map(|scenario| at_end(&scenario)).collect();
     let runs: Vec<_> = apps.iter().map(App::trace).collect();
     let mut app = lesson();
     press(&mut app, "End");

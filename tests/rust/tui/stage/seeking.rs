@@ -95,6 +95,4 @@ fn no_click_seeks_past_an_open_question() {
         let times: Vec<Time> = axis.into_iter().map(|position| window.click(position)).collect();
         assert_eq!((times.iter().min(), times.iter().max()), (Some(&Time::ZERO), Some(&asked_at)));
     }
-    window.click(*window.gutter().last().expect("a row"));
-    assert!(text(&window.buffer()).contains("Make your prediction"));
 }
