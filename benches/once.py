@@ -3,7 +3,7 @@
 SOLUTION_DIR holds the starter's once.py. URL names a scratch PostgreSQL database, which needs psycopg[binary,pool].
 A call is compared with two bare commits, which insert a row and update it on an open connection. `send` returns at
 once. `unresolved` finds ten open records in a small and in a large table. For those, the benchmark creates two more
-databases on that server, and drops them again.
+databases on that server, and drops them again. The build of SQLite's index is measured in processor time.
 """
 
 import sqlite3
@@ -23,6 +23,7 @@ ROUNDS = 300
 ARGS = {"customer": "acme", "amountCents": 4900}
 TABLE_SIZES = (50_000, 500_000)
 OPEN_RECORDS = 10
+INDEXED_RECORDS = 100_000
 
 
 class Table(NamedTuple):
@@ -67,13 +68,25 @@ def compare_listings(name: str, create_table: Callable[[], AbstractContextManage
     print(f"  the large table without its index: {unindexed / large:.0f} times ({unindexed:.1f} s)")
 
 
-def fill(table: Table, size: int) -> Table:
+def time_index_build(body_bytes: int) -> None:
+    # Each field takes 35 bytes. The index's condition takes longer for many fields than for one long text.
+    body = {f"field_{number:04}": "value_of_17_bytes" for number in range(body_bytes // 35)}
+    with sqlite_table() as table:
+        fill(table, INDEXED_RECORDS, body).execute("DROP INDEX once_review_python")
+        start = time.process_time()
+        assert len(import_module("once").unresolved(database=table.database)) == OPEN_RECORDS
+        elapsed = time.process_time() - start
+    print(f"SQLite's index for {INDEXED_RECORDS:,} records with responses of {body_bytes:,} bytes: {elapsed:.1f} s")
+
+
+def fill(table: Table, size: int, body: object = None) -> Table:
     """Equal shares of the settled records were paid at once, paid after a retry, declined, and resolved by a person."""
     once = import_module("once")
 
     def call(id: str, *statuses: int) -> None:
         for status in statuses:
-            once.once(id, ARGS, lambda *_, status=status: once.Response(status), attempts=1, database=table.database)
+            response = once.Response(status, body)
+            once.once(id, ARGS, lambda *_, response=response: response, attempts=1, database=table.database)
 
     histories = {"paid": [201], "retried": [500, 201], "declined": [402], "resolved": [500]}
     for id, statuses in histories.items():
@@ -125,6 +138,8 @@ def main(solution: str, url: str) -> None:
         compare("PostgreSQL, URL", url, connection.execute)
     compare_listings("SQLite", sqlite_table)
     compare_listings("PostgreSQL", lambda: postgres_table(url))
+    for body_bytes in (0, 3_500):
+        time_index_build(body_bytes)
 
 
 if __name__ == "__main__":

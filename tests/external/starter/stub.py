@@ -15,11 +15,11 @@ class Request(NamedTuple):
 
 
 @contextmanager
-def stub(*script):
+def stub(*script, headers=None):
     """Follows `script` in order, and repeats its last step. Yields the URL and the requests.
 
     A step is a status, a JSON body to send with status 200, None to close the connection, or a function that takes the
-    request and returns one of those.
+    request and returns one of those. Every response has `headers`.
     """
     requests = []
 
@@ -52,6 +52,8 @@ def stub(*script):
             self.send_header("Location", "/login")
             if status == 429:
                 self.send_header("Retry-After", "0")
+            for name, value in (headers or {}).items():
+                self.send_header(name, value)
             self.end_headers()
             if status != 204:
                 default = {"id": 1} if status < 300 else {"statusCode": status, "message": "scripted error"}

@@ -54,3 +54,14 @@ def test_an_older_worker_keeps_the_history_and_a_final_error_stays_with_its_key(
     assert [each.key for each in requests] == [first, *[first] * repeats, second, second, third]
     assert [(each["key"], each["outcome"]) for each in stored["decisions"]] == [(first, "failed")]
     assert new.run() == old.run() == []
+
+
+def test_an_older_worker_keeps_the_lifetime_and_it_stays_with_its_key(workers):
+    new, old = workers
+    with stub(429, 500, 500, 201) as (url, requests):
+        assert [worker.once("a", url, has_keys=False)["state"] for worker in (new, old)] == ["ready", "unknown"]
+        assert (new.once("a", url, has_keys=None)["outcome"], len(requests)) == ("unknown", 2)
+
+        old.run(id="a", outcome="failed")
+        assert [old.once("a", url)["outcome"], new.once("a", url, has_keys=None)["outcome"]] == ["unknown", "completed"]
+    assert requests[1].key != requests[2].key == requests[3].key

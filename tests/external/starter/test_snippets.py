@@ -2,6 +2,7 @@
 
 import json
 import re
+import socket
 import textwrap
 from pathlib import Path
 
@@ -68,6 +69,18 @@ def test_a_call_of_once(exercise, page, status, outcome, attempts):
     assert requests[0].key and requests == requests[:1] * attempts
 
 
+@pytest.mark.parametrize("exercise", ["python"], indirect=True)
+@pytest.mark.parametrize(("headers", "outcome"), [({"Idempotent-Replayed": "true"}, "failed"), ({}, "unknown")])
+def test_the_guide_needs_no_person_for_a_refused_connection_or_a_stored_decline(exercise, headers, outcome):
+    call = [snippets(DOCS / "guides/use-once.md")[0], PRINT_OUTCOME["python"]]
+    install_as_package(exercise)
+    with socket.socket() as not_listening:
+        not_listening.bind(("127.0.0.1", 0))
+        assert run(exercise, f"http://127.0.0.1:{not_listening.getsockname()[1]}", *call) == "failed"
+    with stub(None, 402, headers=headers) as (url, requests):
+        assert (run(exercise, url, *call), len(requests)) == (outcome, 2)
+
+
 def test_the_header_of_once(exercise):
     call = snippets(exercise.folder / "solution/README.md")[0]
     header = re.findall(r"^(?://)?( {3,}.*\n)", exercise.file("solution/once").read_text().split("\nimport ")[0], re.M)
@@ -102,7 +115,10 @@ for id, status in [("paid", 201), ("recent", 201), ("open", 500)]:
     once(id, {}, lambda *_: Response(status), attempts=1, database=DATABASE)
 """
     an_hour_later = "import time; later = time.time() + 3600; time.time = lambda: later"
-    variables = {"DATABASE_URL": cluster.url}
+    cluster.query("CREATE ROLE app LOGIN")
+    for page in (exercise.folder / "solution/README.md", DOCS / "guides/operate-once.md"):
+        cluster.query(re.search(r"```sql\n([^`]*GRANT [^`]*)```", page.read_text())[1])
+    variables = {"DATABASE_URL": cluster.url.replace("test@", "app@")}
     assert run(exercise, "unused", history, alert, **variables) == ""
     assert run(exercise, "unused", history, an_hour_later, alert, prune, **variables).startswith("open ")
     assert cluster.query("SELECT id FROM once_operations ORDER BY id") == [("open",), ("recent",)]

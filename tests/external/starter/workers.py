@@ -37,7 +37,7 @@ class Worker:
             self.process.stdin.flush()
 
     def submit_once(self, id, url, has_keys=True, **marks):
-        """Each worker words the arguments differently."""
+        """Each worker words the arguments differently. If `has_keys` is None, the call states no lifetime."""
         args = {"amountCents": 4900, "description": f"from process {self.process.pid}"}
         self.submit(id=id, url=url, hasKeys=has_keys, args=args, marks=marks)
 

@@ -38,7 +38,7 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from dataclasses import asdict, dataclass, field, replace
-from functools import partial
+from functools import cache, partial
 from importlib import import_module
 from pathlib import Path
 from time import monotonic
@@ -110,6 +110,9 @@ CAUSES_MAX = 5
 #
 # After F5 and F6, the call retries if the request was not sent or got a 429. A final response is never retried, so
 # a final 429 is failed in F6. C1, C2 and C6 end the 30 s of C4. S1, S6 and R4 count those 30 s, but S7 does not.
+#
+# A key's *lifetime* is the one that the call states. If it states none, it is the one that was stored for the record's
+# key, but at most the default. S5 and S8 store it, so a new key inherits the lifetime of the key before it.
 #
 # A record *needs review* if its outcome is unknown, or if another key may have worked. A decision with the current
 # version and nothing in flight acknowledges the other keys, until the next attempt begins or ends.
@@ -184,6 +187,7 @@ class Operation:
     final_results: dict[str, FinalResult] = field(default_factory=dict)  # By key.
     acknowledged_revision: int = 0  # The revision at which a person had seen `other_keys`.
     needs_review: bool = False  # Whether `unresolved` lists the operation. Set by `observe`.
+    key_lifetimes: dict[str, float] = field(default_factory=dict)  # By key. Only the latest is kept.
 
     def enter(self, state: State, reason: str, response: Response | None = None) -> Operation:
         return replace(self, state=state, outcome=OUTCOMES[state], reason=reason, response=response)
@@ -203,7 +207,7 @@ class Call(NamedTuple):
     id: str
     args: Args
     material: Sequence[str] | None
-    key_lifetime_seconds: float
+    key_lifetime_seconds: float | None  # None if the call states none.
     rejections: Collection[int]
 
 
@@ -280,6 +284,7 @@ def _in_flight(stored: Operation, now: float) -> list[Attempt]:
 
 def _start(stored: Operation | None, event: Start, now: float) -> tuple[Operation, Action]:
     call = event.call
+    lifetime = _key_lifetime(stored, call)
     if stored and stored.state == "failed" and stored.in_flight:  # S1
         return stored, "wait"
     if stored is None or _needs_new_key(stored, event):  # S2
@@ -289,15 +294,22 @@ def _start(stored: Operation | None, event: Start, now: float) -> tuple[Operatio
     if stored.state in ("completed", "failed"):  # S4
         return stored, "replay"
     if stored.state == "ready":  # S5
-        return _begin_attempt(replace(stored, opened_at=now), now), "send"
+        return _begin_attempt(replace(stored, opened_at=now), lifetime, now), "send"
 
-    key_seconds_left = call.key_lifetime_seconds - abs(now - stored.opened_at)
+    key_seconds_left = lifetime - abs(now - stored.opened_at)
     if not key_seconds_left > 0 or _has_final_error(stored) or stored.other_keys:  # S6
         return stored, "wait" if stored.in_flight else "escalate"
     # The last second of the key's lifetime is left for sending it.
     if 0 < _wait_seconds(stored, event, now) < key_seconds_left - 1:  # S7
         return stored, "wait"
-    return _begin_attempt(stored, now), "send"  # S8
+    return _begin_attempt(stored, lifetime, now), "send"  # S8
+
+
+def _key_lifetime(stored: Operation | None, call: Call) -> float:
+    if call.key_lifetime_seconds is not None:
+        return call.key_lifetime_seconds
+    remembered = stored.key_lifetimes.get(stored.key, math.inf) if stored else math.inf
+    return min(remembered, KEY_LIFETIME_SECONDS)
 
 
 def _needs_new_key(stored: Operation, event: Start) -> bool:
@@ -320,7 +332,10 @@ def _wait_seconds(stored: Operation, event: Start, now: float) -> float:
     return WAIT_MAX_SECONDS - max(attempt_age, call_age)
 
 
-def _begin_attempt(stored: Operation, now: float) -> Operation:
+def _begin_attempt(stored: Operation, lifetime: float, now: float) -> Operation:
+    # JSON holds neither infinity nor NaN, and no call takes more than the default from the record.
+    storable = float(min(lifetime, KEY_LIFETIME_SECONDS)) if lifetime > 0 else 0
+    stored = replace(stored, key_lifetimes={stored.key: storable})
     attempt = Attempt(key=stored.key, revision=stored.revision + 1, started_at=now)
     return replace(stored, pending=[*stored.pending, attempt]).enter("sending", "no response yet")
 
@@ -329,7 +344,7 @@ def _classify(stored: Operation, event: Finish) -> Result:
     response = event.result if isinstance(event.result, Response) else Response(0)
     status, call = response.status, event.call
     # A 429 may answer an SDK's hidden retry, so by default it is trusted only if there is no other way to retry.
-    is_rejected = status in call.rejections or (status == RATE_LIMITED and not call.key_lifetime_seconds > 0)
+    is_rejected = status in call.rejections or (status == RATE_LIMITED and not _key_lifetime(event.sent, call) > 0)
 
     if 200 <= status < 300 and not response.running:  # C1
         return "success"
@@ -378,7 +393,7 @@ def _finish(stored: Operation, event: Finish, now: float) -> tuple[Operation, Ac
         stored = replace(stored, key=sent.key, args=sent.args, opened_at=sent.opened_at)
         return stored.enter("completed", reason, response), "return"
     if result in ("unclear", "running", "final error"):  # F3
-        may_retry = event.call.key_lifetime_seconds > 0 and result != "final error"
+        may_retry = _key_lifetime(sent, event.call) > 0 and result != "final error"
         return stored.enter("unknown", reason, response), "retry" if may_retry else "return"
     if stored.state == "failed" or stored.key != sent.key:  # F4
         return stored, "replay" if stored.state == "failed" else "return"
@@ -455,7 +470,7 @@ def once(
     *,
     material: Sequence[str] | None = None,
     attempts: int = ATTEMPTS,
-    key_lifetime_seconds: float = KEY_LIFETIME_SECONDS,
+    key_lifetime_seconds: float | None = None,
     rejections: Collection[int] = REJECTIONS,
     database: Database = DATABASE,
 ) -> Operation:
@@ -464,7 +479,8 @@ def once(
     `operation_id` names the business object and the action, such as "charge:invoice-1042". `send` makes one request
     with a timeout, and returns a Response for any status. If it raises anything but NotSentError, the request may have
     taken effect. `material` names the arguments that must not change (default: all). Changes to the others are ignored.
-    If the service ignores keys, pass `key_lifetime_seconds=0`. `rejections` are the statuses that prove no effect.
+    If the service ignores keys, pass `key_lifetime_seconds=0`. The default is the lifetime that an earlier call stored,
+    and at most 23 hours. `rejections` are the statuses that prove no effect.
     Calling again is always safe: a completed operation is returned, an unknown one resumed, and a failed one restarted.
     """
     if inspect.iscoroutinefunction(send):
@@ -487,7 +503,7 @@ async def once_async(
     *,
     material: Sequence[str] | None = None,
     attempts: int = ATTEMPTS,
-    key_lifetime_seconds: float = KEY_LIFETIME_SECONDS,
+    key_lifetime_seconds: float | None = None,
     rejections: Collection[int] = REJECTIONS,
     database: Database = DATABASE,
 ) -> Operation:
@@ -769,7 +785,11 @@ def _is_json(value: object) -> bool:
 
 
 def _check_call(
-    operation_id: object, given: object, material: Sequence[str] | None, lifetime: float, rejections: Collection[int]
+    operation_id: object,
+    given: object,
+    material: Sequence[str] | None,
+    lifetime: float | None,
+    rejections: Collection[int],
 ) -> Call:
     args = json.loads(json.dumps(dict(given) if isinstance(given, Mapping) else given, allow_nan=False))
     if missing := [name for name in material or () if name not in args]:
@@ -798,7 +818,7 @@ Database = Union[str, Path, Pool]  # A SQLite file, a postgresql:// URL, or a po
 # Release 0.1.1 keeps the top-level fields that it does not know, also when it pins a new key. So a fact about a key
 # must name that key, and must not be stored only in `response`, which that release replaces.
 _STORED_FIELDS = """id key args outcome response reason opened_at revision pending possible_effects
-    keys decisions final_results acknowledged_revision""".split()
+    keys decisions final_results acknowledged_revision key_lifetimes""".split()
 # SQLite's names for a database in memory.
 _MEMORY_NAME = r"(file:)?:memory:(\?.*)?|file:.*[?&]mode=memory(&.*)?"
 
@@ -1028,8 +1048,12 @@ _POSTGRES_SETTINGS = """SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCA
     SET LOCAL statement_timeout = '20s'; SET LOCAL idle_in_transaction_session_timeout = '15s'"""
 _POSTGRES_COLUMNS = "id text PRIMARY KEY, state text NOT NULL, record text NOT NULL"
 # Without fresh statistics, the planner expects many candidates, and would scan the table or compile the query.
-_POSTGRES_PREFER_INDEX = f"""SELECT set_config(name, 'off', true) FROM pg_settings
-    WHERE name IN ('enable_seqscan', 'enable_bitmapscan', 'jit') AND to_regclass('public.{_INDEX}') IS NOT NULL"""
+_POSTGRES_PREFER_INDEX = """SELECT set_config(name, 'off', true) FROM pg_settings
+    WHERE name IN ('enable_seqscan', 'enable_bitmapscan', 'jit')"""
+# A CREATE INDEX CONCURRENTLY that has failed, or is still running, leaves an invalid index, which no query uses.
+_POSTGRES_INDEX_STATUS = f"""SELECT current_database()::text, coalesce(
+    (SELECT CASE WHEN indisvalid THEN 'valid' ELSE 'invalid' END FROM pg_index
+        WHERE indexrelid = to_regclass('public.{_INDEX}')), 'missing')"""
 
 
 @contextmanager
@@ -1102,9 +1126,20 @@ class _Postgres(NamedTuple):
         self.run(sql, *row)
 
     def candidates(self) -> list[_Row]:
-        self.run(_POSTGRES_PREFER_INDEX)
+        [(database_name, status)] = self.run(_POSTGRES_INDEX_STATUS)
+        if status == "valid":
+            self.run(_POSTGRES_PREFER_INDEX)
+        else:
+            _warn_of_index(database_name, status)
         sql = f"SELECT id, state, record FROM {POSTGRES_TABLE} WHERE {_POSTGRES_IS_CANDIDATE}"
         return [_Row(*row) for row in self.run(sql)]
+
+
+@cache  # Each warning is logged once per process.
+def _warn_of_index(database_name: str, status: str) -> None:
+    problem = f"the index {_INDEX} in the database {database_name} is {status}"
+    remedy = "create it" if status == "missing" else "drop it and create it again, unless it is still being built"
+    _logger.warning("once reads every record, because %s. Have the table's owner %s.", problem, remedy)
 
 
 # Part 4: the threads

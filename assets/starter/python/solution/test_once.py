@@ -72,6 +72,12 @@ class WaitingTests(unittest.TestCase):
     def test_a_call_does_not_wait_if_the_key_would_expire(self):
         self.assertEqual([self.action(1, key_lifetime=each) for each in (10, 12)], ["send", "wait"])
 
+    def test_a_call_without_a_lifetime_uses_the_shorter_of_the_stored_one_and_the_default(self):
+        for stated, used in [(100, 100), (1e9, 23 * 3600), (None, 23 * 3600)]:
+            sent, _ = decide(None, Start(Call("a", ACME, None, stated, REJECTIONS), "", "key"), 0)
+            retry = Start(Call("a", ACME, None, None, REJECTIONS), "", "other key")
+            self.assertEqual([decide(sent, retry, now)[1] for now in (used - 1, used)], ["send", "escalate"])
+
     def test_without_keys_a_call_waits_while_the_attempt_is_in_flight(self):
         self.assertEqual([self.action(age, age, key_lifetime=0) for age in (29.9, 30)], ["wait", "escalate"])
 
@@ -164,6 +170,14 @@ class SqliteTests(unittest.TestCase):
                 self.assertEqual(operation.outcome, outcome, statuses)
                 self.assertEqual((len(self.sent), self.keys()), (len(statuses), 1), statuses)
                 self.assertEqual(operation.key, self.sent[0][0])
+
+    def test_the_record_remembers_that_the_service_has_no_keys(self):
+        self.call(None, **KEYLESS)
+        self.assertEqual((self.call(201).outcome, len(self.sent)), ("unknown", 1))
+        # The next key goes to the same service.
+        self.resolve("a", "failed")
+        self.assertEqual((self.call(None, 201).outcome, len(self.sent)), ("unknown", 2))
+        self.assertEqual(self.call(201, key_lifetime_seconds=1000).outcome, "completed")
 
     def test_the_result_has_the_response_or_the_reason(self):
         self.assertEqual(self.call(None).reason, "no response: TimeoutError")

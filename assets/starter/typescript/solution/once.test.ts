@@ -43,6 +43,15 @@ await test("a call does not wait if the key would expire", () => {
   assert.deepEqual([10_000, 12_000].map((keyLifetimeMs) => secondAction(1000, { keyLifetimeMs })), ["send", "wait"]);
 });
 
+await test("a call without a lifetime uses the shorter of the stored one and the default", () => {
+  const retry = { kind: "start", call: { id: "a", args: ACME, rejections: REJECTIONS }, newKey: "key" } as const;
+  const defaultMs = 23 * 3_600_000;
+  for (const [keyLifetimeMs, usedMs] of [[1e5, 1e5], [Infinity, defaultMs], [undefined, defaultMs]] as const) {
+    const { operation } = decide(undefined, { ...retry, call: { ...retry.call, keyLifetimeMs } }, 0);
+    assert.deepEqual([usedMs - 1, usedMs].map((ms) => decide(operation, retry, ms).action), ["send", "escalate"]);
+  }
+});
+
 await test("without keys, a call waits while the attempt is in flight", () => {
   assert.deepEqual([29_999, 30_000].map((ms) => secondAction(ms, { callAgeMs: ms, ...KEYLESS })), ["wait", "escalate"]);
 });
@@ -216,6 +225,15 @@ function stall(id: string | number, status: number, laterStatuses: number[] = []
   };
   return run(id, send, { attempts: 1 });
 }
+
+await testEach("the record remembers that the service has no keys", async () => {
+  await call([0], KEYLESS);
+  assert.deepEqual([await outcomeOf([201]), sent.length], ["unknown", 1]);
+  // The next key goes to the same service.
+  await settle("a", "failed");
+  assert.deepEqual([await outcomeOf([0, 201]), sent.length], ["unknown", 2]);
+  assert.equal(await outcomeOf([201], { keyLifetimeMs: 1e6 }), "completed");
+});
 
 await testEach("the outcome claims only what the responses prove", async () => {
   const cases = {

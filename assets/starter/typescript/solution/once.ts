@@ -83,6 +83,9 @@ const CAUSES_MAX = 5;
 // After F5 and F6, the call retries if the request was not sent or got a 429. A final response is never retried, so
 // a final 429 is failed in F6. C1, C2 and C6 end the 30 s of C4. S1, S6 and R4 count those 30 s, but S7 does not.
 //
+// A key's *lifetime* is the one that the call states. If it states none, it is the one that was stored for the record's
+// key, but at most the default. S5 and S8 store it, so a new key inherits the lifetime of the key before it.
+//
 // A record *needs review* if its outcome is unknown, or if another key may have worked. A decision with the current
 // version and nothing in flight acknowledges the other keys, until the next attempt begins or ends.
 
@@ -146,6 +149,8 @@ type Stored<Args = object> = {
   finalResults: Record<string, FinalResult>;
   /** The revision at which a person had seen `otherKeys`. */
   acknowledgedRevision: number;
+  /** By key. Only the latest is kept, and a record of an earlier release has none. */
+  keyLifetimes?: Record<string, number>;
 };
 
 /** The stored record, and the fields that `observe` derives from it. */
@@ -177,7 +182,7 @@ export type Call = {
   id: string;
   args: object;
   material?: readonly string[];
-  keyLifetimeMs: number;
+  keyLifetimeMs?: number;
   rejections: readonly number[];
 };
 /**
@@ -241,20 +246,26 @@ function hasUnacknowledgedKeys(stored: Stored): boolean {
 
 function start(before: Operation | undefined, event: Start, nowMs: number): [Stored, Action] {
   const { call } = event;
+  const lifetimeMs = keyLifetime(before, call);
   if (before?.state === "failed" && before.inFlight) return [before, "wait"]; // S1
   const stored = !before || needsNewKey(before, event) ? pinNewKey(before, event) : before; // S2
   requireSameWrite(stored, call); // S3
   if (stored.state === "completed" || stored.state === "failed") return [stored, "replay"]; // S4
-  if (stored.state === "ready") return [beginAttempt({ ...stored, openedAt: nowMs }, nowMs), "send"]; // S5
+  if (stored.state === "ready") return [beginAttempt({ ...stored, openedAt: nowMs }, lifetimeMs, nowMs), "send"]; // S5
 
-  const keyMsLeft = call.keyLifetimeMs - Math.abs(nowMs - stored.openedAt);
+  const keyMsLeft = lifetimeMs - Math.abs(nowMs - stored.openedAt);
   if (!(keyMsLeft > 0) || hasFinalError(stored) || otherKeys(stored).length) {
     return [stored, before?.inFlight ? "wait" : "escalate"]; // S6
   }
   // The last second of the key's lifetime is left for sending it.
   const waitMs = timeToWait(stored, event, nowMs);
   if (waitMs > 0 && waitMs < keyMsLeft - 1000) return [stored, "wait"]; // S7
-  return [beginAttempt(stored, nowMs), "send"]; // S8
+  return [beginAttempt(stored, lifetimeMs, nowMs), "send"]; // S8
+}
+
+function keyLifetime(stored: Stored | undefined, call: Call): number {
+  if (call.keyLifetimeMs !== undefined) return call.keyLifetimeMs;
+  return Math.min(stored?.keyLifetimes?.[stored.key] ?? Infinity, KEY_LIFETIME_MS);
 }
 
 /** Under the old key, the service may replay its rejection, or refuse corrected arguments. */
@@ -286,15 +297,17 @@ function timeToWait(stored: Stored, { calledAt }: Start, nowMs: number): number 
   return WAIT_MAX_MS - Math.max(attemptAgeMs, callAgeMs);
 }
 
-function beginAttempt(stored: Stored, nowMs: number): Stored {
+function beginAttempt(stored: Stored, lifetimeMs: number, nowMs: number): Stored {
+  // JSON holds neither Infinity nor NaN, and no call takes more than the default from the record.
+  const keyLifetimes = { [stored.key]: lifetimeMs > 0 ? Math.min(lifetimeMs, KEY_LIFETIME_MS) : 0 };
   const attempt = { key: stored.key, revision: stored.revision + 1, startedAt: nowMs };
-  return enter({ ...stored, pending: [...stored.pending, attempt] }, "sending", "no response yet");
+  return enter({ ...stored, keyLifetimes, pending: [...stored.pending, attempt] }, "sending", "no response yet");
 }
 
 function classify(stored: Stored, { call, sent, response, isNotSent }: Finish): AttemptResult {
   const { status, final, running } = response ?? { status: 0 };
   // A 429 may answer an SDK's hidden retry, so by default it is trusted only if there is no other way to retry.
-  const isRejected = call.rejections.includes(status) || (status === RATE_LIMITED && !(call.keyLifetimeMs > 0));
+  const isRejected = call.rejections.includes(status) || (status === RATE_LIMITED && !(keyLifetime(sent, call) > 0));
 
   if (status >= 200 && status < 300 && !running) return "success"; // C1
   if (isRejected && final && !running) return "final rejection"; // C2
@@ -334,7 +347,7 @@ function finish(before: Stored, event: Finish, nowMs: number): [Stored, Action] 
     return [enter({ ...stored, key, args, openedAt }, "completed", reason, response), "return"]; // F2
   }
   if (result === "unclear" || result === "running" || result === "final error") {
-    const mayRetry = call.keyLifetimeMs > 0 && result !== "final error";
+    const mayRetry = keyLifetime(sent, call) > 0 && result !== "final error";
     return [enter(stored, "unknown", reason, response), mayRetry ? "retry" : "return"]; // F3
   }
   if (stored.state === "failed") return [stored, "replay"]; // F4
@@ -423,7 +436,10 @@ export type Options<Args> = Storage<string | Pool> & {
   /** The arguments that must not change (default: all). Changes to the others are ignored. */
   material?: readonly (keyof Args & string)[];
   attempts?: number;
-  /** How long the service retains a key. If it ignores keys, pass 0. */
+  /**
+   * How long the service retains a key. If it ignores keys, pass 0.
+   * The default is the lifetime that an earlier call stored, and at most 23 hours.
+   */
   keyLifetimeMs?: number;
   /** The statuses that prove that a request had no effect. */
   rejections?: readonly number[];
@@ -652,7 +668,7 @@ function isError(value: unknown): value is Error {
 }
 
 function checkCall<Args extends object>(operationId: unknown, given: Args, options: Options<Args>): Call {
-  const { material, keyLifetimeMs = KEY_LIFETIME_MS, rejections = REJECTIONS } = options;
+  const { material, keyLifetimeMs, rejections = REJECTIONS } = options;
   const args = JSON.parse(JSON.stringify(given, refuseLoss)) as Args;
   const missing = material?.filter((name) => !(name in args)) ?? [];
   if (missing.length) throw new TypeError(`material names arguments that are missing: ${missing.join(", ")}`);
@@ -808,7 +824,9 @@ function list(database: string | Pool): Listing | Promise<Listing> {
   };
   if (isPostgres(database)) {
     return inPostgres(database, { id: "", mayCreate: false }, async (query) => {
-      await query(POSTGRES.preferIndex);
+      const [index] = (await query(POSTGRES.indexStatus)) as [IndexStatus];
+      if (index.status === "valid") await query(POSTGRES.preferIndex);
+      else warnOfIndex(index);
       const rows = (await query(POSTGRES.candidates)) as Row[];
       return { rows, nowMs: (await readFromPostgres(query, "")).nowMs };
     }).catch(warn);
@@ -821,6 +839,18 @@ function list(database: string | Pool): Listing | Promise<Listing> {
   } catch (error) {
     return warn(error);
   }
+}
+
+type IndexStatus = { database: string; status: "valid" | "invalid" | "missing" };
+const reportedIndexProblems = new Set<string>();
+
+/** Each warning is emitted once per process. */
+function warnOfIndex({ database, status }: IndexStatus): void {
+  const problem = `the index ${INDEX} in the database ${database} is ${status}`;
+  if (reportedIndexProblems.has(problem)) return;
+  reportedIndexProblems.add(problem);
+  const remedy = status === "missing" ? "create it" : "drop it and create it again, unless it is still being built";
+  process.emitWarning(`once reads every record, because ${problem}. Have the table's owner ${remedy}.`);
 }
 
 /** Throws any other error. */
@@ -992,7 +1022,11 @@ const POSTGRES = {
     ON CONFLICT (id) DO UPDATE SET state = excluded.state, record = excluded.record`,
   // Without fresh statistics, the planner expects many candidates, and would scan the table or compile the query.
   preferIndex: `SELECT set_config(name, 'off', true) FROM pg_settings
-    WHERE name IN ('enable_seqscan', 'enable_bitmapscan', 'jit') AND to_regclass('public.${INDEX}') IS NOT NULL`,
+    WHERE name IN ('enable_seqscan', 'enable_bitmapscan', 'jit')`,
+  // A CREATE INDEX CONCURRENTLY that has failed, or is still running, leaves an invalid index, which no query uses.
+  indexStatus: `SELECT current_database()::text AS database, coalesce(
+    (SELECT CASE WHEN indisvalid THEN 'valid' ELSE 'invalid' END FROM pg_index
+      WHERE indexrelid = to_regclass('public.${INDEX}')), 'missing') AS status`,
   candidates: `SELECT id, state, record FROM ${POSTGRES_TABLE} WHERE ${POSTGRES_IS_CANDIDATE}`,
 };
 

@@ -30,7 +30,9 @@ def run(job):
     if "url" not in job:
         operation = module.get(job["id"], database=database)
         return operation and asdict(operation)
-    options = {"material": ["amountCents"], "attempts": 1, "key_lifetime_seconds": 1e12 if job["hasKeys"] else 0}
+    options = {"material": ["amountCents"], "attempts": 1}
+    if job["hasKeys"] is not None:
+        options["key_lifetime_seconds"] = 1e12 if job["hasKeys"] else 0
     return asdict(once(job["id"], job["args"], send, database=database, **options))
 
 

@@ -9,7 +9,7 @@ type Job = {
   options?: { version: string };
   url?: string;
   args: { amountCents: number };
-  hasKeys: boolean;
+  hasKeys: boolean | null;
   marks?: { final?: boolean; running?: boolean };
 };
 
@@ -29,7 +29,8 @@ async function run({ id, outcome, options, url, args, hasKeys, marks }: Job): Pr
     const response = await fetch(`${url}/${id}`, request);
     return { status: response.status, body: await response.text(), ...marks };
   };
-  return once(id, args, send, { material: ["amountCents"], attempts: 1, keyLifetimeMs: hasKeys ? Infinity : 0, database });
+  const lifetime = hasKeys === null ? {} : { keyLifetimeMs: hasKeys ? Infinity : 0 };
+  return once(id, args, send, { material: ["amountCents"], attempts: 1, ...lifetime, database });
 }
 
 for await (const line of createInterface({ input: process.stdin })) {
