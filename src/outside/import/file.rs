@@ -14,7 +14,7 @@ use super::input::time::LATEST_NS;
 use super::input::unsupported::{self, Unsupported};
 use super::input::walk::{Leftovers, Place, Sink, walk};
 use super::memory::Usage;
-use super::options::Options;
+use super::options::TrackedOptions;
 use super::readers::events::EventLog;
 use super::readers::{har, jaeger, otlp, zipkin};
 use super::secrets;
@@ -55,7 +55,7 @@ impl FileContents {
 pub(super) fn read(
     reader: impl Read,
     file: usize,
-    options: &Options,
+    options: &TrackedOptions,
     usage: &mut Usage,
 ) -> Result<FileContents, ReadError> {
     let mut sink = FileSink {
@@ -77,7 +77,7 @@ pub(super) fn read(
     });
     if let Err(mut error) = result {
         if let ImportError::Invalid(error) = &mut error
-            && !options.show_secrets
+            && !options.given.show_secrets
         {
             error.message = secrets::mask_text(&error.message);
         }
@@ -101,7 +101,7 @@ pub(super) fn read(
 struct FileSink<'a> {
     contents: FileContents,
     file: usize,
-    options: &'a Options,
+    options: &'a TrackedOptions,
     strings: Interner,
     usage: Usage,
     has_typed_object: bool,
@@ -138,7 +138,7 @@ impl FileSink<'_> {
         }
         self.contents.span_count += 1;
         self.contents.span_formats.insert(format);
-        let wanted = self.options.selection.trace.as_deref();
+        let wanted = self.options.given.selection.trace.as_deref();
         let is_wanted_in_base64 = || wanted.is_some_and(|id| otlp::hex_id(id.to_owned()) == record.id.trace);
         if !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
             return Ok(());
@@ -259,7 +259,7 @@ mod tests {
 
     fn usage_of(log: &Value) -> Usage {
         let mut usage = Usage::default();
-        read(log.to_string().as_bytes(), 0, &Options::default(), &mut usage).expect("a valid log");
+        read(log.to_string().as_bytes(), 0, &TrackedOptions::default(), &mut usage).expect("a valid log");
         usage
     }
 

@@ -12,7 +12,7 @@ use super::file::{self, FileContents, ReadError};
 use super::format::Format;
 use super::limit::Reached;
 use super::memory::Usage;
-use super::options::Options;
+use super::options::{Options, TrackedOptions};
 use super::readers::record;
 use super::source_file::SourceFile;
 use super::spans::{self, span::Span};
@@ -39,7 +39,7 @@ use crate::trace::Trace;
 /// ```
 #[derive(Debug, Default)]
 pub struct Importer {
-    options: Options,
+    options: TrackedOptions,
     files: Vec<SourceFile>,
     /// For each file.
     contents: Vec<FileContents>,
@@ -55,7 +55,7 @@ struct Recording {
 
 impl Importer {
     pub fn new(options: Options) -> Self {
-        Self { options, ..Self::default() }
+        Self { options: TrackedOptions::new(options), ..Self::default() }
     }
 
     /// Reads a log in any supported format, compressed or not. `name` identifies it in findings.
@@ -91,14 +91,14 @@ impl Importer {
     pub fn finish(self) -> Analysis {
         let Self { options, files, contents, .. } = self;
         // With `--trace`, the conversation that has the original may not be selected.
-        let compared = if options.selection.trace.is_some() { &[] } else { contents.as_slice() };
+        let compared = if options.given.selection.trace.is_some() { &[] } else { contents.as_slice() };
         let owners = Owners::new(compared.iter().map(|contents| &contents.transcripts));
 
         let mut search = TaskSearch::new(&options, owners, files.len());
         for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
             search.add_file(index, source, contents);
         }
-        search.finish().finish(files, &options)
+        search.finish().finish(files, &options.given)
     }
 
     /// The format of the first file, unless it is a transcript.
@@ -110,7 +110,7 @@ impl Importer {
 
 /// Finds the tasks file by file. Those that may continue in another file wait until every file has been added.
 struct TaskSearch<'a> {
-    options: &'a Options,
+    options: &'a TrackedOptions,
     owners: Owners,
     file_count: usize,
     builder: AnalysisBuilder,
@@ -122,7 +122,7 @@ struct TaskSearch<'a> {
 }
 
 impl<'a> TaskSearch<'a> {
-    fn new(options: &'a Options, owners: Owners, file_count: usize) -> Self {
+    fn new(options: &'a TrackedOptions, owners: Owners, file_count: usize) -> Self {
         Self {
             options,
             owners,
@@ -139,7 +139,7 @@ impl<'a> TaskSearch<'a> {
         let FileContents { spans, span_count, span_formats, events, transcripts, damaged_lines } = contents;
 
         let is_har = span_formats.contains(&Format::Har);
-        self.excluded.without_traces += usize::from(is_har && self.options.selection.trace.is_some());
+        self.excluded.without_traces += usize::from(is_har && self.options.given.selection.trace.is_some());
         let has_no_requests = transcripts.is_recognised || events.len() > 0;
         self.excluded.without_requests += usize::from(has_no_requests && self.options.selects_only_requests());
 
@@ -204,7 +204,8 @@ impl<'a> TaskSearch<'a> {
             self.analyze_spans(recording.spans);
         }
         self.builder.warnings.extend(self.excluded.warnings());
-        self.builder.warnings.extend(unmatched::warnings(self.options, self.builder.summary.spans > 0));
+        let TrackedOptions { given, matched } = self.options;
+        self.builder.warnings.extend(unmatched::warnings(given, matched, self.builder.summary.spans > 0));
         self.builder.limits.append(&mut self.limits);
         self.builder
     }

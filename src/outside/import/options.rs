@@ -40,28 +40,38 @@ pub struct Options {
     pub read_tools: Vec<String>,
     /// Leaves credentials in findings and runs. By default, those that are recognised are masked.
     pub show_secrets: bool,
-    pub(super) matched: MatchedValues,
 }
 
-impl Options {
+/// The options of one import, and which of their values have matched something in it.
+#[derive(Debug, Default)]
+pub(super) struct TrackedOptions {
+    pub given: Options,
+    pub matched: MatchedValues,
+}
+
+impl TrackedOptions {
+    pub(super) fn new(given: Options) -> Self {
+        Self { given, matched: MatchedValues::default() }
+    }
+
     /// Whether the user declared that a tool or command writes. `None` if no pattern matches any of the names.
     pub(super) fn declares_write(&self, names: &[&str]) -> Option<bool> {
         let matches = |pattern: &String| names.iter().any(|name| fits(pattern, name));
-        if self.matched.any(OptionValue::WriteTool, &self.write_tools, matches) {
+        if self.matched.any(OptionValue::WriteTool, &self.given.write_tools, matches) {
             Some(true)
         } else {
-            self.read_tools.iter().any(matches).then_some(false)
+            self.given.read_tools.iter().any(matches).then_some(false)
         }
     }
 
     /// Whether a pattern of `--match` passes the test.
     pub(super) fn names_call(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
-        self.matched.any(OptionValue::Match, &self.selection.calls, matches)
+        self.matched.any(OptionValue::Match, &self.given.selection.calls, matches)
     }
 
     /// Whether `--match` allows a task of an event log or a record.
     pub(super) fn selects_task(&self, task: &Task) -> bool {
-        if self.selection.calls.is_empty() {
+        if self.given.selection.calls.is_empty() {
             return true;
         }
         if task.format == Format::EventLog && self.selects_only_requests() {
@@ -73,13 +83,13 @@ impl Options {
 
     /// Whether `--match` is given, and has only patterns such as `POST /orders`.
     pub(super) fn selects_only_requests(&self) -> bool {
-        let patterns = &self.selection.calls;
+        let patterns = &self.given.selection.calls;
         !patterns.is_empty() && patterns.iter().all(|pattern| matches!(pattern, Pattern::Http(..)))
     }
 
     /// Whether `--trace` allows a trace or conversation id.
     pub(super) fn selects_trace(&self, id: &str) -> bool {
         let is_prefix = |prefix: &String| id.get(..prefix.len()).is_some_and(|id| id.eq_ignore_ascii_case(prefix));
-        self.selection.trace.as_ref().is_none_or(is_prefix)
+        self.given.selection.trace.as_ref().is_none_or(is_prefix)
     }
 }

@@ -21,7 +21,7 @@ use self::span::Span;
 use self::tree::SpanTree;
 use super::access::Access;
 use super::limit::{Limit, Reached};
-use super::options::Options;
+use super::options::TrackedOptions;
 use super::task::Task;
 
 /// Passes each task in a set of spans to `emit`, with its effects counted, and adds to `limits`.
@@ -29,7 +29,7 @@ use super::task::Task;
 /// Returns warnings about the whole set.
 pub(super) fn analyze(
     spans: Vec<Span>,
-    options: &Options,
+    options: &TrackedOptions,
     limits: &mut Vec<Reached>,
     emit: &mut dyn FnMut(Task),
 ) -> Vec<String> {
@@ -37,7 +37,7 @@ pub(super) fn analyze(
     let roles = roles::assign(&tree, options);
     let mut calls = calls::collect(&tree, &roles);
     let mut warnings = effects::attach(&tree, &roles, &mut calls, options);
-    if options.selection.calls.is_empty() {
+    if options.given.selection.calls.is_empty() {
         warnings.extend(surroundings::tasks_without_calls(&tree, &calls.nodes));
     }
     limits.append(&mut calls.limits);

@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use super::access::{self, Access};
 use super::failure::command::Step;
 use super::limit::Limit;
-use super::options::Options;
+use super::options::TrackedOptions;
 use super::query;
 use super::shell::{self, Source, Writes};
 use super::spans::sql::{self, Statement};
@@ -60,19 +60,19 @@ pub(super) struct Payload {
 }
 
 impl Payload {
-    pub(super) fn new(fields: Map<String, Value>, options: &Options) -> Self {
+    pub(super) fn new(fields: Map<String, Value>, options: &TrackedOptions) -> Self {
         if fields.is_empty() {
             return Self::default();
         }
         let value = Value::Object(fields);
         let field = |name, option| payload::find_field(&value, name).inspect(|_| options.matched.add(option));
-        let key = match &options.selection.key {
+        let key = match &options.given.selection.key {
             Some(name) => field(name, OptionValue::KeyAttribute),
             None => payload::find_key(&value),
         };
-        let task_name = options.task_field.as_ref().and_then(|name| field(name, OptionValue::TaskField));
+        let task_name = options.given.task_field.as_ref().and_then(|name| field(name, OptionValue::TaskField));
         let Value::Object(mut fields) = value else { unreachable!("it was made from an object") };
-        if let Some(name) = &options.selection.key {
+        if let Some(name) = &options.given.selection.key {
             remove_field(&mut fields, name);
         }
         fields.retain(|name, _| !fields::is_key(name));
@@ -115,7 +115,7 @@ pub(super) struct ToolUses {
 }
 
 impl ToolUse {
-    pub(super) fn all(tool: &str, input: Map<String, Value>, options: &Options) -> ToolUses {
+    pub(super) fn all(tool: &str, input: Map<String, Value>, options: &TrackedOptions) -> ToolUses {
         let base_name = access::base_name(tool);
         let source = source(base_name, &input);
         let action = if source.is_none() { gateway_action(base_name, &input) } else { None };
@@ -140,7 +140,7 @@ impl ToolUse {
         }
         let of_write = |write: shell::Write| {
             let arguments = Arguments::from_payload(input.clone()).identified_by(&write.identity);
-            let key = if options.selection.key.is_some() { None } else { write.key };
+            let key = if options.given.selection.key.is_some() { None } else { write.key };
             let key = key.map_or(Key::Absent, |key| {
                 // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
                 if key.contains(['$', '`']) { Key::Unknown } else { Key::new(&key) }
@@ -157,7 +157,7 @@ impl ToolUse {
         ToolUses { uses: writes.into_iter().map(of_write).collect(), limits }
     }
 
-    fn direct(tool: &str, input: Map<String, Value>, options: &Options) -> Self {
+    fn direct(tool: &str, input: Map<String, Value>, options: &TrackedOptions) -> Self {
         let (access, kind) = guess(tool, &input);
         Self {
             operation: tool.to_owned(),
@@ -169,7 +169,7 @@ impl ToolUse {
         }
     }
 
-    fn through_gateway(tool: &str, action: &str, mut input: Map<String, Value>, options: &Options) -> Self {
+    fn through_gateway(tool: &str, action: &str, mut input: Map<String, Value>, options: &TrackedOptions) -> Self {
         // A gateway often takes the real arguments as JSON in a string.
         let is_small =
             !json_size::is_too_large(input.values().filter_map(Value::as_str).collect::<String>().as_bytes());

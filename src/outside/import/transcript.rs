@@ -27,7 +27,7 @@ use super::input::time;
 use super::input::walk::Place;
 use super::limit::Reached;
 use super::memory::Usage;
-use super::options::Options;
+use super::options::TrackedOptions;
 use super::task::Task;
 use crate::evidence::Fingerprint;
 
@@ -133,7 +133,12 @@ pub(super) struct Transcripts {
 
 impl Transcripts {
     /// Reads a message or log line. Returns how much of it is kept.
-    pub(super) fn add_message(&mut self, record: Map<String, Value>, place: Place<'_>, options: &Options) -> Usage {
+    pub(super) fn add_message(
+        &mut self,
+        record: Map<String, Value>,
+        place: Place<'_>,
+        options: &TrackedOptions,
+    ) -> Usage {
         /// The entries of one line in `seen_lines` and `line_positions`.
         const LINE_INDEX_BYTES: usize = 64;
         let record = messages::unwrap_progress(Value::Object(record));
@@ -220,12 +225,12 @@ impl Transcripts {
         if self.runs.has_tools() { in_runs } else { in_runs.max(in_messages()) }
     }
 
-    pub(super) fn rerun_commands(&self, options: &Options) -> usize {
+    pub(super) fn rerun_commands(&self, options: &TrackedOptions) -> usize {
         let selected = self.conversations.iter().filter(|conversation| options.selects_trace(&conversation.id));
         selected.map(|conversation| conversation.rerun_commands).sum()
     }
 
-    pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &Options) -> Usage {
+    pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &TrackedOptions) -> Usage {
         let usage = self.runs.add(Value::Object(record), line, options);
         self.is_recognised |= usage.is_some();
         usage.unwrap_or_default()
@@ -243,7 +248,7 @@ impl Transcripts {
         self,
         file: usize,
         owners: &Owners,
-        options: &Options,
+        options: &TrackedOptions,
         limits: &mut Vec<Reached>,
         emit: &mut dyn FnMut(Task),
     ) -> usize {

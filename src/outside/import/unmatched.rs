@@ -16,16 +16,9 @@ pub(super) enum OptionValue {
     TaskField,
 }
 
-/// The values that have matched so far. Every reader adds to it through the options that it borrows.
+/// The values that have matched so far. The readers of one import share it.
 #[derive(Debug, Default)]
 pub(super) struct MatchedValues(Mutex<BTreeSet<OptionValue>>);
-
-/// A copy of the options is for another import, in which nothing has matched yet.
-impl Clone for MatchedValues {
-    fn clone(&self) -> Self {
-        Self::default()
-    }
-}
 
 impl MatchedValues {
     fn values(&self) -> MutexGuard<'_, BTreeSet<OptionValue>> {
@@ -74,8 +67,8 @@ impl ExcludedFiles {
 }
 
 /// A warning for each value that matched nothing. An unused `--read-tool` hides nothing, so it gets none.
-pub(super) fn warnings(options: &Options, has_spans: bool) -> Vec<String> {
-    let matched = options.matched.values();
+pub(super) fn warnings(options: &Options, matched: &MatchedValues, has_spans: bool) -> Vec<String> {
+    let matched = matched.values();
     let selection = &options.selection;
     let mut warnings = Vec::new();
     let mut check = |value, option: &str, text: &str| {

@@ -17,7 +17,7 @@ use crate::import::input::item::{Item, invalid, keyword, missing};
 use crate::import::input::time::TIMESTAMP_EXAMPLE;
 use crate::import::limit;
 use crate::import::memory;
-use crate::import::options::Options;
+use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Delivery, End, Key, Outcome, Task, TimedReport, split_into_tasks};
 use crate::import::tool::Payload;
 use crate::model::json::Error;
@@ -69,7 +69,7 @@ pub(in crate::import) struct EventLog {
 }
 
 impl Event {
-    fn parse(mut item: Item, line: usize, options: &Options) -> Result<Self, Error> {
+    fn parse(mut item: Item, line: usize, options: &TrackedOptions) -> Result<Self, Error> {
         const KINDS: &str = "sent, received, effect, replied, answered, timed-out, broke or reported";
         let name = item.text("event")?;
         let kind = keyword(&spelling::unified(&name)).to_lowercase().parse();
@@ -125,7 +125,7 @@ impl EventLog {
         &mut self,
         members: Map<String, Value>,
         line: usize,
-        options: &Options,
+        options: &TrackedOptions,
     ) -> Result<usize, Error> {
         if !self.seen.insert(Fingerprint::of(&members)) {
             return Ok(0);
@@ -139,14 +139,15 @@ impl EventLog {
     }
 
     /// Passes each task to `emit`. Returns warnings.
-    pub(in crate::import) fn analyze(mut self, options: &Options, emit: &mut dyn FnMut(Task)) -> Vec<String> {
+    pub(in crate::import) fn analyze(mut self, options: &TrackedOptions, emit: &mut dyn FnMut(Task)) -> Vec<String> {
         let unit_warning = units::settle(&mut self.events);
         self.events.sort_by_key(|event| (event.at, event.kind));
         let names = task_names(&self.events);
         let mut positions = HashMap::new();
         let mut tasks: Vec<(&str, Vec<&Event>)> = Vec::new();
         for (event, name) in self.events.iter().zip(&names) {
-            if let Some(name) = name.filter(|name| options.selection.trace.as_deref().is_none_or(|only| only == *name))
+            if let Some(name) =
+                name.filter(|name| options.given.selection.trace.as_deref().is_none_or(|only| only == *name))
             {
                 let position = *positions.entry(name).or_insert(tasks.len());
                 tasks.resize_with(tasks.len().max(position + 1), || (name, Vec::new()));

@@ -8,7 +8,7 @@ use crate::evidence::history::{self, Link, LoggedCall};
 use crate::evidence::{self, Fingerprint, Source};
 use crate::import::format::Format;
 use crate::import::input::time::MILLISECOND_NS;
-use crate::import::options::Options;
+use crate::import::options::TrackedOptions;
 use crate::import::task::{
     Call, Delivery, End, Evidence, Found, Key, Lookup, Outcome, Task, TimedReport, split_into_tasks,
 };
@@ -18,12 +18,13 @@ use crate::trace::event::{agent_event, any_event};
 use crate::trace::{self, Event, EventKind, Message, MessageId, Payload, Response, Trace, Verdict};
 
 /// The tasks of the agents that `--trace` allows.
-pub(in crate::import) fn tasks(trace: &Trace, options: &Options) -> Vec<Task> {
-    let is_selected = |agent: &AgentId| options.selection.trace.as_ref().is_none_or(|only| *only == number(*agent));
+pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<Task> {
+    let is_selected =
+        |agent: &AgentId| options.given.selection.trace.as_ref().is_none_or(|only| *only == number(*agent));
     let whole: Vec<Task> = trace.agents().filter(is_selected).filter_map(|agent| read_agent(trace, agent)).collect();
     let mut tasks: Vec<Task> = whole.iter().flat_map(|task| split(trace, task.clone())).collect();
     let has_duplicate = tasks.iter().any(|task| task.effects() > 1);
-    if trace.verdict() == Verdict::Duplicate && !has_duplicate && options.selection.trace.is_none() {
+    if trace.verdict() == Verdict::Duplicate && !has_duplicate && options.given.selection.trace.is_none() {
         // Several agents share the task, or the lab knew more about the calls than the record does.
         tasks = merged(whole).into_iter().collect();
     }

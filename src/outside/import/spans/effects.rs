@@ -10,7 +10,7 @@ use super::tree::{Nearest, SpanTree};
 use crate::evidence::{Fingerprint, Source};
 use crate::import::access::Access;
 use crate::import::limit::{CALLERS_MAX, Limit};
-use crate::import::options::Options;
+use crate::import::options::TrackedOptions;
 use crate::import::task::Delivery;
 use crate::import::write_kind::WriteKind;
 use crate::model::number::counted;
@@ -26,7 +26,7 @@ struct Write {
 }
 
 /// Counts each delivery's effects. Returns warnings.
-pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, options: &Options) -> Vec<String> {
+pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, options: &TrackedOptions) -> Vec<String> {
     let mut attributor = Attributor {
         tree,
         roles,
@@ -62,10 +62,10 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
     }
 
     let mut warnings = Vec::new();
-    if unattributed > 0 && options.selection.calls.is_empty() {
+    if unattributed > 0 && options.given.selection.calls.is_empty() {
         warnings.push(format!("Not counted: {} outside any imported request.", counted(unattributed, "write")));
     }
-    if !options.selection.effects.is_empty() {
+    if !options.given.selection.effects.is_empty() {
         if tree.spans.iter().any(|span| matches!(span.role, Role::Effect { .. })) {
             trust_declared_effects(calls, options);
         } else {
@@ -76,9 +76,9 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
 }
 
 /// With `--effect`, a request without such a span had no effect. Unless `--match` names it, it is not expected to.
-fn trust_declared_effects(calls: &mut Calls, options: &Options) {
+fn trust_declared_effects(calls: &mut Calls, options: &TrackedOptions) {
     for node in &mut calls.nodes {
-        if options.selection.calls.is_empty() && !node.call.deliveries.is_empty() {
+        if options.given.selection.calls.is_empty() && !node.call.deliveries.is_empty() {
             node.access = Access::Read;
         }
         for delivery in &mut node.call.deliveries {

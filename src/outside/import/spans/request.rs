@@ -11,7 +11,7 @@ use crate::evidence::arguments::{Arguments, LabelKind, is_retry_setting};
 use crate::evidence::{self, Fingerprint, fields, spelling, words};
 use crate::import::access::Access;
 use crate::import::limit::{ATTRIBUTES_MAX, Limit};
-use crate::import::options::Options;
+use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
 use crate::import::task::{Key, Outcome, excerpt};
 use crate::import::tool::{Payload, ToolUse, identified_result};
@@ -71,7 +71,7 @@ pub(super) struct Request {
 
 impl Request {
     /// `is_matched` says that `--match` names the span, which overrides the guess that it only reads.
-    pub(super) fn new(record: &SpanRecord, is_matched: bool, options: &Options, strings: &mut Interner) -> Self {
+    pub(super) fn new(record: &SpanRecord, is_matched: bool, options: &TrackedOptions, strings: &mut Interner) -> Self {
         let protocol = protocol(record);
         let call = if protocol == Protocol::Tool {
             CallDetails::of_tool(record, options)
@@ -152,9 +152,9 @@ struct CallDetails {
 }
 
 impl CallDetails {
-    fn of_tool(record: &SpanRecord, options: &Options) -> Self {
+    fn of_tool(record: &SpanRecord, options: &TrackedOptions) -> Self {
         let input = record.tool_arguments();
-        let is_key_hidden = input.is_none() && options.selection.key.is_none();
+        let is_key_hidden = input.is_none() && options.given.selection.key.is_none();
         let mut all = ToolUse::all(&record.operation(), input.unwrap_or_default(), options);
 
         // A span is one call, so only the first write of a command is judged.
@@ -175,7 +175,7 @@ impl CallDetails {
         }
     }
 
-    fn of_request(record: &SpanRecord, protocol: Protocol, options: &Options) -> Self {
+    fn of_request(record: &SpanRecord, protocol: Protocol, options: &TrackedOptions) -> Self {
         let operation = record.operation();
         let input = if protocol == Protocol::Unknown { record.tool_arguments() } else { None };
         let body = record.body.clone().or(input);
@@ -229,14 +229,14 @@ fn route(target: &str, query: &Payload) -> Fingerprint {
 }
 
 /// The access of a span that `--match` names. It may write, unless it is a `GET` that the pattern does not ask for.
-fn matched_access(guess: Access, record: &SpanRecord, options: &Options) -> Access {
+fn matched_access(guess: Access, record: &SpanRecord, options: &TrackedOptions) -> Access {
     let is_get = record.method().is_some_and(|method| Access::of_method(method) == Access::Read);
     if guess == Access::Read && (!is_get || names_method(options)) { Access::MayWrite } else { guess }
 }
 
 /// Whether `--match` asks for `GET` requests explicitly. Otherwise they stay lookups.
-fn names_method(options: &Options) -> bool {
-    options.selection.calls.iter().any(|pattern| matches!(pattern, Pattern::Http(method, _) if method != "POST"))
+fn names_method(options: &TrackedOptions) -> bool {
+    options.given.selection.calls.iter().any(|pattern| matches!(pattern, Pattern::Http(method, _) if method != "POST"))
 }
 
 fn protocol(record: &SpanRecord) -> Protocol {
@@ -253,7 +253,7 @@ fn protocol(record: &SpanRecord) -> Protocol {
     }
 }
 
-fn access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &Options) -> Access {
+fn access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &TrackedOptions) -> Access {
     if let Some(writes) = options.declares_write(&[operation]) {
         return if writes { Access::Create } else { Access::Read };
     }
@@ -286,8 +286,8 @@ fn is_key_attribute(name: &str) -> bool {
 }
 
 /// Whether an attribute is the one that `--key` names, or else has a usual name for a key.
-fn holds_key(name: &str, options: &Options) -> bool {
-    match &options.selection.key {
+fn holds_key(name: &str, options: &TrackedOptions) -> bool {
+    match &options.given.selection.key {
         Some(wanted) => {
             name == wanted
                 || name.strip_prefix("http.request.header.").is_some_and(|name| name.eq_ignore_ascii_case(wanted))
@@ -296,9 +296,9 @@ fn holds_key(name: &str, options: &Options) -> bool {
     }
 }
 
-fn key_attribute(record: &SpanRecord, options: &Options) -> Key {
+fn key_attribute(record: &SpanRecord, options: &TrackedOptions) -> Key {
     let attribute = record.attributes.iter().filter(|(name, _)| holds_key(name, options)).min_by_key(|(name, _)| name);
-    if attribute.is_some() && options.selection.key.is_some() {
+    if attribute.is_some() && options.given.selection.key.is_some() {
         options.matched.add(OptionValue::KeyAttribute);
     }
     attribute.and_then(|(_, value)| text_of(value)).map_or(Key::Absent, |key| Key::new(&key))
@@ -334,7 +334,7 @@ pub(in crate::import) fn payload_from_pairs(pairs: impl Iterator<Item = (String,
 
 impl SpanRecord {
     /// Gives one Unicode form to the texts that say what was called. Arguments keep theirs, because they are shown.
-    pub(in crate::import) fn unify_spelling(&mut self, options: &Options) {
+    pub(in crate::import) fn unify_spelling(&mut self, options: &TrackedOptions) {
         spelling::unify_in_place(&mut self.name);
         spelling::unify_in_place(&mut self.service);
         for (name, value) in &mut self.attributes {
@@ -363,7 +363,7 @@ fn is_technical(attribute: &str) -> bool {
 fn own_attributes(
     record: &SpanRecord,
     key: &Key,
-    options: &Options,
+    options: &TrackedOptions,
     limits: &mut Vec<Limit>,
 ) -> Option<Arc<Arguments>> {
     let own = record.attributes.iter().filter(|(name, value)| {
@@ -371,7 +371,7 @@ fn own_attributes(
         is_scalar
             && !is_technical(name)
             && !is_key_attribute(name)
-            && options.selection.key.as_ref() != Some(name)
+            && options.given.selection.key.as_ref() != Some(name)
             && (key.text().is_none() || value.as_str() != key.text())
     });
     let mut attributes: Map<String, Value> = own.cloned().collect();

@@ -6,7 +6,7 @@ use super::request::{Protocol, Request};
 use super::span::Role;
 use super::sql::Statement;
 use super::tree::{Nearest, SpanTree};
-use crate::import::options::Options;
+use crate::import::options::TrackedOptions;
 
 /// A span's part in the path of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub(super) enum PathRole {
     Unrelated,
 }
 
-pub(super) fn assign(tree: &SpanTree, options: &Options) -> Vec<PathRole> {
+pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
     let mut roles = candidate_calls(tree, options);
     let is_handler = |index: usize| matches!(tree.spans[index].role, Role::Handler(_));
     let hops = tree.nearest(|index| roles[index] == PathRole::Call || is_handler(index));
@@ -41,7 +41,7 @@ pub(super) fn assign(tree: &SpanTree, options: &Options) -> Vec<PathRole> {
             let caller = hop.and_then(|hop| tree.spans[hop].request());
             roles[index] = handler_role(request, caller, upstream[index], forwards[index]);
         } else if roles[index] == PathRole::Call {
-            let is_side_message = request.protocol == Protocol::Message && options.selection.calls.is_empty();
+            let is_side_message = request.protocol == Protocol::Message && options.given.selection.calls.is_empty();
             match (upstream[index], hop) {
                 (PathRole::Proxy, _) => roles[index] = PathRole::None,
                 // A message that a service sends is part of its work on the request.
@@ -73,7 +73,7 @@ fn handler_role(request: &Request, caller: Option<&Request>, upstream: PathRole,
 }
 
 /// Marks the client spans that may write, except those that talk to a model.
-fn candidate_calls(tree: &SpanTree, options: &Options) -> Vec<PathRole> {
+fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
     let steps = tree.nearest(|index| match &tree.spans[index].role {
         Role::Model | Role::Handler(_) => true,
         Role::Call(request) => request.protocol == Protocol::Tool,
@@ -81,14 +81,15 @@ fn candidate_calls(tree: &SpanTree, options: &Options) -> Vec<PathRole> {
     });
     let is_for_model = |index| {
         let step = steps.at_or_above(index);
-        options.selection.calls.is_empty() && step.is_some_and(|step| matches!(tree.spans[step].role, Role::Model))
+        options.given.selection.calls.is_empty()
+            && step.is_some_and(|step| matches!(tree.spans[step].role, Role::Model))
     };
     let role = |index: usize| match &tree.spans[index].role {
         Role::Call(request) if request.is_selected && !request.is_safe() && !is_for_model(index) => PathRole::Call,
         _ => PathRole::None,
     };
     let mut roles: Vec<PathRole> = (0..tree.spans.len()).map(role).collect();
-    if options.selection.calls.is_empty() {
+    if options.given.selection.calls.is_empty() {
         drop_unconventional_calls(tree, &steps, &mut roles);
     }
     roles

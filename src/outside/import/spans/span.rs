@@ -11,7 +11,7 @@ use crate::import::failure;
 use crate::import::format::Format;
 use crate::import::limit::{Limit, Reached};
 use crate::import::memory::{self, CALL_WEIGHT, Usage};
-use crate::import::options::Options;
+use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
 use crate::import::task::Outcome;
 use crate::import::unmatched::OptionValue;
@@ -111,7 +111,7 @@ impl Span {
     pub(in crate::import) fn new(
         record: &SpanRecord,
         source: SpanSource,
-        options: &Options,
+        options: &TrackedOptions,
         strings: &mut Interner,
     ) -> Self {
         let has_failed = record.has_failed || record.http_status().is_some_and(|status| status >= 400);
@@ -167,9 +167,9 @@ impl Span {
     }
 }
 
-fn annotations(record: &SpanRecord, options: &Options) -> Annotations {
+fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
     let exported_task = record.string(&["retryscope.task.id"]).map(|name| Fingerprint::of((&record.id.trace, name)));
-    let named_task = options.task_field.as_ref().and_then(|field| record.text(&[field]));
+    let named_task = options.given.task_field.as_ref().and_then(|field| record.text(&[field]));
     if named_task.is_some() {
         options.matched.add(OptionValue::TaskField);
     }
@@ -177,13 +177,13 @@ fn annotations(record: &SpanRecord, options: &Options) -> Annotations {
         task: named_task.map(|name| Fingerprint::of(spelling::unified(&name))).or(exported_task),
         conversation: record.conversation().map(Fingerprint::of),
         report: record.string(&["retryscope.report"]).and_then(|report| Report::named(report.split(':').next()?)),
-        has_complete_ledger: options.selection.effects.is_empty()
+        has_complete_ledger: options.given.selection.effects.is_empty()
             && record.string(&["retryscope.outcome"]).is_some_and(|outcome| !outcome.starts_with("not known")),
     }
 }
 
-fn role(record: &SpanRecord, options: &Options, strings: &mut Interner) -> Role {
-    let selection = &options.selection;
+fn role(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Role {
+    let selection = &options.given.selection;
     let matches = |pattern: &Pattern| pattern.matches_span(record);
     let is_effect = options.matched.any(OptionValue::Effect, &selection.effects, matches);
     let system = record.database().map(Fingerprint::of);
@@ -211,12 +211,12 @@ fn role(record: &SpanRecord, options: &Options, strings: &mut Interner) -> Role 
     }
 }
 
-fn statement(record: &SpanRecord, options: &Options) -> Option<Statement> {
+fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement> {
     let texts = [record.statement(), record.string(&["db.operation.name", "db.operation"]), Some(&record.name)];
     match texts.into_iter().flatten().find_map(sql::classify)? {
         // A commit that failed may still have been applied.
         Statement::Transaction(Boundary::Commit) if record.has_failed => None,
-        Statement::Write(_) if !options.selection.effects.is_empty() => None,
+        Statement::Write(_) if !options.given.selection.effects.is_empty() => None,
         // So may a write whose response was lost.
         write @ Statement::Write(_) if record.has_failed => {
             let outcome = failure::of_span_error(&record.error_message());

@@ -16,7 +16,7 @@ use crate::import::access::Access;
 use crate::import::finding::FindingKind;
 use crate::import::format::Format;
 use crate::import::input::time::SECOND_NS;
-use crate::import::options::Options;
+use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Key, Task, split_into_tasks};
 use crate::import::{count, downstream};
 
@@ -40,7 +40,7 @@ struct Worst {
     tasks: Vec<Task>,
 }
 
-pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &Options, emit: &mut dyn FnMut(Task)) {
+pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOptions, emit: &mut dyn FnMut(Task)) {
     let builder = Builder {
         tree,
         surroundings: Surroundings::new(tree),
@@ -111,7 +111,7 @@ struct Builder<'a> {
     tree: &'a SpanTree,
     surroundings: Surroundings<'a>,
     handlers: Nearest<'a>,
-    options: &'a Options,
+    options: &'a TrackedOptions,
 }
 
 impl Builder<'_> {
@@ -211,7 +211,7 @@ impl Builder<'_> {
             is_complete: self.surroundings.has_complete_ledger(first.span),
             has_one_trace: nodes.iter().all(|node| self.tree.spans[node.span].trace == span.trace),
         };
-        if span.format != Format::Har && self.options.selection.key.is_none() {
+        if span.format != Format::Har && self.options.given.selection.key.is_none() {
             self.doubt_absent_keys(&mut nodes);
         }
         let callers: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.outer).collect();

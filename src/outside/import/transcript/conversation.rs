@@ -17,7 +17,7 @@ use crate::import::failure::{self, Receipt, command::Step};
 use crate::import::format::Format;
 use crate::import::limit::Limit;
 use crate::import::memory::{self, CALL_WEIGHT, CONVERSATION_WEIGHT, Usage};
-use crate::import::options::Options;
+use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, End, Found, Lookup, Outcome, excerpt};
 use crate::import::tool::{ToolUse, ToolUses, identified_result, named_arguments};
 use crate::import::tool_kind::ToolKind;
@@ -142,7 +142,7 @@ impl Conversation {
         }
     }
 
-    pub(super) fn add(&mut self, entry: Entry, stamp: Stamp, format: Option<Format>, options: &Options) {
+    pub(super) fn add(&mut self, entry: Entry, stamp: Stamp, format: Option<Format>, options: &TrackedOptions) {
         // The run screen needs a few nanoseconds between the events of one call.
         self.step += 10;
         self.is_in_session |= stamp.is_in_session;
@@ -169,7 +169,7 @@ impl Conversation {
         self.usage.text_bytes += bytes.saturating_sub(replaced.map_or(0, |message| message.len()));
     }
 
-    fn add_call(&mut self, mut call: ToolCall, stamp: Stamp, format: Format, options: &Options) -> Pending {
+    fn add_call(&mut self, mut call: ToolCall, stamp: Stamp, format: Format, options: &TrackedOptions) -> Pending {
         self.usage.records += CALL_WEIGHT;
         self.usage.text_bytes += memory::name_bytes([call.id.as_str()]);
         self.identities.push(call.identity(stamp));
@@ -179,7 +179,7 @@ impl Conversation {
         if let Some(writes) = self.polled_writes(&input) {
             return Pending::Poll(writes);
         }
-        let patterns = &options.selection.calls;
+        let patterns = &options.given.selection.calls;
         let is_matched = !patterns.is_empty() && {
             let arguments = Value::Object(input.clone());
             let names = [call.name.as_str(), access::base_name(&call.name)];

@@ -13,7 +13,7 @@ use crate::import::format::Format;
 use crate::import::input::item::keyword;
 use crate::import::input::time;
 use crate::import::memory::{self, RUN_WEIGHT, Usage};
-use crate::import::options::Options;
+use crate::import::options::TrackedOptions;
 use crate::import::tool::named_arguments;
 
 const LANGFUSE_TYPES: [&str; 10] =
@@ -77,7 +77,7 @@ pub(super) struct Runs {
 
 impl Runs {
     /// Adds a run and its children. Returns what they take, or `None` if it is not a run.
-    pub(super) fn add(&mut self, mut record: Value, line: usize, options: &Options) -> Option<Usage> {
+    pub(super) fn add(&mut self, mut record: Value, line: usize, options: &TrackedOptions) -> Option<Usage> {
         let langfuse_type = record["type"].as_str().map(|kind| keyword(kind).to_uppercase());
         let (format, kind) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
             (Some(kind), _) => (Format::LangSmith, Some(kind)),
@@ -163,7 +163,7 @@ impl Runs {
         names
     }
 
-    pub(super) fn into_conversations(mut self, options: &Options) -> Vec<Conversation> {
+    pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
         let marked = self.all.iter().filter(|run| run.kind == Some(RunKind::Tool));
         let marked: HashSet<&str> = marked.map(Run::name).collect();
         let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
