@@ -8,5 +8,6 @@ mod control;
 mod differential;
 mod machine;
 mod mcp;
+mod missing_key;
 mod run;
 mod service;

@@ -80,9 +80,8 @@ impl Check {
 
     pub(super) const fn requests_max(self) -> usize {
         match self {
-            Self::MissingKey => 1,
             Self::NewKey => 2,
-            Self::ChangedBody => 3,
+            Self::ChangedBody | Self::MissingKey => 3,
             Self::UserScope | Self::RouteScope => 2 + RETRIES,
             Self::VolatileHeaders | Self::AfterError | Self::Retention | Self::Restart | Self::ReorderedJson => {
                 1 + RETRIES
@@ -117,7 +116,7 @@ impl Check {
             Self::ChangedBody => "a request, then --other-data with the same key and with a new key",
             Self::NewKey => "one payload under two keys",
             Self::VolatileHeaders => "a request, then a retry with new tracing headers",
-            Self::MissingKey => "a request without a key",
+            Self::MissingKey => "a request without a key, then any --other-data without and with a key",
             Self::UserScope => "a request, then --other-user with the same key and with a new key",
             Self::RouteScope => "a request, then --other-url with the same key and with a new key",
             Self::AfterError => "--failing-data, then a retry",

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::judge::{self, Status};
+use super::judge::{self, Finding, Status};
 use super::observations::Observations;
 use super::progress::Tracker;
 use super::runner::Runner;
@@ -97,20 +97,15 @@ impl Runner<'_> {
     /// still, and the check fails again.
     async fn confirm_failure(&mut self, check: Check) -> Result<(), Error> {
         let finding = judge::check(check, &self.observations);
-        // Nothing precedes `replay`, and the other two have already waited for late effects.
-        let is_isolated = matches!(check, Check::Replay | Check::Retention | Check::Restart);
-        if finding.status != Status::Fail
-            || is_isolated
-            || self.target.options.settle.is_some()
-            || judge::fails_without_count(check, &self.observations)
-            || judge::check(Check::Replay, &self.observations).defect == finding.defect
-        {
+        if finding.status != Status::Fail || !self.may_be_late_effect(check, &finding) {
             return Ok(());
         }
+
         self.verify_idle().await;
         if !self.is_counting() {
             return Ok(());
         }
+
         let mut earlier = self.observations.trials.remove(&check).unwrap_or_default();
         for _ in 0..CONFIRMATIONS_MAX {
             if !self.can_afford(check.requests_max()) {
@@ -126,6 +121,19 @@ impl Runner<'_> {
         earlier[finding.trial].problem = Some(UNCONFIRMED.to_owned());
         self.observations.trials.insert(check, earlier);
         Ok(())
+    }
+
+    /// Whether a late effect of an earlier trial could explain a check's failure.
+    fn may_be_late_effect(&self, check: Check, failure: &Finding) -> bool {
+        // Nothing precedes `replay`. The other two checks wait for late effects, and with `--settle` all do.
+        let is_isolated = matches!(check, Check::Replay | Check::Retention | Check::Restart);
+        if is_isolated || self.target.options.settle.is_some() {
+            return false;
+        }
+
+        let is_shown_by_responses = judge::fails_without_count(check, &self.observations);
+        let is_shown_by_replay = judge::check(Check::Replay, &self.observations).defect == failure.defect;
+        !is_shown_by_responses && !is_shown_by_replay
     }
 
     /// Sends a trial's first request and waits for its effect. Returns whether it succeeded.

@@ -28,7 +28,7 @@ impl Report {
         if !self.deduplicates(Check::Replay) || self.has(Check::VolatileHeaders, Defect::Duplicate) {
             return Contract { keys: Keys::Ignored, ..contract };
         }
-        if last(Check::MissingKey).is_some_and(Exchange::is_refused) {
+        if self.observations.of(Check::MissingKey).first().map(Trial::first).is_some_and(Exchange::is_refused) {
             contract.keys = Keys::Required;
         }
         if last(Check::Replay).is_some_and(|retry| retry.success().is_none()) {

@@ -156,6 +156,7 @@ impl Judge<'_> {
             Check::Restart => self.later_retry("after the restart"),
             Check::AfterError => self.after_error(),
             Check::NewKey => self.new_key(),
+            Check::MissingKey if self.trial.has_role(Role::OtherBody) => self.two_missing_keys(control),
             Check::MissingKey => Ok(self.missing_key()),
             Check::ChangedBody => self.changed_body(control),
             Check::UserScope => self.scope("user", "--other-user", control),

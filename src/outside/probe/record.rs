@@ -57,10 +57,16 @@ struct TaskName<'a> {
     key: Option<&'a str>,
     /// Whether another user or endpoint makes it a separate operation under the same key.
     is_other_scope: bool,
+    /// Without a key, only the body tells two operations apart.
+    is_other_keyless_body: bool,
 }
 
 fn task(request: &Exchange) -> TaskName<'_> {
-    TaskName { key: request.key.as_deref(), is_other_scope: matches!(request.role, Role::OtherUser | Role::OtherUrl) }
+    TaskName {
+        key: request.key.as_deref(),
+        is_other_scope: matches!(request.role, Role::OtherUser | Role::OtherUrl),
+        is_other_keyless_body: request.key.is_none() && request.role == Role::OtherBody,
+    }
 }
 
 /// The phases of an exchange, in order.

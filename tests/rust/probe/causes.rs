@@ -57,3 +57,20 @@ fn the_text_shows_a_cause_once_and_the_progress_has_an_estimate() {
     assert!(run.stdout.contains("Also fails:  concurrent, ") && run.stdout.lines().count() <= 36, "{}", run.stdout);
     assert!(run.stderr.contains("3 of 8: concurrent, about "), "{}", run.stderr);
 }
+
+#[test]
+fn a_retry_that_is_refused_like_a_changed_payload_is_not_blamed_on_a_lock() {
+    let options = [r#"--other-data={"item":"lamp"}"#, &skip_slow("")];
+    let check = probe(&Service::start(&[Quirk::FingerprintsTime]), &[DATA, &options]).check("replay");
+    let summary = check["summary"].to_string();
+    assert_eq!(check["status"], "warn", "{check}");
+    assert!(summary.contains("exactly as a changed payload") && !summary.contains("lock"), "{summary}");
+}
+
+#[test]
+fn a_service_that_replays_to_every_payload_is_not_said_to_deduplicate_by_payload() {
+    let options = [r#"--other-data={"item":"lamp"}"#, "--key=X-Unread-Key", &skip_slow("")];
+    let service = Service::start(&[Quirk::SharesEmptyKey, Quirk::IgnoresBody]);
+    let check = probe(&service, &[DATA, &options]).check("new-key");
+    assert!(check["cause"].to_string().contains("does not point to a single cause"), "{check}");
+}

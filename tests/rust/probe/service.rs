@@ -32,6 +32,8 @@ pub(crate) enum Quirk {
     KeyedByPayload,
     FingerprintsTracing,
     SharedByUsers,
+    /// Stores every request without a key under the empty key.
+    SharesEmptyKey,
     SharedByRoutes,
     StuckOnError,
     WritesBeforeError,
@@ -57,6 +59,8 @@ pub(crate) enum Quirk {
     LockIsSuccess(u16),
     LosesLocation,
     RefusesRepeats,
+    /// Takes every repeat for a changed payload.
+    FingerprintsTime,
     /// Answers every completed repeat with a 409 that has this message.
     Conflict(&'static str),
     RequiresKey,
@@ -324,7 +328,7 @@ impl Service {
             return error(422, "item is required");
         } else if key.is_empty() && self.has(Quirk::RequiresKey) {
             return error(400, "a key is required");
-        } else if key.is_empty() || self.has(Quirk::IgnoresKey) {
+        } else if (key.is_empty() && !self.has(Quirk::SharesEmptyKey)) || self.has(Quirk::IgnoresKey) {
             return self.handle(request);
         }
         let body = request.body.to_string();
@@ -390,7 +394,8 @@ impl Service {
                 return None;
             };
             drop(keys);
-            if known.fingerprint != entry.fingerprint && !self.has(Quirk::IgnoresBody) {
+            let differs = known.fingerprint != entry.fingerprint || self.has(Quirk::FingerprintsTime);
+            if differs && !self.has(Quirk::IgnoresBody) {
                 return Some(error(422, "the key was used for another request"));
             }
             match known.response {

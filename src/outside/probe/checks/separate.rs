@@ -20,9 +20,22 @@ impl Runner<'_> {
         self.finish_trial(Check::NewKey, expected).await;
     }
 
+    /// If a request without a key is accepted, sends `--other-data` without one too, and then under a fresh key as a control.
     pub(super) async fn missing_key(&mut self) {
         let template = &self.target.template;
         self.send(Role::First, &template.request(&template.new_operation().without_key())).await;
+        let other_data = self.target.variants.get(&Check::ChangedBody);
+        let (Some(_), Some(other_data)) = (self.trial.first().success(), other_data) else {
+            return self.finish(Check::MissingKey).await;
+        };
+
+        self.await_effects(1).await;
+        sleep(STORE_WAIT).await;
+        self.send(Role::OtherBody, &other_data.request(&other_data.new_operation().without_key())).await;
+        let expected = self.trial.successes().count() as u64;
+        self.finish_trial(Check::MissingKey, expected).await;
+
+        self.send(Role::Control, &other_data.new_request()).await;
         self.finish(Check::MissingKey).await;
     }
 

@@ -45,6 +45,7 @@ pub(in crate::probe) enum Cause {
     RawFingerprint,
     PayloadNotCompared,
     KeyedByPayload,
+    SharedEmptyKey,
     SharedByUsers,
     SharedByRoutes,
     SharedState,
@@ -77,7 +78,8 @@ impl Cause {
             (_, Check::AfterError) => Self::ErrorReleasesKey,
             (_, Check::Retention) => Self::ShortRetention,
             (_, Check::Restart) => Self::LocalKeys,
-            (_, Check::Replay | Check::MissingKey) => Self::KeyIgnored,
+            (_, Check::MissingKey) => Self::SharedEmptyKey,
+            (_, Check::Replay) => Self::KeyIgnored,
         }
     }
 
@@ -119,6 +121,7 @@ impl Cause {
             Self::RawFingerprint => "The raw bytes of the body are part of the key.",
             Self::PayloadNotCompared => "The payload is not compared with the one that first used the key.",
             Self::KeyedByPayload => "Requests are deduplicated by payload, so a second, intended operation is dropped.",
+            Self::SharedEmptyKey => "All requests without a key are stored under the same empty key.",
             Self::SharedByUsers => "All users share one key space.",
             Self::SharedByRoutes => "Stored responses are found by key alone.",
             Self::SharedState => "A request for one key overwrites the state of another key.",
@@ -170,6 +173,7 @@ impl Cause {
             Self::KeyedByPayload => {
                 "Deduplicate by key. If a payload field is meant to be the key, name it with --key."
             }
+            Self::SharedEmptyKey => "Refuse a request without a key with 400, or run it without using the key store.",
             Self::SharedByUsers => "Authenticate first, and store responses under the user and the key together.",
             Self::SharedByRoutes => "Include the method and path in the key's scope or in the request fingerprint.",
             Self::SharedState => "Keep a separate record for each key, and no request state in shared variables.",

@@ -62,15 +62,61 @@ impl Diagnosis<'_> {
         {
             return self.cause(source, defect);
         }
-        match (self.own_cause(check, defect), self.repeats) {
-            (Cause::KeyIgnored, Some(Repeats::AllRunInTurn)) => Cause::OnlyLocked,
-            (Cause::KeyIgnored, Some(Repeats::NoneRuns | Repeats::SomeRun))
-            | (Cause::ReplayDeletesKey | Cause::HandlerRunsOnReplay, Some(Repeats::NoneRuns))
-            | (Cause::ClaimNotAtomic, Some(Repeats::SomeRun | Repeats::AllRun | Repeats::AllRunInTurn)) => {
-                Cause::Unidentified
-            }
-            (cause, _) => cause,
+        match self.own_cause(check, defect) {
+            Cause::KeyIgnored if self.repeats == Some(Repeats::AllRunInTurn) => Cause::OnlyLocked,
+            cause if self.has_evidence(cause, check, defect) => cause,
+            _ => Cause::Unidentified,
         }
+    }
+
+    /// Whether the run shows what the description of a cause presumes.
+    fn has_evidence(&self, cause: Cause, check: Check, defect: Defect) -> bool {
+        let Some(trial) = self.observations.of(check).get(self.findings[&check].trial) else { return false };
+        let has_error = trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success());
+        // If plain repeats run too, the special conditions of a check do not explain its duplicate.
+        let happens_anyway = defect == Defect::Duplicate
+            && matches!(self.repeats, Some(Repeats::SomeRun | Repeats::AllRun | Repeats::AllRunInTurn));
+        let has_run_again = matches!(defect, Defect::Duplicate | Defect::OtherResult);
+
+        match cause {
+            Cause::KeyIgnored => !matches!(self.repeats, Some(Repeats::NoneRuns | Repeats::SomeRun)),
+            Cause::ReplayDeletesKey | Cause::HandlerRunsOnReplay => self.repeats != Some(Repeats::NoneRuns),
+            Cause::ClaimNotAtomic
+            | Cause::GapInLock
+            | Cause::HangUpReleasesKey
+            | Cause::IncompleteBody
+            | Cause::ErrorReleasesKey => !happens_anyway,
+            Cause::VolatileFingerprint | Cause::RawFingerprint => !happens_anyway && trial.last().reply().is_some(),
+            Cause::LocalKeys => has_run_again && !happens_anyway,
+            Cause::RefusalChangesKey => has_error && !happens_anyway,
+            Cause::HandlerRunsOnRefusal => trial.last().is_refused(),
+            // After a wait or a restart, an error may come from anything else, such as an expired login.
+            Cause::ResponseIncomplete => {
+                defect == Defect::OtherResult || (check == Check::Replay && trial.last().reply().is_some())
+            }
+            Cause::KeyedByPayload => !self.replays_to_every_request(),
+            // These follow from the failed check itself, or are only chosen on evidence.
+            Cause::OnlyLocked
+            | Cause::SeparateStores
+            | Cause::KeysEvicted
+            | Cause::ResponseNeverStored
+            | Cause::LockNotReleased
+            | Cause::RecordedBeforeCommit
+            | Cause::PayloadNotCompared
+            | Cause::SharedEmptyKey
+            | Cause::SharedByUsers
+            | Cause::SharedByRoutes
+            | Cause::SharedState
+            | Cause::ShortRetention
+            | Cause::Unidentified => true,
+        }
+    }
+
+    /// Whether even another payload under a new key got the result of an earlier request.
+    fn replays_to_every_request(&self) -> bool {
+        let [trial, control, ..] = self.observations.of(Check::ChangedBody) else { return false };
+        let results = trial.first().success().zip(control.first().success());
+        results.is_some_and(|(original, fresh)| fresh.evidence.same_object(&original.evidence) == Some(true))
     }
 
     fn own_cause(&self, check: Check, defect: Defect) -> Cause {

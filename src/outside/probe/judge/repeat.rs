@@ -12,32 +12,40 @@ impl Judge<'_> {
         let original = self.original()?;
         self.no_duplicate()?;
         self.completed_retry_is_answered("of a completed request")?;
-        let retry = self.trial.last();
-        if retry.is_refused() {
-            let has_result = retry.reply().is_some_and(|reply| reply.has_same_content(original));
-            let names_result =
-                retry.reply().is_some_and(|reply| reply.evidence.same_object(&original.evidence) == Some(true));
-            let may_be_lock =
-                !has_result && !names_result && retry.reply().is_some_and(|reply| self.may_be_lock(reply));
-            // `retention` shows what a retry gets once any lock has expired.
-            if may_be_lock && self.observations.of(Check::Retention).is_empty() {
-                return Ok(unknown(format!(
-                    "each retry got {}, which does not show that the first request finished, so the key may still be \
-                     locked; pass a --retention that outlasts your locks",
-                    retry.brief()
-                )));
-            }
-            let doubt = if has_result { "" } else { "; if that is a lock that expires, raise --lock-wait" };
-            return Ok(warn(format!(
-                "1 effect, but the retry got {} instead of {}{doubt}",
-                retry.brief(),
-                original.brief()
-            )));
+        if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
+            return Ok(self.refused_retry(refusal, original));
         }
         self.one_effect_is_proven()?;
         self.keeps_its_id()?;
         self.observations.results(self.trial).skip(1).try_for_each(|reply| self.is_equivalent(reply, original))?;
         Ok(pass("1 effect, and each retry got the same response"))
+    }
+
+    /// The service refuses the retry of a completed request instead of replaying its response.
+    fn refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
+        let status = refusal.brief();
+        let has_result = refusal.has_same_content(original);
+        let names_result = refusal.evidence.same_object(&original.evidence) == Some(true);
+        let is_like_mismatch = !has_result && self.is_usual_mismatch(refusal);
+        let likeness = if is_like_mismatch { ", exactly as a changed payload does" } else { "" };
+
+        // A lock refuses every payload alike. `retention` shows what a retry gets once any lock has expired.
+        let may_be_lock = !has_result && !names_result && self.may_be_lock(refusal);
+        if may_be_lock && self.observations.of(Check::Retention).is_empty() {
+            return unknown(format!(
+                "each retry got {status}{likeness}, which does not show that the first request finished, so the key may \
+                 still be locked; pass a --retention that outlasts your locks"
+            ));
+        }
+
+        let remark = if is_like_mismatch {
+            ", so a client cannot tell an identical retry from a conflict"
+        } else if has_result || refusal.status == Some(422) {
+            ""
+        } else {
+            "; if that is a lock that expires, raise --lock-wait"
+        };
+        warn(format!("1 effect, but the retry got {status} instead of {}{likeness}{remark}", original.brief()))
     }
 
     /// A refusal is no lock if the service refuses the copies of a running request in another way.

@@ -67,7 +67,7 @@ impl Judge<'_> {
     }
 
     /// Whether this is the refusal that `changed-body` has already judged.
-    fn is_usual_mismatch(&self, reply: &Reply) -> bool {
+    pub(super) fn is_usual_mismatch(&self, reply: &Reply) -> bool {
         let usual = self.observations.of(Check::ChangedBody).first().and_then(|trial| trial.last().reply());
         reply.is_refusal() && usual.is_some_and(|usual| reply.resembles(usual))
     }

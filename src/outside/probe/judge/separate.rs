@@ -48,7 +48,9 @@ impl Judge<'_> {
         match (request.success(), self.effects) {
             (_, Some(2..)) => unknown("1 request had several effects; stop other writers, or raise --settle"),
             (Some(_), Some(0)) => unknown(NO_EFFECT),
-            (Some(_), _) => pass("a key is optional: a request without one is accepted"),
+            (Some(_), _) => {
+                pass("a key is optional; two different requests without one were not tested: that needs --other-data")
+            }
             (None, Some(1)) => {
                 fail(Defect::RefusedWrite, format!("a request without a key got {status}, but took effect"))
             }
@@ -60,11 +62,51 @@ impl Judge<'_> {
         }
     }
 
+    /// Two different requests without a key are separate operations. A service may store both under one empty key.
+    pub(super) fn two_missing_keys(&self, control: Option<&Trial>) -> Rule<Finding> {
+        // The first request need not have an effect, because an earlier run may have used up the empty key.
+        let original = self.trial.first().success().ok_or_else(|| self.not_accepted())?;
+        let second = self.trial.last();
+        if self.effects > Some(2) {
+            return Err(unknown("2 requests had more than 2 effects; stop other writers, or raise --settle"));
+        }
+        let separate = || pass("a key is optional: two different requests without one were both carried out");
+        if self.effects == Some(2) && second.success().is_some() {
+            return Ok(separate());
+        }
+
+        let status = second.brief();
+        let is_invalid = second.is_refused() && control.is_some_and(|control| control.first().is_refused());
+        if is_invalid && matches!(self.effects, None | Some(1)) {
+            return Ok(pass(format!(
+                "a key is optional; two different requests without one were not tested: --other-data got {status}, \
+                 and is refused under a new key too"
+            )));
+        }
+
+        // Without a key, a service may deduplicate by payload. Each request then gets its own earlier result.
+        let has_own_result = second.counted > Some(0)
+            || second.success().is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
+        Ok(match self.reuse(original, "--other-data", control)? {
+            Reuse::Replayed if second.success().is_some() && !has_own_result => fail(
+                Defect::WrongReplay,
+                "a second, different request without a key got a success response, but was not carried out",
+            ),
+            _ if self.effects == Some(0) => unknown(NO_EFFECT),
+            Reuse::Replayed if has_own_result && self.effects.is_some() => unknown(NO_EFFECT),
+            Reuse::Replayed if has_own_result => {
+                pass("a key is optional: two requests without one got their own results")
+            }
+            Reuse::Executed => separate(),
+            _ => warn(format!("one request without a key was accepted, but a different one then got {status}")),
+        })
+    }
+
     pub(super) fn changed_body(&self, control: Option<&Trial>) -> Rule<Finding> {
         let second = self.trial.last();
         let original = self.original()?;
         let is_updated = |reply: &Reply| !reply.is_marked_replay && !self.comparison.has_same_content(reply, original);
-        Ok(match self.reuse("--other-data", control)? {
+        Ok(match self.reuse(original, "--other-data", control)? {
             Reuse::Replayed if self.observations.has_unique_paths && second.success().is_some_and(is_updated) => {
                 warn("a different payload to the same path was accepted, and may have updated the resource")
             }
@@ -84,7 +126,7 @@ impl Judge<'_> {
         let status = self.trial.last().brief();
         let original = self.original()?;
         let reveals_id = self.trial.last().reply().is_some_and(|reply| self.is_same_result(reply, original));
-        Ok(match self.reuse(option, control)? {
+        Ok(match self.reuse(original, option, control)? {
             Reuse::Replayed => fail(Defect::WrongReplay, format!("another {other} got the first {other}'s response")),
             Reuse::Executed => pass(format!("the same key is a new operation for another {other}")),
             Reuse::Refused | Reuse::Failed if self.trial.last().is_temporary() => self.stuck(),
@@ -94,8 +136,7 @@ impl Judge<'_> {
         })
     }
 
-    fn reuse(&self, option: &str, control: Option<&Trial>) -> Rule<Reuse> {
-        let original = self.original()?;
+    fn reuse(&self, original: &Reply, option: &str, control: Option<&Trial>) -> Rule<Reuse> {
         let second = self.trial.last();
         let has_effect =
             self.effects > Some(1) || (self.effects.is_some() && self.trial.counted_as_other_user > Some(0));
