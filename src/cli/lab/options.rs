@@ -82,7 +82,7 @@ pub struct LabOptions {
     time_scale: f64,
     /// Read the faults from a scenario file
     ///
-    /// The mock also takes its contract and network latency from the file.
+    /// The mock also takes its contract and network latency from the file. The default latency is 2 s each way.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["fault", "contract"], help_heading = FAULTS)]
     scenario: Option<PathBuf>,
     /// Inject the fault into every Nth request

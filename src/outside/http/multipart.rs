@@ -1,4 +1,6 @@
 //! Splits a multipart body into its parts (RFC 2046, section 5.1). The body may be cut short.
+//!
+//! Lines may also end with a bare line feed, as Python's `email` package writes them.
 
 use std::collections::BTreeMap;
 
@@ -54,12 +56,19 @@ impl<'a> Multipart<'a> {
 impl<'a> Part<'a> {
     /// `piece` is everything between two delimiters, starting with the end of the first one's line.
     fn read(piece: &'a [u8]) -> Option<Self> {
-        let (head, rest) = piece.split_at(memmem::find(piece, b"\r\n\r\n")? + 4);
+        let blank_line_end = |ending: &[u8]| memmem::find(piece, ending).map(|start| start + ending.len());
+        let (head, rest) = piece.split_at(blank_line_end(b"\n\r\n").into_iter().chain(blank_line_end(b"\n\n")).min()?);
+
+        // If the delimiter's line ends with a bare line feed, a final carriage return belongs to the content.
+        let delimiter_line = piece.split_inclusive(|byte| *byte == b'\n').next()?;
+        let has_crlf = delimiter_line.ends_with(b"\r\n") && rest.ends_with(b"\r\n");
+        let line_ending: &[u8] = if has_crlf { b"\r\n" } else { b"\n" };
+
         let mut parameters = disposition_parameters(head.trim_ascii_start()).unwrap_or_default();
         Some(Self {
             name: parameters.remove("name"),
             file_name: parameters.remove("filename"),
-            content: rest.strip_suffix(b"\r\n").unwrap_or(rest),
+            content: rest.strip_suffix(line_ending).unwrap_or(rest),
         })
     }
 

@@ -51,6 +51,7 @@ impl<R: BufRead> Read for Decoder<R> {
                 return frame.read(buffer);
             }
             if frame.is_finished() {
+                verify_checksum(frame)?;
                 self.frame = None;
             } else {
                 let result = frame.decode_blocks(&mut self.source, BlockDecodingStrategy::UptoBlocks(1));
@@ -58,4 +59,13 @@ impl<R: BufRead> Read for Decoder<R> {
             }
         }
     }
+}
+
+/// Call this after reading a frame's whole content. The checksum is optional, and `ruzstd` only computes it.
+fn verify_checksum(frame: &FrameDecoder) -> io::Result<()> {
+    let stated = frame.get_checksum_from_data();
+    if stated.is_some() && stated != frame.get_calculated_checksum() {
+        return Err(io::Error::new(ErrorKind::InvalidData, "the zstd checksum does not match the content"));
+    }
+    Ok(())
 }

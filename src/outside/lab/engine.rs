@@ -196,6 +196,7 @@ impl Engine {
     /// Records that the client gave up on a call. This undoes nothing.
     pub fn cancel(&self, Ticket { run, call }: Ticket) {
         self.update_run(run, |state| {
+            state.compare_wait_with_latency(call);
             state.end_call(call, false);
             state.live.cancel(call);
         });

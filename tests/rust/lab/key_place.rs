@@ -150,3 +150,37 @@ fn the_name_of_a_task_is_a_key_only_under_a_stated_contract() {
     // The name must not hide a key that changes.
     assert_eq!(run(true, ["idempotency-key: a\r\n", "idempotency-key: b\r\n"]).result.charges, 2);
 }
+
+const UUID: &str = "1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed";
+
+#[test]
+fn a_repeated_id_under_an_unknown_name_fails_with_advice_that_works() {
+    for (request, name) in [
+        (["/events", "x-acme-payload-id: @\r\n", "{}"], "x-acme-payload-id"),
+        (["/events?batch=@", "", "{}"], "batch"),
+        (["/events", "", "event=paid&dedup_token=7"], "dedup_token"),
+        (["/events", "", r#"{"device":"@","txn_id":7}"#], "txn_id"),
+        (["/events", "", r#"[{"properties":{"$insert_id":"@"}}]"#], "'properties.$insert_id'"),
+    ] {
+        let request = request.map(|part| part.replace('@', UUID));
+        let request = request.each_ref().map(String::as_str);
+        let summary = resend("keyed", None, request);
+        let text = one_line(&summary);
+        assert_eq!(summary.result.verdict, Some(Verdict::Duplicate), "{text}");
+        for phrase in ["Repeated ID", "Retry body: the same", &format!("--key {name}")] {
+            assert!(text.contains(phrase) && !text.contains(UUID), "{phrase}: {text}");
+        }
+        assert_eq!(resend("keyed", Some(name.trim_matches('\'')), request).failure(None), None, "{name}");
+    }
+}
+
+#[test]
+fn a_credential_a_digest_or_a_changing_id_is_not_suggested_as_the_key() {
+    let lab = any_path::open("lost-ack", |_| {});
+    for attempt in 0..2 {
+        let headers = format!("x-api-key: {UUID}\r\nx-amz-content-sha256: {UUID}\r\nx-request-id: {attempt}\r\n");
+        _ = exchange(&lab, &request("POST", "/events", &headers, &json!({ "customer_id": UUID }).to_string()));
+    }
+    let summary = json!(lab.engine.settle());
+    assert_eq!((&summary["retryBody"], &summary["repeatedIds"]), (&json!("same"), &json!([])));
+}

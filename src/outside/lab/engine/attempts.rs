@@ -15,6 +15,7 @@ use hyper::http::request::Parts;
 use self::suspicions::{Suspicion, Suspicions};
 use super::Engine;
 use super::judgement::Judgement;
+use super::key::KeyPlace;
 use super::retry::{
     Certainty, Comparison, DefectKind, PathChange, RetryBody, RetryDefect, SentRequest, TaskCount, TaskHints,
 };
@@ -84,6 +85,8 @@ pub(super) struct Attempts {
     suspicions: Suspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
+    /// Where a retry without an idempotency key first repeated an ID.
+    pub repeated_ids: Vec<KeyPlace>,
 }
 
 impl Attempts {
@@ -179,6 +182,9 @@ impl Attempts {
     fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryBody, hints: &TaskHints<'_>) {
         if self.path_change.is_none() {
             self.path_change = self.entries[first].request.path_change(&self.entries[later].request, hints);
+        }
+        if self.repeated_ids.is_empty() {
+            self.repeated_ids = self.entries[first].request.repeated_ids(&self.entries[later].request, hints);
         }
 
         let Entry { id, ending, .. } = self.entries[later];

@@ -7,7 +7,7 @@ use hyper::header::{COOKIE, HeaderMap};
 use hyper::http::request::Parts;
 use serde_json::{Map, Value};
 
-use super::key::{FoundKey, KeyPlace, KeyRule, KeySources, VendorRule};
+use super::key::{CandidateIds, FoundKey, KeyPlace, KeyRule, KeySources, VendorRule};
 use crate::evidence::{self, Fingerprint, Identity, fields, payload, secrets};
 use crate::http::client::header_pairs;
 use crate::http::key::{take_key, truncate_key};
@@ -61,7 +61,7 @@ impl Call {
     fn new(
         route: &str,
         label: &str,
-        mut payload: Value,
+        payload: Value,
         headers: &HeaderMap,
         key_name: Option<&str>,
         rule: &KeyRule,
@@ -69,37 +69,56 @@ impl Call {
         let query = read_query(route.split_once('?').map(|(_, query)| query));
         let sources = KeySources { headers, payload: &payload, query: &query };
         let found_key = rule.find(sources);
-        let name = key_name.and_then(|name| sources.task_name(name));
+        let task_name = key_name.and_then(|name| sources.task_name(name));
+        let action = action(headers, &payload, &query);
 
         // A misplaced key protects nothing, but it still shows which requests belong together.
-        let any_key = found_key.as_ref().map(|key| key.value.as_str());
+        let sent_key = found_key.as_ref().map(|key| key.value.as_str());
         let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
-        let identity = Identity::sent_at(&without_attempt_parameters(route, any_key.is_some()), &payload, now_unix_s)
-            .with_action(action(headers, &payload, &query))
+        let identity = Identity::sent_at(&without_attempt_parameters(route, sent_key.is_some()), &payload, now_unix_s)
+            .with_action(action)
             .with_caller(evidence::caller(header_pairs(headers)))
-            .with_key(any_key)
-            .with_name(name.as_deref());
-
-        let action = action(headers, &payload, &query).or_else(|| rpc_operation(&payload)).map(Fingerprint::of);
-        let credentials = credentials(headers, any_key);
-
-        // The trace shows the key by itself.
-        let key_field = found_key.as_ref().map(|key| &key.place).filter(|place| matches!(place, KeyPlace::Field(_)));
-        let key_field = key_field.and_then(|place| place.name().rsplit('.').next());
-        take_key(&mut payload, &|name| fields::is_key(name) || key_field == Some(name));
-        let shown = header_action(headers).map_or_else(|| route.to_owned(), |action| format!("{route} {action}"));
-        let mut args = Map::from_iter([("tool".to_owned(), shown.into())]);
-        if !payload.is_null() {
-            args.insert(label.to_owned(), displayable(payload));
-        }
-        let args = Args::new(args).expect("only `customer` and `amountCents` are validated");
+            .with_key(sent_key)
+            .with_name(task_name.as_deref());
 
         let counted_key = found_key.as_ref().and_then(FoundKey::counted_value);
-        let is_key_a_name = counted_key.is_none();
-        let is_key_secret = is_key_a_name && key_name.is_some_and(secrets::is_secret);
-        let key = counted_key.or(name.as_deref()).map(truncate_key);
-        Self { key, args, identity, is_key_a_name, is_key_secret, found_key, action, credentials }
+        Self {
+            key: counted_key.or(task_name.as_deref()).map(truncate_key),
+            is_key_a_name: counted_key.is_none(),
+            is_key_secret: counted_key.is_none() && key_name.is_some_and(secrets::is_secret),
+            identity,
+            action: action.or_else(|| rpc_operation(&payload)).map(Fingerprint::of),
+            credentials: credentials(headers, sent_key),
+            args: trace_args(route, headers, label, without_key(payload, found_key.as_ref())),
+            found_key,
+        }
     }
+}
+
+/// Removes the key from a payload, because the trace shows it separately.
+fn without_key(mut payload: Value, key: Option<&FoundKey>) -> Value {
+    let field = match key.map(|key| &key.place) {
+        Some(KeyPlace::Field(path)) => path.rsplit('.').next(),
+        _ => None,
+    };
+    take_key(&mut payload, &|name| fields::is_key(name) || field == Some(name));
+    payload
+}
+
+/// The arguments that the trace shows: the route as `tool`, and the payload as `label`.
+fn trace_args(route: &str, headers: &HeaderMap, label: &str, payload: Value) -> Args {
+    let tool = header_action(headers).map_or_else(|| route.to_owned(), |action| format!("{route} {action}"));
+    let mut args = Map::from_iter([("tool".to_owned(), tool.into())]);
+    if !payload.is_null() {
+        args.insert(label.to_owned(), displayable(payload));
+    }
+    Args::new(args).expect("only `customer` and `amountCents` are validated")
+}
+
+/// The IDs in a request that a vendor might deduplicate by.
+pub(super) fn candidate_ids(head: &Parts, body: &Bytes) -> CandidateIds {
+    let payload = read_payload(&decoded(&head.headers, body), &head.headers, None);
+    CandidateIds::of(KeySources { headers: &head.headers, payload: &payload, query: &read_query(head.uri.query()) })
 }
 
 /// Refuses a request whose key the vendor would refuse.

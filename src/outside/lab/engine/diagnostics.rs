@@ -195,6 +195,17 @@ impl State {
         self.current.diagnostics.unmatched > 0
     }
 
+    /// A scenario file that states no latency has the simulator's default, which its author may not expect.
+    pub(super) fn latency_warning(&self) -> Option<String> {
+        let latency = self.setup.scenario.network.latency;
+        let consequence = match self.current.abandoned_within_latency {
+            Some(_) => ", and the client stopped waiting within that round trip",
+            None => "",
+        };
+        (latency.as_ms() > 0)
+            .then(|| format!("The scenario's network.latency adds {} each way{consequence}.", latency.human()))
+    }
+
     pub(super) fn unmatched_writes_warning(&self) -> Option<String> {
         let writes = self.current.diagnostics.unmatched_writes;
         let requests = (writes > 0).then(|| counted(writes, "request"))?;

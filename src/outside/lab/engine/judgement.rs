@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::at_most_once::Violation;
 use super::doubts::doubt_warning;
-use super::key::KeyPlaces;
+use super::key::{KeyPlace, KeyPlaces};
 use super::reach::{Baseline, Shortfall};
 use super::retry::{PathChange, RetryBody};
 use super::state::State;
@@ -62,6 +62,12 @@ pub(crate) struct Judgement {
     /// Whether requests of several kinds were all taken for writes.
     pub has_several_kinds: bool,
     pub has_resent_task: bool,
+    /// Whether the client has received a success for every task.
+    pub is_fully_acknowledged: bool,
+    /// Whether the client's last request was answered with an error.
+    pub has_ended_with_error: bool,
+    /// Whether the client gave up on its last request before the scenario's latency allowed any response.
+    pub has_ended_within_latency: bool,
     /// Whether a task neither succeeded for the client nor took effect.
     pub has_abandoned_task: bool,
     /// Whether the client sent the key of a completed operation with its next one.
@@ -78,6 +84,8 @@ pub(crate) struct Judgement {
     pub lacks_fault_free_run: bool,
     pub baseline: Baseline,
     pub key_places: KeyPlaces,
+    /// Where a retry without an idempotency key repeated an ID. It is only a guess that one of these is a key.
+    pub repeated_ids: Vec<KeyPlace>,
     /// The latest refusal of a key by the mock's contract.
     pub key_refusal: Option<Refusal>,
     /// `None` if no retry over HTTP was seen.
@@ -186,6 +194,9 @@ impl State {
             let violation = self.violation(&judgement.assessment, options);
             judgement.violation = violation.or(is_outlasted.then_some(Violation::NothingProvoked));
         }
+        let is_last = |call: u32| call as usize == self.live.calls();
+        judgement.has_ended_with_error = self.current.last_error_call.is_some_and(is_last);
+        judgement.has_ended_within_latency = self.current.abandoned_within_latency.is_some_and(is_last);
         judgement.baseline = self.as_baseline();
         judgement.has_skipped_write = self.has_skipped_write();
         judgement.lacks_fault_free_run = self.has_client_failed() && self.current.baseline.is_none();
@@ -196,6 +207,7 @@ impl State {
         let may_need_https = !is_untested && !judgement.is_mcp && !has_stray_retry && self.gave_up_at_once();
         let warnings = &mut judgement.warnings;
         warnings.extend(self.unmatched_writes_warning());
+        warnings.extend(self.latency_warning());
         warnings.extend(judgement.shortfall.map(|shortfall| format!("{}.", capital(&shortfall.reason()))));
         warnings.extend(judgement.violation.map(|violation| format!("Failed --at-most-once: {}.", violation.reason())));
         warnings.extend(count_delay.map(|delay| {
@@ -211,6 +223,7 @@ impl State {
     /// Adds where the keys were, and what a retry has lost.
     fn with_requests(&self, mut judgement: Judgement, options: &Options) -> Judgement {
         judgement.key_places = self.current.key_places.clone();
+        judgement.repeated_ids.clone_from(&self.current.attempts.repeated_ids);
         judgement.key_refusal = self.current.key_refusal;
         judgement.warnings.extend(judgement.key_places.misplacement(judgement.is_mcp));
         judgement.warnings.extend(self.unused_key_option_warning(options));
@@ -286,6 +299,10 @@ impl Evidence {
             count_delay: None,
             has_several_kinds: false,
             has_resent_task: self.ledger.has_resent_task(),
+            is_fully_acknowledged: self.ledger.is_fully_acknowledged(),
+            has_ended_with_error: false,
+            has_ended_within_latency: false,
+            repeated_ids: Vec::new(),
             may_have_retry: self.ledger.may_have_retry(),
             has_abandoned_task: self.ledger.has_abandoned_task(),
             has_stuck_key: self.ledger.has_stuck_key(),

@@ -5,12 +5,14 @@
 //!
 //! [`KeyRule::find`] is the only function that looks for a key. The mocks, the proxy and the comparison of retries all use it.
 
+mod candidates;
 mod places;
 mod sources;
 mod vendors;
 
 use std::borrow::Cow;
 
+pub(super) use self::candidates::CandidateIds;
 pub(crate) use self::places::{KeyPlace, KeyPlaces};
 pub(crate) use self::sources::KeySources;
 pub(crate) use self::vendors::{STANDARD_HEADER, VendorRule};

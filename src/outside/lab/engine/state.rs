@@ -83,6 +83,8 @@ pub(super) struct RunState {
     pub undeclared_kinds: HashSet<Fingerprint>,
     /// The calls whose client stopped waiting before a response.
     pub abandoned: BTreeSet<u32>,
+    /// The latest call whose client gave up before the scenario's latency allowed any response.
+    pub abandoned_within_latency: Option<u32>,
     /// How long the client waited for each delayed call whose response it received.
     pub outlasted_delays: BTreeMap<u32, SimDuration>,
     /// Whether every delayed request had reached the service when the client reported.
@@ -264,7 +266,17 @@ impl State {
         }
     }
 
+    /// Call this when a client stops waiting for a response.
+    pub(super) fn compare_wait_with_latency(&mut self, call: u32) {
+        let Some(waiter) = self.current.calls.get(&call) else { return };
+        let round_trip_ms = 2 * self.setup.scenario.network.latency.as_ms();
+        if self.live.now().since(waiter.sent_at).as_ms() < round_trip_ms {
+            self.current.abandoned_within_latency = Some(call);
+        }
+    }
+
     pub(super) fn disconnect(&mut self, call: u32) {
+        self.compare_wait_with_latency(call);
         self.current.abandoned.extend(self.current.calls.remove(&call).map(|_| call));
         self.end_call(call, false);
         self.live.hang_up(call);

@@ -77,6 +77,9 @@ impl Problem {
         if let Some(remedy) = context.supply_error_body(self) {
             paragraphs.insert(0, remedy.to_owned());
         }
+        if let Some(remedy) = context.name_repeated_id(self) {
+            paragraphs.insert(0, remedy);
+        }
         if context.is_mcp && self.is_guardable() {
             paragraphs.push(GUARD.to_owned());
         }
@@ -99,9 +102,47 @@ impl Problem {
     #[expect(clippy::too_many_lines, reason = "a table with one row per problem")]
     fn cause_and_fix(self, context: &Context<'_>) -> (&'static str, Fix) {
         match self {
+            Self::NoKey if !context.repeated_ids.is_empty() => (
+                "The request has no idempotency key under a name that the lab knows, and its repeat took effect too.",
+                Fix::client(&[recipe::SUMMARY, &context.without_keys()]),
+            ),
             Self::NoKey => (
                 "The request has no idempotency key, so the service cannot tell a repeat from a new task.",
                 Fix::client(&[recipe::SUMMARY, &context.without_keys()]),
+            ),
+            Self::ExtraEffects => (
+                "There were more effects than expected, and the lab cannot trace them to a repeated request.",
+                Fix::test(&[
+                    "Compare the requests with the effects. If the client resends a batch, resend only the items that were \
+                     refused, or give each item an idempotency key.",
+                    context.correct_expectation(),
+                ]),
+            ),
+            Self::TooFewWrites => (
+                "The client received a success for every write, but there were fewer effects than expected.",
+                Fix::test(&[
+                    "Check that the client sends every write.",
+                    context.check_count(),
+                    context.correct_expectation(),
+                ]),
+            ),
+            Self::SuccessWithoutEffect => (
+                "The service reports success without a counted effect.",
+                Fix::test(&[
+                    context.check_count(),
+                    context.wait_for_background_writes(),
+                    "Check whether the service drops the write, or reports an error inside a successful response.",
+                ]),
+            ),
+            Self::SuccessIgnored => (
+                "The client reported a failure, although it had received a success for every write.",
+                Fix::test(&["Read the client's output, and check how it handles the last response."]),
+            ),
+            Self::Latency => (
+                "The client stopped waiting before the scenario's network latency allowed any response.",
+                Fix::test(&[
+                    r#"Set "network": {"latency": "0s"} in the scenario file, or raise the client's timeout."#,
+                ]),
             ),
             Self::CopiedWithoutKey => (
                 "The network copied the request, and without an idempotency key the service cannot recognise a copy.",
@@ -263,12 +304,19 @@ impl Problem {
                 "The lab itself refused a write, as invalid or beyond its limits, so the service never saw it.",
                 Fix::test(&["Test with a request that the lab can take.", context.replace_mock()]),
             ),
+            Self::UntestedTask if !context.is_planned => {
+                ("The fault's schedule did not reach every task.", Fix::test(&[context.reach_other_tasks()]))
+            }
             Self::UntestedTask => {
                 ("A named fault applies only to the first write.", Fix::test(&[context.reach_other_tasks()]))
             }
             Self::CutOff => {
                 ("The client has no timeout, or a longer one than the run.", Fix::test(&[context.end_waiting()]))
             }
+            Self::StillRunning => (
+                "The client was still running when the run's time ended.",
+                Fix::test(&["Read the client's output.", context.end_waiting()]),
+            ),
             Self::Violation(violation) => violated(violation, context),
             Self::Shortfall(shortfall) => untested(shortfall, context),
             Self::Unknown(doubt) => about_test(unknown(doubt, context)),
@@ -374,7 +422,10 @@ const fn unknown(doubt: Option<Doubt>, context: &Context<'_>) -> (&'static str, 
             ("The lab replaces the Host header, which breaks the signature of a request.", "Pass --keep-host.")
         }
         Some(Doubt::Unsettled) => ("The service writes in the background.", context.settle()),
-        Some(Doubt::CountIncomplete | Doubt::CountFell | Doubt::UncountedWrite) => {
+        Some(Doubt::CountFell) => {
+            ("The count decreased during the run.", "Use a count that only grows, and stop other writers.")
+        }
+        Some(Doubt::CountIncomplete | Doubt::UncountedWrite) => {
             ("The count does not cover every write, or the service writes in the background.", context.complete_count())
         }
         Some(Doubt::IdenticalTasks) => {

@@ -1,4 +1,4 @@
-//! What a pass rests on besides the count: where the key was, and how a retry differed from the first attempt.
+//! What the requests of a run showed: where the key was, and how a retry differed from the first attempt.
 
 use std::collections::BTreeSet;
 
@@ -10,19 +10,26 @@ use crate::lab::engine::{Judgement, RetryBody, RetryDefect};
 #[serde(rename_all = "camelCase")]
 pub(super) struct Basis {
     key_places: Vec<String>,
+    repeated_ids: Vec<String>,
     #[serde(serialize_with = "serialize_retry_body")]
     retry_body: Option<RetryBody>,
 }
 
 impl Basis {
     pub(super) fn of(judgement: &Judgement) -> Self {
-        Self { key_places: judgement.key_places.describe(judgement.is_mcp), retry_body: judgement.retry_body.clone() }
+        Self {
+            key_places: judgement.key_places.describe(judgement.is_mcp),
+            repeated_ids: judgement.repeated_ids.iter().map(|place| place.describe(false)).collect(),
+            retry_body: judgement.retry_body.clone(),
+        }
     }
 
     /// The basis of several runs together.
     pub(super) fn of_all<'a>(runs: impl Iterator<Item = &'a Self> + Clone) -> Self {
         let places: BTreeSet<String> = runs.clone().flat_map(|run| run.key_places.clone()).collect();
+        let ids: BTreeSet<String> = runs.clone().flat_map(|run| run.repeated_ids.clone()).collect();
         Self {
+            repeated_ids: ids.into_iter().collect(),
             key_places: places.into_iter().collect(),
             retry_body: runs.filter_map(|run| run.retry_body.clone()).max(),
         }
@@ -34,11 +41,16 @@ impl Basis {
         Some(defect)
     }
 
-    /// A line about the key if there was one, and a line about the retries if there were any.
+    /// A line about the key or a repeated ID if there was one, and a line about the retries if there were any.
     pub(super) fn lines(&self) -> impl Iterator<Item = String> + use<> {
         let key = (!self.key_places.is_empty()).then(|| format!("Key: in {}", self.key_places.join(" and ")));
+        let ids = (!self.repeated_ids.is_empty())
+            .then(|| format!("Repeated ID, not counted as a key: in {}", self.repeated_ids.join(" and ")));
         let body = match &self.retry_body {
-            None | Some(RetryBody::Defective(_)) => None,
+            None => None,
+            Some(RetryBody::Defective(_)) => {
+                Some("not a complete repeat of the first attempt (see the warning)".to_owned())
+            }
             Some(RetryBody::Same) => Some("the same as in the first attempt".to_owned()),
             Some(RetryBody::Changed(fields)) if fields.is_empty() => {
                 Some("differs from the first attempt's".to_owned())
@@ -47,7 +59,7 @@ impl Basis {
                 Some(format!("differs from the first attempt's in {}", fields.join(", ")))
             }
         };
-        key.into_iter().chain(body.map(|body| format!("Retry body: {body}")))
+        key.into_iter().chain(ids).chain(body.map(|body| format!("Retry body: {body}")))
     }
 }
 

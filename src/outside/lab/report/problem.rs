@@ -1,19 +1,33 @@
 //! Finds the likeliest reason why a run failed.
+//!
+//! A problem is chosen only if the run shows what its cause presumes. Otherwise the advice states what was observed.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::result::KeyUse;
 use super::summary::RunSummary;
-use crate::evidence::{Assessment, Doubt, Remark};
+use crate::evidence::{Doubt, Remark};
 use crate::lab::config::options::Options;
 use crate::lab::engine::{DefectKind, Judgement, Shortfall, Violation};
 use crate::model::contract::{Keys, StoredOutcomes};
-use crate::model::fault::{CallFault, ServiceOutcome};
-use crate::sim::live::Live;
+use crate::model::fault::{CallFault, RequestDelivery, ServiceOutcome};
+use crate::sim::live::{Entry, Live};
 use crate::trace::{OutcomeKind, Refusal, Verdict};
 
 /// What the evidence of a failed run points to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Problem {
     NoKey,
+    /// There are too many effects, and no retry or copy is known to have caused them.
+    ExtraEffects,
+    /// There are too few effects, although no request was left without one.
+    TooFewWrites,
+    /// The service confirmed every write, and one has no effect.
+    SuccessWithoutEffect,
+    /// The client reported a failure, although it had received a success for every task.
+    SuccessIgnored,
+    /// The client gave up before the scenario's latency allowed any response.
+    Latency,
     /// The network copied a request that has no key.
     CopiedWithoutKey,
     /// The mock's contract takes no keys.
@@ -63,7 +77,10 @@ pub(super) enum Problem {
     UntestedTask,
     Shortfall(Shortfall),
     Violation(Violation),
+    /// The run ended while the client had no response to a write.
     CutOff,
+    /// The run ended before the client did, for no reason that the lab saw.
+    StillRunning,
     Unknown(Option<Doubt>),
 }
 
@@ -71,7 +88,6 @@ impl Problem {
     /// `None` if the run has no problem, even under `--strict`.
     pub(super) fn of(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
         let result = &summary.result;
-        let assessment = &judgement.assessment;
         let untested = judgement.shortfall.filter(|shortfall| shortfall.is_untested());
         let has_repeat = judgement.has_resent_task || live.faulted_calls().next().is_some();
         let is_any_path = options.any_path.is_some();
@@ -91,6 +107,8 @@ impl Problem {
         // Any other doubt needs the option that settles it. The mock payment API refuses an unknown path.
         let is_settled = summary.doubts.iter().all(|doubt| *doubt == Doubt::Refused) && !result.cut_off;
         let blames_path = judgement.has_path_change && has_wrong_result && is_settled && !has_failed_by_itself;
+        let has_only_successes = judgement.is_fully_acknowledged && !judgement.has_ended_with_error;
+        let lacks_response = !judgement.is_fully_acknowledged && !judgement.has_ended_with_error;
         Some(match (result.verdict, result.outcome) {
             // The lab's own doing comes first.
             _ if judgement.count_delay.is_some() => Self::Unknown(Some(Doubt::SlowCount)),
@@ -98,12 +116,14 @@ impl Problem {
             _ if summary.basis.defect().is_some() => Self::DefectiveRetry(summary.basis.defect()?.kind()),
             _ if blames_path => Self::PathChanged,
             (Some(Verdict::Duplicate), _) if judgement.has_several_kinds && !has_repeat => Self::SeveralKinds,
-            (Some(Verdict::Duplicate), _) => match Self::of_duplicate(result.key_use, live, assessment, options) {
-                Self::KeylessApi => Self::KeylessApi,
+            (Some(Verdict::Duplicate), _) => match Self::of_duplicate(judgement, live, options) {
+                problem @ (Self::KeylessApi | Self::ExtraEffects) => problem,
                 _ if judgement.key_places.misplacement(judgement.is_mcp).is_some() => Self::MisplacedKey,
                 problem => problem,
             },
-            _ if result.cut_off => Self::CutOff,
+            _ if result.cut_off && lacks_response => Self::CutOff,
+            _ if result.cut_off => Self::StillRunning,
+            _ if judgement.has_ended_within_latency => Self::Latency,
             (None, _) if summary.doubts.contains(&Doubt::Refused) => Self::Refused,
             _ if has_lost_write => Self::Refused,
             _ if key_refusal.is_some() => Self::KeyRefused(key_refusal?),
@@ -115,10 +135,12 @@ impl Problem {
             _ if result.attempts == 0 => Self::NoRequest,
             _ if has_failed_by_itself || has_missed_write => Self::Shortfall(untested?),
             (None, _) => Self::Unknown(summary.doubts.first().copied()),
+            _ if summary.violation == Some(Violation::FailedWithEffect) && has_only_successes => Self::SuccessIgnored,
             _ if summary.violation.is_some() => Self::Violation(summary.violation?),
             _ if lacks_effect => Self::of_missing(summary, judgement, live),
             _ if judgement.shortfall.is_some() => Self::Shortfall(judgement.shortfall?),
             _ if !summary.untested_tasks.is_empty() => Self::UntestedTask,
+            (_, Some(OutcomeKind::FalseFailure)) if has_only_successes => Self::SuccessIgnored,
             (_, Some(OutcomeKind::FalseFailure)) if has_stored_error(live) => Self::StoredError,
             (_, Some(OutcomeKind::FalseFailure)) => Self::SuccessUnseen,
             _ => return None,
@@ -132,9 +154,11 @@ impl Problem {
             Self::Refused
         } else if judgement.has_stuck_key {
             Self::StuckKey
+        } else if judgement.is_fully_acknowledged {
+            if has_request_without_effect(live) { Self::SuccessWithoutEffect } else { Self::TooFewWrites }
         } else if result.outcome == Some(OutcomeKind::FalseSuccess) {
             Self::ErrorIgnored
-        } else if !live.trace().knows_contract() && live.faulted_calls().next().is_none() {
+        } else if live.faulted_calls().next().is_none() {
             Self::RejectedWithoutFault
         } else if has_stored_error(live) {
             Self::StoredError
@@ -145,36 +169,82 @@ impl Problem {
         }
     }
 
-    fn of_duplicate(key_use: KeyUse, live: &Live, assessment: &Assessment, options: &Options) -> Self {
+    fn of_duplicate(judgement: &Judgement, live: &Live, options: &Options) -> Self {
+        let pair = repeated_effect(live);
+        if pair.is_none() && !judgement.may_have_retry {
+            return Self::ExtraEffects;
+        }
         // The trace shows the value of `--key` as the key.
-        if assessment.has_only_names {
+        if judgement.assessment.has_only_names {
             return Self::OnlyName;
         }
-        let mut repeats = live.charges().iter().filter(|entry| live.charged_each()[entry.task.index()] > 1);
-        let first = repeats.next();
-        let second = repeats.find(|entry| Some(entry.task) == first.map(|first| first.task));
+
         let scenario = live.trace().scenario();
-        let faults = || scenario.fault.plan.calls.iter();
-        let are_copies = first.zip(second).is_some_and(|(first, second)| first.call == second.call);
+        let is_mock = live.trace().knows_contract();
+        let takes_no_keys = is_mock && matches!(scenario.contract.keys, Keys::Ignored | Keys::Refused);
+        let Some([first, second]) = pair else {
+            return if takes_no_keys { Self::KeylessApi } else { Self::of_unpaired_retry(live) };
+        };
+
+        let are_copies = first.call == second.call;
         let were_simultaneous = are_copies && live.longest_request_delay() <= scenario.network.latency;
-        let takes_no_keys =
-            live.trace().knows_contract() && matches!(scenario.contract.keys, Keys::Ignored | Keys::Refused);
         let has_lost_its_keys = takes_no_keys && options.at_most_once && options.has_default_contract;
-        match first.zip(second).map(|(first, second)| (first.key, second.key)) {
-            Some((Some(first), Some(second))) if first == second && has_lost_its_keys => Self::KeysTurnedOff,
-            Some((None, None)) if are_copies => Self::CopiedWithoutKey,
+        let has_service_failed = fault_of(live, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
+        match (first.key, second.key) {
+            (Some(first), Some(second)) if first == second && has_lost_its_keys => Self::KeysTurnedOff,
+            (None, None) if are_copies => Self::CopiedWithoutKey,
             _ if takes_no_keys && !are_copies => Self::KeylessApi,
-            Some((None, _) | (_, None)) => Self::NoKey,
-            Some((first, second)) if first != second => Self::NewKey,
-            None if key_use == KeyUse::None => Self::NoKey,
-            None if key_use != KeyUse::Same => Self::NewKey,
+            (None, _) | (_, None) => Self::NoKey,
+            (first, second) if first != second => Self::NewKey,
             _ if were_simultaneous => Self::KeyNotLocked,
-            _ if live.trace().knows_contract() && faults().any(|fault| fault.service != ServiceOutcome::Works) => {
-                Self::KeyReleased
-            }
+            _ if is_mock && has_service_failed => Self::KeyReleased,
             _ => Self::KeyIgnored,
         }
     }
+
+    /// The events do not show which task took effect twice, so a cause has to hold for every request that had an effect.
+    fn of_unpaired_retry(live: &Live) -> Self {
+        let key_by_call: BTreeMap<_, _> = live.charges().iter().map(|entry| (entry.call, entry.key)).collect();
+        let writes = key_by_call.len();
+        let keyed_writes = key_by_call.values().flatten().count();
+        if writes < 2 {
+            Self::ExtraEffects
+        } else if keyed_writes == 0 {
+            Self::NoKey
+        } else if keyed_writes == writes && live.keys() == live.calls_keyed() {
+            Self::NewKey
+        } else if keyed_writes == writes && live.keys() == 1 {
+            Self::KeyIgnored
+        } else {
+            Self::ExtraEffects
+        }
+    }
+}
+
+/// Two effects of one task that come from separate deliveries. Several effects of one delivery, as in a batch, are no repeat.
+fn repeated_effect(live: &Live) -> Option<[&Entry; 2]> {
+    let is_copy =
+        |fault: &CallFault| matches!(fault.request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. });
+    let mut first_by_task = BTreeMap::new();
+    for entry in live.charges() {
+        let first = *first_by_task.entry(entry.task.index()).or_insert(entry);
+        let is_other_delivery = first.call != entry.call || fault_of(live, entry.call).is_some_and(is_copy);
+        if first.charge != entry.charge && is_other_delivery {
+            return Some([first, entry]);
+        }
+    }
+    None
+}
+
+fn fault_of(live: &Live, call: u32) -> Option<&CallFault> {
+    live.trace().scenario().fault.plan.call(call)
+}
+
+/// Whether a request had no effect, and neither a replay nor an injected fault accounts for that.
+fn has_request_without_effect(live: &Live) -> bool {
+    let explained: BTreeSet<u32> = live.charges().iter().map(|entry| entry.call).chain(live.faulted_calls()).collect();
+    let is_mock = live.trace().knows_contract();
+    !is_mock && (live.charges().is_empty() || explained.len() + (live.replays() as usize) < live.calls())
 }
 
 /// Whether the mock stored an injected 500 under the client's key, so that every retry gets the same error.

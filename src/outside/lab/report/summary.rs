@@ -308,8 +308,7 @@ impl RunSummary {
     pub fn text(&self, expected: Option<&Expect>) -> String {
         let evidence = self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n"));
         let failure = self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n"));
-        let basis = self.own_failure(expected).is_none().then(|| self.basis.lines()).into_iter().flatten();
-        let evidence = evidence.into_iter().chain(basis.map(|line| line + ".\n"));
+        let evidence = evidence.into_iter().chain(self.basis.lines().map(|line| line + ".\n"));
         let result = [self.result.line(), self.advice_text(expected)];
         self.suite.iter().map(SuiteResult::line).chain(evidence).chain(failure).chain(result).collect()
     }

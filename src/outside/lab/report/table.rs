@@ -42,7 +42,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
     }
     out.push('\n');
     out.extend(weakest_evidence(runs));
-    out.extend(basis_of_passes(runs).lines().map(|line| line + "\n"));
+    out.extend(basis(runs).lines().map(|line| line + "\n"));
     let at_least = if runs.iter().any(|run| run.result.verdict.is_none()) { "at least " } else { "" };
     _ = writeln!(out, "Duplicates: {at_least}{} of {} runs", duplicates(runs), runs.len());
     _ = writeln!(out, "Quiet duplicates, which the client reported as completed: {at_least}{}", quiet_duplicates(runs));
@@ -73,7 +73,7 @@ fn rows(runs: &[RunSummary]) -> Vec<(String, &RunSummary)> {
 pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
     let mut out = format!("Client: `{}`\n\n", client.replace('`', "'"));
     out.extend(weakest_evidence(runs).map(|line| line + "\n"));
-    out.extend(basis_of_passes(runs).lines().map(|line| format!("{}\n\n", cell(&line))));
+    out.extend(basis(runs).lines().map(|line| format!("{}\n\n", cell(&line))));
     for warning in warnings(runs) {
         _ = writeln!(out, "{}\n", cell(&warning));
     }
@@ -168,8 +168,8 @@ fn weakest_evidence(runs: &[RunSummary]) -> Option<String> {
     Some(format!("Evidence: {}\n", weakest.evidence_text()?))
 }
 
-fn basis_of_passes(runs: &[RunSummary]) -> Basis {
-    Basis::of_all(runs.iter().filter(|run| run.failure(None).is_none()).map(|run| &run.basis))
+fn basis(runs: &[RunSummary]) -> Basis {
+    Basis::of_all(runs.iter().map(|run| &run.basis))
 }
 
 fn duplicates(runs: &[RunSummary]) -> usize {

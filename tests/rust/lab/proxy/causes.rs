@@ -145,3 +145,70 @@ fn a_damaged_retry_after_the_services_own_error_does_not_pass_as_another_task() 
     let summary = finish_expecting(&lab);
     assert!(summary.failure(None).is_some_and(|failure| failure.contains("lost its body")), "{}", summary.text(None));
 }
+
+fn cause(summary: &RunSummary) -> String {
+    json!(summary)["advice"]["cause"].to_string()
+}
+
+#[test]
+fn several_effects_of_one_request_are_blamed_on_a_copy_only_if_there_was_one() {
+    for (fault, key, expected) in [
+        ("none", None, "cannot trace"),
+        ("none", Some("k"), "cannot trace"),
+        ("lost-ack", None, "cannot trace"),
+        ("redelivery", None, "network copied"),
+    ] {
+        let rows = Mutex::new(0);
+        let server = serve(move |request, stream| {
+            let mut rows = rows.lock().expect("no panic");
+            *rows += if request.is_get() { 0 } else { 2 };
+            respond(stream, 200, "", rows.to_string());
+        });
+        let lab = open_counted(&server.url(), fault);
+        _ = order(&lab, key);
+        let summary = finish_expecting(&lab);
+        assert!(cause(&summary).contains(expected), "{fault} {key:?}: {}", summary.text(None));
+    }
+}
+
+#[test]
+fn a_client_whose_requests_all_succeeded_is_not_said_to_mishandle_a_failure() {
+    use retryscope::trace::Report::{Completed, Failed};
+
+    for (fault, effects, report, expected) in
+        [("none", 2, Completed, "fewer effects than expected"), ("redelivery", 1, Failed, "received a success")]
+    {
+        let lab = crate::lab::any_path::open(fault, |options| {
+            options.any_path = None;
+            options.expect = NonZeroU32::new(effects);
+            options.strict = true;
+        });
+        exchange(&lab, &request("POST", "/charges", "idempotency-key: k\r\n", ORDER)).expect("a response");
+        lab.engine.report(report);
+        let summary = lab.engine.settle();
+        assert!(cause(&summary).contains(expected), "{}", summary.text(None));
+    }
+}
+
+#[test]
+fn the_latency_is_stated_and_is_blamed_only_if_the_client_gives_up_within_it() {
+    for (latency_ms, gives_up) in [(1, false), (600_000, true)] {
+        let mut setup = setup("none");
+        setup.scenario.network.latency = retryscope::model::SimDuration::ms(latency_ms);
+        let lab = sockets::open(setup);
+        let charge = request("POST", "/charges", "", ORDER);
+        if gives_up {
+            let mut stream = connect(&lab);
+            stream.write_all(&charge).expect("the request is sent");
+            until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 1);
+        } else {
+            exchange(&lab, &charge).expect("a response");
+        }
+        until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 0);
+        lab.engine.report(retryscope::trace::Report::Failed);
+
+        let summary = lab.engine.settle();
+        assert!(summary.text(None).contains("each way"), "{}", summary.text(None));
+        assert_eq!(cause(&summary).contains("latency"), gives_up, "{}", summary.text(None));
+    }
+}

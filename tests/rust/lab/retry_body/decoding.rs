@@ -75,3 +75,32 @@ fn the_spelling_of_multipart_headers_does_not_change_the_verdict() {
         }
     }
 }
+
+#[test]
+fn a_zstd_frame_must_match_its_checksum() {
+    // The XXH64 of "abc" is 0x44bc2cf5ad770999, and a frame holds its lower half.
+    let with_checksum = |text: &str| {
+        let mut frame = [frame(text), 0xad77_0999_u32.to_le_bytes().to_vec()].concat();
+        frame[4] |= 0b100;
+        frame
+    };
+    let header = "content-encoding: zstd";
+    for (text, expected) in [("abc", "same"), ("abd", "lost")] {
+        let retry = [with_checksum("abc"), with_checksum(text)].concat();
+        assert_eq!(retry_body([(header, &frame(&format!("abc{text}"))), (header, &retry)]), expected);
+    }
+}
+
+#[test]
+fn multipart_lines_may_end_with_a_bare_line_feed() {
+    let upload = |boundary: &str, ending: &str, file: &str| {
+        let delimiter = format!("--{boundary}");
+        let lines = [&delimiter, "", "{}", &delimiter, "content-type: text/csv", "", file, &format!("{delimiter}--")];
+        (format!("content-type: multipart/related; boundary={boundary}"), lines.join(ending).into_bytes())
+    };
+    let file = "one\r\n\r\ntwo\n\nthree\r";
+    for (ending, resent, expected) in [("\n", file, "same"), ("\r\n", file, "same"), ("\n", &file[3..], "lost")] {
+        let [first, retry] = [upload("first", "\n", file), upload("second", ending, resent)];
+        assert_eq!(retry_body([(&first.0, &first.1), (&retry.0, &retry.1)]), expected, "{ending:?} {resent:?}");
+    }
+}

@@ -16,8 +16,8 @@ use super::repetition::repeats_segments;
 use crate::evidence::{Fingerprint, Identity};
 use crate::http::client::header_pairs;
 use crate::lab::config::options::Options;
-use crate::lab::engine::call::Call;
-use crate::lab::engine::key::{FoundKey, KeyPlace, KeyRule};
+use crate::lab::engine::call::{Call, candidate_ids};
+use crate::lab::engine::key::{CandidateIds, FoundKey, KeyPlace, KeyRule};
 use crate::model::Contract;
 
 pub(in crate::lab::engine) struct SentRequest {
@@ -25,6 +25,7 @@ pub(in crate::lab::engine) struct SentRequest {
     pub body: Bytes,
     /// Few requests are ever compared, so they are read when it is needed.
     features: OnceCell<Features>,
+    candidate_ids: OnceCell<CandidateIds>,
 }
 
 struct Features {
@@ -67,7 +68,7 @@ impl SentRequest {
         head.method = original.method.clone();
         head.uri = original.uri.clone();
         head.headers = original.headers.clone();
-        Self { head, body: Bytes::new(), features: OnceCell::new() }
+        Self { head, body: Bytes::new(), features: OnceCell::new(), candidate_ids: OnceCell::new() }
     }
 
     pub(in crate::lab::engine) const fn headers(&self) -> &HeaderMap {
@@ -155,6 +156,15 @@ impl SentRequest {
     pub(super) fn dropped_key(&self, later: &Self, hints: &TaskHints<'_>) -> Option<KeyPlace> {
         let [place, later_place] = [self, later].map(|it| it.features(hints).key.as_ref().map(|key| &key.place));
         place.filter(|place| later_place != Some(place)).cloned()
+    }
+
+    /// The places in which `later` repeats an ID, unless this request has an idempotency key.
+    pub(in crate::lab::engine) fn repeated_ids(&self, later: &Self, hints: &TaskHints<'_>) -> Vec<KeyPlace> {
+        if self.features(hints).key.is_some() {
+            return Vec::new();
+        }
+        let [first, retry] = [self, later].map(|it| it.candidate_ids.get_or_init(|| candidate_ids(&it.head, &it.body)));
+        first.repeated_in(retry)
     }
 
     fn has_other_range(&self, later: &Self) -> bool {

@@ -5,7 +5,7 @@
 
 use crate::evidence::Source;
 use crate::lab::config::options::Options;
-use crate::lab::engine::key::VendorRule;
+use crate::lab::engine::key::{KeyPlace, VendorRule};
 use crate::lab::engine::{Engine, Judgement, LossMode, Shortfall, Violation};
 use crate::lab::report::problem::Problem;
 use crate::model::SimDuration;
@@ -36,6 +36,7 @@ pub(in crate::lab::report) struct Context<'a> {
     pub(super) has_vendor_contract: bool,
     /// Whether the lab has seen the client without a fault.
     pub(super) has_baseline: bool,
+    pub(super) repeated_ids: Vec<KeyPlace>,
     has_stopped_at_injected_error: bool,
     time_scale: f64,
     shortfall: Option<Shortfall>,
@@ -66,6 +67,7 @@ impl<'a> Context<'a> {
             has_vendor_contract: VendorRule::of(&setup.scenario.contract).is_some(),
             has_baseline: engine.has_baseline(),
             has_stopped_at_injected_error: judgement.has_stopped_at_injected_error,
+            repeated_ids: judgement.repeated_ids.clone(),
             time_scale: setup.time_scale,
             shortfall: judgement.shortfall,
             refusal_reason: engine.refused().why,

@@ -2,6 +2,7 @@
 
 use super::context::{Context, Service};
 use crate::lab::engine::LossMode;
+use crate::lab::report::problem::Problem;
 
 impl Context<'_> {
     pub(super) const fn select_write(&self) -> &'static str {
@@ -88,6 +89,37 @@ impl Context<'_> {
         } else {
             "Pass --expect N with that number."
         }
+    }
+
+    pub(super) const fn correct_expectation(&self) -> &'static str {
+        if self.options.expect.is_some() {
+            "If the client intends that many effects, change --expect."
+        } else {
+            "If the client intends that many effects, pass their number to --expect."
+        }
+    }
+
+    /// For a client that may send its key under its vendor's own name. A vendor's contract leaves no such doubt.
+    pub(super) fn name_repeated_id(&self, problem: Problem) -> Option<String> {
+        let place = self.repeated_ids.first()?;
+        let lacks_key = matches!(problem, Problem::NoKey | Problem::OnlyName)
+            || (problem == Problem::KeylessApi && self.options.has_default_contract);
+        let is_named = self.options.key.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(place.name()));
+        if !lacks_key || is_named || self.has_vendor_contract {
+            return None;
+        }
+
+        let quote = if place.name().contains('$') { "'" } else { "" };
+        let key = format!("--key {quote}{}{quote}", place.name());
+        let contract = if self.options.has_default_contract { " --contract keyed" } else { "" };
+        let remedy = match self.service {
+            Service::AnyPath => format!("If the real API deduplicates by it, use {key}{contract}"),
+            Service::PaymentMock => format!("If the real API deduplicates by it, use --any-path {key}{contract}"),
+            Service::Upstream => {
+                format!("If the service should deduplicate by it, test that with `retryscope probe` and {key}")
+            }
+        };
+        Some(format!("The retry repeated an ID in {}. {remedy}.", place.describe(false)))
     }
 
     pub(super) const fn count_effects(&self) -> &'static str {

@@ -1,0 +1,96 @@
+//! Guesses where a vendor's own idempotency key may be, in a request that has none under a usual name.
+//!
+//! If a request and its retry both have `X-Acme-Payload-ID: 1b9d6bcd-…`, the report names that header, so that the user can
+//! pass it to `--key`. The guess never changes a verdict, and no value is shown.
+
+use serde_json::Value;
+
+use super::sources::unquote;
+use super::{KeyPlace, KeySources};
+use crate::evidence::{Fingerprint, fields, words};
+use crate::http::client::header_pairs;
+
+const CANDIDATES_MAX: usize = 256;
+const PLACES_SHOWN_MAX: usize = 3;
+const NAME_BYTES_MAX: usize = 100;
+/// A name with one of these words holds a digest, a trace or a setting, which is the same in any retry.
+const UNRELATED_WORDS: &str =
+    "md5 sha1 sha256 checksum digest signature traceparent tracestate trace host agent version model";
+
+/// The places in one request that hold something like an ID, each with a fingerprint of its value.
+#[derive(Default)]
+pub(in crate::lab::engine) struct CandidateIds(Vec<(KeyPlace, Fingerprint)>);
+
+impl CandidateIds {
+    pub(in crate::lab::engine) fn of(request: KeySources<'_>) -> Self {
+        let mut ids = Self::default();
+        for (name, value) in header_pairs(request.headers) {
+            ids.add(KeyPlace::Header, name, unquote(value));
+        }
+        ids.add_fields(KeyPlace::Query, "", request.query);
+        ids.add_fields(KeyPlace::Field, "", request.payload);
+        ids
+    }
+
+    /// The places in which a retry has the same ID, with the likeliest key first.
+    pub(in crate::lab::engine) fn repeated_in(&self, retry: &Self) -> Vec<KeyPlace> {
+        let repeated = self.0.iter().filter(|id| retry.0.contains(id));
+        let mut places: Vec<KeyPlace> = repeated.map(|(place, _)| place.clone()).collect();
+        places.sort_by_key(|place| !fields::may_identify_request(place.name()));
+        places.truncate(PLACES_SHOWN_MAX);
+        places
+    }
+
+    /// A path has no index for a list, because `--key` then reads the first item that has the field.
+    fn add_fields(&mut self, place: fn(String) -> KeyPlace, path: &str, value: &Value) {
+        if path.len() > NAME_BYTES_MAX {
+            return;
+        }
+        match value {
+            Value::Object(members) => {
+                let separator = if path.is_empty() { "" } else { "." };
+                for (name, member) in members {
+                    self.add_fields(place, &format!("{path}{separator}{name}"), member);
+                }
+            }
+            Value::Array(items) => items.iter().for_each(|item| self.add_fields(place, path, item)),
+            Value::String(text) => self.add(place, path, text),
+            Value::Number(number) => self.add(place, path, &number.to_string()),
+            Value::Null | Value::Bool(_) => {}
+        }
+    }
+
+    fn add(&mut self, place: fn(String) -> KeyPlace, name: &str, value: &str) {
+        if self.0.len() == CANDIDATES_MAX || !is_plain_name(name) || !may_be_key(name, value) {
+            return;
+        }
+        let place = place(name.to_owned());
+        if self.0.iter().all(|(known, _)| *known != place) {
+            self.0.push((place, Fingerprint::of(value)));
+        }
+    }
+}
+
+/// Whether advice can show the name as the value of an option.
+fn is_plain_name(name: &str) -> bool {
+    (1..=NAME_BYTES_MAX).contains(&name.len())
+        && !name.starts_with('-')
+        && name.chars().all(|letter| letter.is_alphanumeric() || "-_.$".contains(letter))
+}
+
+fn may_be_key(name: &str, value: &str) -> bool {
+    if fields::may_identify_request(name) {
+        return !value.is_empty();
+    }
+    if !looks_generated(value) || fields::is_credential(name) || fields::identifies_caller(name) {
+        return false;
+    }
+    !name.to_lowercase().split(['-', '_', '.']).any(|word| words::lists(UNRELATED_WORDS, word))
+}
+
+/// Whether a value has the form of a UUID, a ULID or a similar token.
+fn looks_generated(value: &str) -> bool {
+    (16..=128).contains(&value.len())
+        && value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+        && value.bytes().any(|byte| byte.is_ascii_digit())
+}
