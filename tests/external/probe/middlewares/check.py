@@ -33,7 +33,7 @@ OPTIONS = [
     "--format=json",
 ]
 # A second row under these checks is a separate, intended operation.
-SEPARATE_OPERATIONS = {"user-scope", "route-scope"}
+SEPARATE_OPERATIONS = {"missing-key", "user-scope", "route-scope"}
 
 
 def probe(program: str, command: list[str]) -> dict[str, str]:
@@ -66,6 +66,8 @@ def verify(check: dict[str, Any], rows: Counter[str | None]) -> None:
     written = [sum(rows[key] for key in {sent["key"] for sent in trial["requests"]}) for trial in check["trials"]]
     print(f"  {check['id']:<17}{check['status']:<8}rows {written}: {check['summary']}")
     assert written == [trial["effects"] for trial in check["trials"]], check
+    if check["id"] == "missing-key" and check["status"] == "pass":
+        assert rows[None] in (0, 2), check  # Either a key is required, or both requests were carried out.
     if check["id"] not in SEPARATE_OPERATIONS:
         keys = {sent["key"] for trial in check["trials"] for sent in trial["requests"]}
         assert (check["defect"] == "duplicate") == any(rows[key] > 1 for key in keys), check
