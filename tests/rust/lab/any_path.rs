@@ -66,5 +66,5 @@ fn a_key_that_sticks_to_the_next_operation_is_named() {
     assert!(cause("lost-ack", &[ping, ping, ping]).contains("key of a completed operation"));
     assert!(cause("none", &[ping, ["a", r#"{"text":"pong"}"#]]).contains("key"));
     // Here the key is only that of a retry, and the second operation was never sent.
-    assert!(cause("lost-ack", &[ping, ping]).contains("does not retry"));
+    assert!(cause("lost-ack", &[ping, ping]).contains("fewer effects than expected"));
 }

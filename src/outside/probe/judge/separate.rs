@@ -48,9 +48,7 @@ impl Judge<'_> {
         match (request.success(), self.effects) {
             (_, Some(2..)) => unknown("1 request had several effects; stop other writers, or raise --settle"),
             (Some(_), Some(0)) => unknown(NO_EFFECT),
-            (Some(_), _) => {
-                pass("a key is optional; two different requests without one were not tested: that needs --other-data")
-            }
+            (Some(_), _) => pass("a key is optional; a lost second write is not tested without --other-data"),
             (None, Some(1)) => {
                 fail(Defect::RefusedWrite, format!("a request without a key got {status}, but took effect"))
             }
