@@ -204,6 +204,8 @@ fn discarding_cookies_is_rate_limited_and_shown_to_the_speaker() {
     while app.lesson().expect("the lesson").beat().question.is_none() {
         app.update(Some(Action::PageForward));
     }
+    // Voting opens once the question's run has stopped.
+    app.advance(Duration::from_secs(60));
     let number = u32::try_from(app.lesson_state().page().beat * 2).expect("a small number");
     let mut laptop = Phone::new(room.address());
     let begun = Instant::now();
@@ -261,6 +263,8 @@ fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
     while app.lesson().expect("the lesson").beat().question.is_none() {
         app.update(Some(Action::PageForward));
     }
+    // Voting opens once the question's run has stopped.
+    app.advance(Duration::from_secs(60));
     let mut phone = Phone::joined(room.address());
     let open = |phone: &mut Phone| -> serde_json::Value {
         serde_json::from_str(&phone.ask("GET", "/question", "", "").body).expect("JSON")

@@ -3,11 +3,12 @@
 //! 1. The help, the details or a value that is being typed closes. Those take the key before it gets here.
 //! 2. A prompt, a message or the presenter's notes disappear: [`App::has_notice`].
 //! 3. The menu or the list of prepared answers closes.
-//! 4. The screen uses the key itself, to stop a search or to turn back a page of Advice.
+//! 4. The screen uses the key itself, to stop a search or the grading of a fix, or to go from the result of Advice back
+//!    towards its questions.
 //! 5. The screen closes, and the screen from which it was opened returns as it was left. This pops the stack of places.
 //! 6. The first screen, which the command has opened, stays. Only a run of `import` returns to the list of findings.
 //!
-//! A talk has three exceptions:
+//! A talk has three exceptions. The first comes before rule 5, and the second replaces rule 6.
 //!
 //! - Directly after a jump to another page, Esc undoes the jump.
 //! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns by rule 5.
@@ -39,8 +40,8 @@ impl App {
     pub(super) fn has_notice(&self) -> bool {
         let shows_notes = self.notes && matches!(self.view(), View::Page | View::Run | View::Summary);
         // A message about a list or a jump goes with that list or jump.
-        let goes_anyway = self.is_covered() || self.talk.before_jump.is_some();
-        self.pending_confirmation == Some(Action::Quit) || (!goes_anyway && (self.told.is_some() || shows_notes))
+        let is_about_list_or_jump = self.is_covered() || self.talk.before_jump.is_some();
+        self.pending_confirmation == Some(Action::Quit) || (!is_about_list_or_jump && (self.told.is_some() || shows_notes))
     }
 
     /// Removes the prompt or the message or, if there is none, the notes.
@@ -63,7 +64,7 @@ impl App {
             (View::Advice, _) if self.shows_advice() => Some(Escape::PreviousAdvicePage),
             (_, Some(below)) => Some(Escape::Back(below.view())),
             (View::Page, None) => Some(Escape::ExplorePage),
-            // A program has written `screen`, and the root will be below that screen.
+            // A program has written `App::screen`. That screen counts as opened over the root.
             (view, None) if view != self.place.view() => Some(Escape::Back(self.place.view())),
             (_, None) => (self.opener == Opener::Findings).then_some(Escape::BackToFindings),
         }

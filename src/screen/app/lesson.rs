@@ -106,7 +106,7 @@ impl App {
         }
         let is_read = open + elapsed >= self.reading_time();
         self.talk.kiosk = Some(if is_read { Duration::ZERO } else { open + elapsed });
-        if is_read && self.is_animating() {
+        if is_read && self.is_page_unfinished() {
             self.play_on();
         } else if is_read && self.talk.lesson.is_at_end() {
             self.talk.lesson.restart();
@@ -167,7 +167,7 @@ impl App {
         }
         let lesson = &self.talk.lesson;
         let selects_answer = lesson.has_open_question() && self.interim_sentence().is_none();
-        let selects = selects_answer || (self.is_on_final_pane() && !self.is_animating());
+        let selects = selects_answer || (self.is_on_final_pane() && !self.is_page_unfinished());
         let is_last_summary = self.is_on_final_pane() && lesson.next_index().is_none();
         match action {
             Action::Move(Direction::Down | Direction::Right) | Action::Open if !selects => Action::PageForward,

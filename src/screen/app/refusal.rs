@@ -53,7 +53,7 @@ impl App {
             }
             // A quiz from the menu can be abandoned.
             Some(_) if action == Close && (self.depth() > 0 || self.talk.before_jump.is_some()) => None,
-            Some(_) if action == PageForward && self.is_animating() => None,
+            Some(_) if action == PageForward && self.is_page_unfinished() => None,
             Some(_) if action == PageBack && self.returns_to_stop() => None,
             Some(_) if action == Action::Replay && !self.can_page_play() => Some("This page has no run to play."),
             Some(_) if matches!(action, Action::Tick(_)) && self.slide().is_some() => Some("This page has no clock."),

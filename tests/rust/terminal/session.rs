@@ -146,7 +146,17 @@ impl Session {
         assert!(session.lock().terminal.screen().hide_cursor());
         assert!(session.lock().terminal.screen().bracketed_paste());
         assert_ne!(session.mode(), session.mode_before, "raw mode is on");
+        session.skip_opening();
         session
+    }
+
+    /// Shows the opening page finished, so that tests can compare its frames. F5 reopens the current page.
+    fn skip_opening(&mut self) {
+        let is_playing = |session: &Self| session.title_bar().contains(" 1x ");
+        if is_playing(self) {
+            self.send(b"\x1b[15~");
+            wait_for("the finished page", || !is_playing(self) && self.count(FRAME) == self.count(FRAME_END));
+        }
     }
 
     /// Starts the program.

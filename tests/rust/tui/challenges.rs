@@ -389,7 +389,7 @@ fn an_abandoned_challenge_does_not_grade_other_runs() {
     assert_eq!(app.screen, Screen::Edit);
     press_in_vain(&mut app, "=");
     // An edit closes the challenge, so file watching works again.
-    play(&mut app, "→ Esc");
+    play(&mut app, "↓ ← Esc");
     assert!(app.challenges().open.is_none() && app.challenges().progress.is_empty());
     assert_eq!(app.screen, Screen::Run);
     assert!(app.follows_file());

@@ -68,7 +68,7 @@ fn leaving_the_page_of_the_pinned_key_shows_its_name_and_its_lines() {
     let mut app = page_where(|lesson| &*lesson.beat().title == "Pin the key");
     let taught = app.code().expect("code").lines;
     press(&mut app, "Esc");
-    assert!(screen(&app).contains("pinned key × lost-ack"), "{}", screen(&app));
+    assert!(screen(&app).contains("pinned key × none"), "{}", screen(&app));
     let own = app.code().expect("code").lines;
     for line in taught {
         let is_shown = own.iter().any(|own| own.text.starts_with(&line.text));

@@ -83,7 +83,7 @@ fn a_recorded_run_is_compared_with_simulated_ones() {
 fn from_the_start_it_opens_at_the_end_and_esc_restores_the_clock() {
     // Faults end at 92 s, the strategies without a fault at 4 s.
     let mut app = open_at("naive-retry", "none", 0);
-    for (keys, expected) in [("c", 4), ("c", 92), ("c", 4), ("Esc", 0), ("c c 3 Enter", 92), ("F F", 4)] {
+    for (keys, expected) in [("c", 4), ("c", 92), ("c", 4), ("Esc", 0), ("c c 3 Enter", 92), ("F F", 0)] {
         press(&mut app, keys);
         assert_eq!(secs(&app), expected, "{keys}");
     }

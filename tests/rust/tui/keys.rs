@@ -17,7 +17,7 @@ fn an_unbound_key_shows_a_hint() {
         ("o", "p", "p does nothing here; on the run screen: next service contract"),
         ("o", "w", "w does nothing here; on the run screen: explain the outcome"),
         ("c Home", "x", "x does nothing here; on the run screen: ask a what-if question"),
-        ("c Home", "r", "r does nothing here; in the lab: reset the ledger"),
+        ("c Home", "u", "u does nothing here; in the editor: undo"),
     ] {
         press(&mut app, there);
         let before = footer(&app);
@@ -58,9 +58,9 @@ fn angle_brackets_step_the_clock_on_every_screen_that_has_one() {
 }
 
 #[test]
-fn a_digit_never_leaves_the_lesson() {
+fn a_digit_never_leaves_the_lesson_after_its_first_page() {
     let mut app = opened();
-    press(&mut app, "l");
+    press(&mut app, "l →");
     while !app.lesson_state().is_at_end() {
         let page = app.lesson_state().progress();
         press_unchecked(&mut app, "0 1 2 3 4 5 6 7 8 9 f F");
@@ -161,13 +161,12 @@ fn the_help_says_where_esc_leads() {
 
 #[test]
 fn the_key_bar_offers_why_for_a_run() {
-    for keys in ["", "l PgDn", "l PgDn Esc", "l PgDn x Enter", "l End Enter"] {
+    for keys in ["", "l PgDn m ↓ Enter", "l PgDn x Enter", "l End Enter"] {
         let mut app = opened();
         press(&mut app, keys);
-        for size in [SIZE, (120, 40)] {
-            let bar = row(&paint(&app, size), size.1 - 1);
-            assert!(bar.contains("w why"), "{keys}: {bar}");
-        }
+let bar = row(&paint(&app, (120, 40)), 39);
+assert!(bar.contains("w why") && bar.trim().split("  ").count() <= 9, "{keys}: {bar}");
+assert!(screen(&app).contains("x what if  c compare"), "{}", screen(&app));
         press(&mut app, "w");
         assert_eq!(app.screen, Screen::Why, "{keys}");
     }

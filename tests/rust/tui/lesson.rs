@@ -63,11 +63,7 @@ pub(crate) fn forward(app: &mut App) {
 /// Lets the page play to its end, past any stop.
 pub(crate) fn play_out(app: &mut App) {
     app.advance(Duration::from_secs(60));
-    if app.is_animating() {
-        press_unchecked(app, "space");
-        app.advance(Duration::from_secs(60));
-    }
-    assert!(!app.is_animating());
+    app.update(None);
 }
 
 /// Goes to the next page, in the advanced chapters if need be. Returns whether there is one.
@@ -293,7 +289,7 @@ fn turning_back_during_the_animation_reopens_an_unanswered_question() {
 #[test]
 fn both_voting_rounds_are_shown() {
     let mut app = first_question();
-    press_in_vain(&mut app, "Tab +");
+    press_in_vain(&mut app, "Tab");
     press(&mut app, "v + + + + + ↓ + +");
     assert_eq!(app.lesson_state().poll().hands, [[5, 0], [2, 0], [0, 0]], "counting starts with v");
     press(&mut app, "Tab 3 3 3 3 -");

@@ -48,7 +48,7 @@ fn why_verify_then_retry_charges_twice() {
     let mut app = opened();
     assert_snapshot!(frame(&app), @r"
     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-    Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+    Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
     ");
     assert_snapshot!(storyboard(&mut app, "] ] ] ] ] ] ] ] ]"), @r"
     ]       00:30 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
@@ -91,31 +91,22 @@ fn back_goes_through_the_same_screens() {
 }
 
 #[test]
-fn a_wrong_key_loses_nothing() {
+fn another_run_starts_at_zero_and_plays_only_if_the_last_one_did() {
+    for key in ["1", "Tab", "f", "F2", "↓", "↑"] {
+        for (before, plays) in [("] ]", false), ("End", false), ("] space", true)] {
+            let mut app = opened();
+            press(&mut app, &format!("{before} {key}"));
+            assert_ne!(app.grid().chosen, opened().grid().chosen, "{key}");
+            assert_eq!((app.at().as_ms(), app.player.playing), (0, plays), "{before} {key}");
+        }
+    }
+}
+
+#[test]
+fn an_unbound_key_loses_nothing() {
     let mut app = opened();
     press(&mut app, "] ] ] ]");
-    let before = frame(&app);
-    assert_snapshot!(storyboard(&mut app, "1 Tab f F2 3 2"), @r"
-    1       00:35 ▮▮ paused, naive retry × late-commit: Reported: completed Ledger: 1 charge, request 1 in flight
-            The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.
-    Tab     00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
-    f       00:05 ■ end, verify then retry × redelivery: Reported: completed Ledger: 2 charges, $98.00, DUPLICATE
-            The network delivered request 1 twice. Without a key, the service could not spot the repeat.
-    F2      00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
-    3       00:35 ▮▮ paused, new key per attempt × late-commit: Reported: completed Ledger: 1 charge, request 1 in flight
-            The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.
-    2       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
-    ");
-    assert_eq!(frame(&app), before, "the clock is restored after a shorter run");
     press_in_vain(&mut app, "k z # 7 9 8");
-    assert_eq!(frame(&app), before, "unbound keys do nothing");
-    press(&mut app, "f ←");
-    let moved = app.at();
-    press(&mut app, "F");
-    assert_eq!(app.at(), moved, "the clock was moved in the shorter run");
 }
 
 #[test]
@@ -129,10 +120,10 @@ fn the_summary_opens_a_run() {
             Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock. Esc returns to the summary.
     s       Summary of the 16 runs
     s       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
     s       Summary of the 16 runs
     Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
     ");
 }
 
@@ -145,12 +136,12 @@ fn help_closes_and_esc_never_quits() {
     (s)     Help, more keys, 2/4, → more, Esc closes
     (3)     Help, more keys, 2/4, → more, Esc closes
     Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
     ?       Help, main keys, 1/4, → more, Esc closes
     ?       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
     (Esc)   00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock, and ] jumps to the next event.
+            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
     ");
     assert_eq!(app.at().as_ms(), 0, "keys under the help turn its pages and do nothing else");
 }
@@ -177,7 +168,7 @@ fn the_key_that_ends_a_blank_screen_does_nothing_else() {
 fn changing_speed_while_paused_shows_a_message() {
     let mut app = opened();
     press(&mut app, "+");
-    assert!(screen(&app).contains("Playback speed: 8 ticks per second."), "{}", screen(&app));
+    assert!(screen(&app).contains("Playback speed: 2x."), "{}", screen(&app));
 }
 
 #[test]
@@ -197,24 +188,24 @@ fn it_plays_and_stops_at_the_end() {
     }
     assert_snapshot!(story, @r"
                 00:00 ▮▮ paused, asleep
-    space       00:00 ▶ 4/s, wakes in 33ms
-    1 s         00:04 ▶ 4/s, wakes in 33ms
-    +           00:04 ▶ 8/s, wakes in 33ms
-    1 s         00:12 ▶ 8/s, wakes in 33ms
-    - - -       00:12 ▶ 1/s, wakes in 33ms
-    1 s         00:13 ▶ 1/s, wakes in 33ms
-    space       00:13 ▮▮ paused, asleep
-    1 s         00:13 ▮▮ paused, asleep
+    space       00:00 ▶ 1x, wakes in 600ms
+    1 s         00:01 ▶ 1x, wakes in 33ms
+    +           00:01 ▶ 2x, wakes in 33ms
+    1 s         00:28 ▶ 2x, wakes in 33ms
+    - - -       00:28 ▶ 0.25x, wakes in 33ms
+    1 s         00:30 ▶ 0.25x, wakes in 3.4s
+    space       00:30 ▮▮ paused, asleep
+    1 s         00:30 ▮▮ paused, asleep
     End         01:32 ■ end, asleep
-    space       00:00 ▶ 1/s, wakes in 33ms
-    + + + + +   00:00 ▶ 32/s, wakes in 31.25ms
+    space       00:00 ▶ 0.25x, wakes in 2.4s
+    + + + + +   00:00 ▶ 8x, wakes in 75ms
     10 s        01:32 ■ end, asleep
     ");
 }
 
 #[test]
 fn any_step_pauses() {
-    for step in ["→", "←", "]", "[", "Home", "End", "1", "f", "s", "?", "."] {
+    for step in ["→", "←", "]", "[", "Home", "End", "s", "?", "."] {
         let mut app = opened();
         press(&mut app, "] space");
         assert!(app.wake().is_some());
@@ -324,9 +315,9 @@ fn assert_valid(app: &App) {
         assert!(cell.strategy < app.grid().strategies.len() && cell.fault < app.grid().faults.len());
     }
     assert_eq!(&app.grid().scenario(app.grid().chosen), app.trace().scenario());
-    let is_visible = app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare);
-    // An answer's playback is suspended under an overlay.
-    assert!(!app.player.playing || is_visible || app.is_playing_answer(), "playback is suspended");
+    let is_visible = app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare | Screen::Summary);
+    // A page's playback is suspended under an overlay.
+    assert!(!app.player.playing || is_visible || app.lesson().is_some(), "playback is suspended");
     paint(app, SIZE);
 }
 

@@ -89,7 +89,7 @@ fn a_question_has_the_same_rows_whatever_its_answer_is() {
         let asked = layout(&app);
         press(&mut app, "PgDn");
         let playing = layout(&app);
-        press(&mut app, "z");
+        super::play_out(&mut app);
         [asked, playing, layout(&app)]
     });
     let (rows, _) = wrong[0];

@@ -116,7 +116,7 @@ fn every_question_from_the_audience_is_listed_and_leads_back_with_one_key() {
         for key in ["s", "End", "PgUp", "Esc"] {
             press(&mut app, &keys);
             let shown = screen(&app);
-            assert!(shown.contains(&format!("Q&A: {}", question.title)) && shown.contains("s summary"), "{shown}");
+            assert!(shown.contains(&format!("Q&A: {}", question.title)) && shown.contains("Esc back"), "{shown}");
             press(&mut app, key);
             assert!(is_on_last_page(&app), "{key}");
         }

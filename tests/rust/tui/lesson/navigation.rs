@@ -26,6 +26,8 @@ fn turning_back_retraces_every_page() {
     let last = pictures.len() - 1;
     press_in_vain(&mut app, "PgDn");
     assert!(screen(&app).contains("This is the last page."), "{}", screen(&app));
+// The first press returns to the stop that the summary has just passed.
+press(&mut app, "PgUp");
     for before in pictures[..last].iter().rev() {
         press(&mut app, "PgUp");
         assert_eq!(&picture(&app), before);
@@ -109,8 +111,8 @@ fn brackets_move_by_chapter() {
 }
 
 #[test]
-fn one_press_moves_on_even_during_an_animation() {
-    for key in ["→", "PgDn", "space", "Enter"] {
+fn skimming_takes_one_press_for_each_page() {
+    for key in ["→", "PgDn", "Enter"] {
         let mut app = lesson();
         let (_, pages) = app.lesson_state().progress();
         let mut animations = 0;

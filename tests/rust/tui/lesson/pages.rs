@@ -203,7 +203,7 @@ fn a_lesson_with_overlong_text_can_still_be_presented() {
     each_page(start(state), |app| {
         for size in [(44, 16), SIZE, (120, 40)] {
             let shown = text(&paint(app, size));
-            assert!(shown.contains("lengthy") && shown.contains("quit"), "{shown}");
+            assert!(shown.contains("lengthy") && shown.contains("help"), "{shown}");
         }
     });
 }

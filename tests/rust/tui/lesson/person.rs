@@ -43,7 +43,7 @@ fn the_fix_has_the_same_layout_and_one_charge() {
 #[test]
 fn why_blames_the_early_look_and_its_fix_is_to_wait() {
     let mut app = mistake();
-    press(&mut app, "Esc w");
+    press(&mut app, "w");
     let shown = words(&text(&paint(&app, (120, 40))));
     assert!(shown.contains("The person looked before request 1 took effect"), "{shown}");
     assert!(shown.contains("must first wait as long as a request can take, here 90 s."), "{shown}");
@@ -53,7 +53,7 @@ fn why_blames_the_early_look_and_its_fix_is_to_wait() {
 fn why_explains_the_wait() {
     let mut app = mistake();
     forward(&mut app);
-    press(&mut app, "Esc w");
+    press(&mut app, "w");
     let shown = words(&text(&paint(&app, (120, 40))));
     assert!(shown.contains("The person waited 90 s, found ch_1"), "{shown}");
 }

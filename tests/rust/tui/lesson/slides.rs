@@ -116,13 +116,15 @@ fn each_step_of_the_recipe_has_its_number_on_a_line_of_the_code() {
 }
 
 #[test]
-fn a_chat_after_a_title_slide_shows_the_finished_run_at_once() {
+fn a_chat_after_a_title_slide_plays_briefly() {
     let chat = json!({ "user": "Please pay.", "agent": "Done!", "records": "Statement" });
     let run = json!({ "strategy": "naive-retry", "fault": "lost-ack" });
     let beats =
         json!([{ "screen": "text", "title": "Hi" }, { "run": run, "at": "end", "chat": chat, "say": ["Why?"] }]);
     let mut app = present(&beats, Appearance::default());
     press(&mut app, "→");
+assert!(screen(&app).contains("Why?"), "a page without a setup shows its text at once");
+app.advance(std::time::Duration::from_secs(3));
     let shown = screen(&app);
     assert!(!app.is_animating() && shown.contains("Reported: completed") && shown.contains("2 charges"), "{shown}");
 }

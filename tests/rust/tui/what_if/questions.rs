@@ -217,7 +217,7 @@ fn it_opens_from_every_page_except_an_open_question_and_esc_returns_there() {
     each_page(lesson(), |app| {
         let page = screen(app);
         let is_question = app.lesson_state().page().kind == PageKind::Question;
-        assert_eq!(page.contains("x what if"), !is_question, "{page}");
+        assert_eq!(page.contains("x what if"), !is_question && !app.lesson_state().is_title_page(), "{page}");
         if is_question {
             return press_in_vain(app, "x");
         }
