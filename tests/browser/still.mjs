@@ -8,13 +8,15 @@ const FAULTS = ['none', 'lost-ack', 'late-commit', 'redelivery'];
 
 /** The animation shows each fact from the right moment on, and the last frame if motion is reduced. */
 async function animation() {
-  const made = make('run-animated.svg', 'export', '--strategy', 'verify-then-retry', '--fault', 'late-commit', '--format', 'svg', '--animate');
+  const made = make('run-animated.svg', 'export', '--strategy', 'verify-then-retry', '--fault', 'late-commit', '--format', 'svg', '--animate', '--size', '100x34');
   const page = await open(made.address);
   // The visible labels and arrowheads, at times that never fall exactly between two frames.
   const sample = () => page.evaluate(() => {
     const layers = document.getAnimations();
     const loopMs = layers[0]?.effect.getTiming().duration ?? 1;
     const visible = (selector) => [...document.querySelectorAll(selector)].filter((one) => getComputedStyle(one).visibility === 'visible');
+    // The lanes below the stage have arrowheads of their own.
+    const timelineY = Number(visible('text').find((label) => label.textContent === 'Timeline').getAttribute('y'));
     return Array.from({ length: Math.ceil(loopMs / 100) }, (_, n) => {
       for (const layer of layers) {
         layer.pause();
@@ -22,7 +24,7 @@ async function animation() {
       }
       const text = visible('text').map((label) => label.textContent).join(' ');
       const corners = visible('.f').flatMap((path) => path.getAttribute('d').split('M')).map((data) => data.match(/-?\d+/g)?.map(Number));
-      const heads = corners.filter((numbers) => numbers?.length === 6).map(([baseX, baseY, x, y]) => ({ x, y, isDown: y - baseY === 16, isRight: x - baseX === 16 }));
+      const heads = corners.filter((numbers) => numbers?.length === 6 && numbers[1] < timelineY - 24).map(([baseX, baseY, x, y]) => ({ x, y, isDown: y - baseY === 16, isRight: x - baseX === 16 }));
       const facts = ['In flight', 'nothing yet', 'ch_1', 'Reported: completed', '2 charges'].filter((part) => text.includes(part)).join();
       return { facts, down: heads.find(({ isDown }) => isDown)?.y, right: heads.find(({ isRight }) => isRight)?.x };
     });
