@@ -2,6 +2,8 @@
 
 #![expect(clippy::disallowed_methods, reason = "it measures the released entry points")]
 
+use std::time::{Duration, Instant};
+
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use rayon::prelude::*;
@@ -11,6 +13,7 @@ use retryscope::search::map::{Axis, Map, Parameter};
 use retryscope::search::table::{PLANS, plan};
 use retryscope::search::{Bounds, Chances, Forbid, odds, sample};
 use retryscope::sim::Simulator;
+use retryscope_core::internal::spec::RunSpec;
 
 #[path = "search/plain.rs"]
 mod plain;
@@ -104,6 +107,35 @@ fn search(bencher: Bencher, cores: usize) {
     let pool = threads(cores);
     let find = || Exploration::new(&scenario, Bounds::default(), Forbid::USUAL.to_vec()).finish();
     bencher.counter(ItemsCount::new(find().plans())).bench_local(|| pool.install(find));
+}
+
+/// The ordinary events alone. It also prints how much they add to a default `explore` on all cores, from timings that
+/// alternate between the two.
+#[divan::bench(args = ["verify-then-retry", "pinned-intent-key"])]
+fn ordinary_events(bencher: Bencher, strategy: &str) {
+    const ROUNDS: usize = 21;
+    let spec = RunSpec::of(Scenario { strategy: Strategy::preset(strategy).expect("a preset"), ..scenario() });
+    let events = || spec.ordinary_events(&Bounds::default());
+    let whole_check = || {
+        let search = spec.exploration(Bounds::default(), Forbid::USUAL.to_vec());
+        divan::black_box(search.extra_runs());
+        search.finish()
+    };
+
+    let mut ratios = [(); ROUNDS].map(|()| {
+        let whole = duration_of(whole_check);
+        whole.div_duration_f64(whole.saturating_sub(duration_of(events)))
+    });
+    ratios.sort_by(f64::total_cmp);
+    let (median, worst) = (ratios[ROUNDS / 2], ratios[ROUNDS - 1]);
+    eprintln!("\n{strategy}: explore with / without the ordinary events = {median:.3} (median), {worst:.3} (worst)");
+    bencher.bench_local(events);
+}
+
+fn duration_of<T>(work: impl Fn() -> T) -> Duration {
+    let start = Instant::now();
+    divan::black_box(work());
+    start.elapsed()
 }
 
 /// The odds of the default strategy.

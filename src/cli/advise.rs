@@ -38,8 +38,8 @@ Exit status, if the advice is printed:
   1  a duplicate or a false report is possible
   2  invalid arguments or file";
 
-/// Printed first if the user gave no answers.
-const ASSUMED: &str = "No answers were given, so these defaults are assumed. Pass a scenario file or --answer \
+/// Printed below the verdict if the user gave no answers.
+const ASSUMED: &str = "No answers were given, so the defaults below are assumed. Pass a scenario file or --answer \
                        QUESTION=ANSWER (see --help).";
 
 /// The file name used in the output if `--scenario-out` is absent.
@@ -103,11 +103,14 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     progress::share(None)?;
     let advice = progress::shown("advise", |_| SpecAdvice::advise(&spec, &NEVER));
     let file = options.scenario_out.as_deref().map_or_else(|| FILE.to_owned(), |file| input::shown(file).to_string());
-    let first = if assumed { format!("{ASSUMED}\n\n") } else { String::new() };
+    let with_note = |report: String, separator: &str| match report.split_once(separator) {
+        Some((verdict, rest)) if assumed => [verdict, ASSUMED, rest].join(separator),
+        _ => report,
+    };
     let text = match options.format.unwrap_or(SummaryFormat::Text) {
-        SummaryFormat::Text => first + &advice_report::text(&advice, &file),
+        SummaryFormat::Text => with_note(advice_report::text(&advice, &file), "\n"),
         SummaryFormat::Json => advice_report::json(&advice, &file, assumed),
-        SummaryFormat::Markdown => first + &advice_report::markdown(&advice, &file),
+        SummaryFormat::Markdown => with_note(advice_report::markdown(&advice, &file), "\n\n"),
     };
     if let Some(out) = out {
         out.write(&report::json::pretty(&advice.recommended()))?;

@@ -5,6 +5,7 @@ use std::str::FromStr;
 use std::sync::atomic::Ordering;
 
 use clap::Args;
+use retryscope_core::internal::coverage::without_copies;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
 use super::interrupt::INTERRUPTED;
@@ -50,6 +51,11 @@ pub(super) struct ExploreArgs {
     /// Fault kinds to inject, comma-separated, or all
     #[arg(long, value_name = "NAMES", value_delimiter = ',', long_help = outcomes_help(), help_heading = "Search bounds")]
     pub(super) outcomes: Vec<FaultSelector>,
+    /// Leave out requests that the network copies
+    ///
+    /// If the service takes no keys, no client survives a copy. Unlike --outcomes, this keeps the rest of the check.
+    #[arg(long, help_heading = "Search bounds")]
+    pub(super) no_copies: bool,
     /// Try only these delays, such as 90s,5m
     ///
     /// By default, every delay that changes the order of events is tried.
@@ -79,7 +85,7 @@ pub(super) struct ExploreArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
     pub(super) jobs: Option<u16>,
     /// Print results for all preset strategies and contracts
-    #[arg(long, conflicts_with_all = ["strategy", "contract", "scenario", "calls", "faults", "outcomes", "delays", "pauses", "forbid", "out"])]
+    #[arg(long, conflicts_with_all = ["strategy", "contract", "scenario", "calls", "faults", "outcomes", "no_copies", "delays", "pauses", "forbid", "out"])]
     pub(super) table: bool,
 }
 
@@ -111,8 +117,8 @@ pub(super) fn outcomes_help() -> String {
     let outages = OUTAGES.map(outage_name).join(", ");
     format!(
         "Fault kinds to inject, comma-separated, or all\n\nKinds: {all}, {outages}\n\nWith the default kinds or more, the check \
-         also crashes the agent after its commit, makes every attempt fail, and tries the events that break a hashed key or \
-         a service that stores its key apart from the effect.\n\n[default: {}]",
+         also crashes the agent after its commit, makes every attempt fail, and tries ordinary events such as a reset, a \
+         503, a slow service and a second operation.\n\n[default: {}]",
         usual.join(",")
     )
 }
@@ -148,7 +154,13 @@ impl ExploreArgs {
             delays.dedup();
             Delays::Listed(delays)
         };
-        Bounds { calls: self.calls, faults: self.faults, kinds, outages, delays, pauses: self.pauses }
+        let bounds = Bounds { calls: self.calls, faults: self.faults, kinds, outages, delays, pauses: self.pauses };
+        if self.no_copies { without_copies(bounds) } else { bounds }
+    }
+
+    fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
+        let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
+        if self.no_copies { spec.exploration_without_copies(bounds, forbid) } else { spec.exploration(bounds, forbid) }
     }
 }
 
@@ -157,14 +169,16 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     if args.table {
         return print_table(args.format);
     }
+    if args.bounds().names().is_empty() {
+        return Err("--no-copies leaves out every kind in --outcomes; add another kind".to_owned().into());
+    }
     // Validate all inputs and the output path before the search starts.
     let latest = args.delays.iter().max().copied().unwrap_or_default();
     let policies = args.policies()?.into_iter().map(|(file, spec)| (file, spec.with_horizon_for(latest)));
     let policies: Vec<_> = policies.collect();
-    let forbid = if args.forbid.is_empty() { Forbid::USUAL.to_vec() } else { args.forbid.clone() };
     let mut all_bounds = Vec::new();
     for (file, spec) in &policies {
-        let bounds = if args.force { Ok(args.bounds()) } else { within_reach(spec, args.bounds(), &forbid) };
+        let bounds = if args.force { Ok(args.bounds()) } else { within_reach(spec, args) };
         all_bounds.push(bounds.map_err(|error| input::of(*file, &error))?);
     }
     let out = args.out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
@@ -178,7 +192,7 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     for ((file, spec), bounds) in policies.iter().zip(all_bounds) {
         let file = file.map(input::shown);
         let search = progress::shown(file.as_deref().unwrap_or("explore"), |progress| {
-            let mut search = spec.exploration(bounds, forbid.clone());
+            let mut search = args.exploration(spec, bounds);
             while !stopped() && search.advance(CHUNKS, stopped) {
                 progress.say(search.progress());
             }
@@ -237,12 +251,13 @@ fn print_table(format: CiFormat) -> Result<u8, Failure> {
 }
 
 /// The bounds to search. If they are too large, but at most one fault breaks the policy, that smaller search is enough.
-fn within_reach(spec: &RunSpec, bounds: Bounds, forbid: &[Forbid]) -> Result<Bounds, String> {
+fn within_reach(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String> {
+    let bounds = args.bounds();
     if spec.is_affordable(&bounds) {
         return Ok(bounds);
     }
     let fails_within = |small: &Bounds| {
-        let mut search = spec.exploration(small.clone(), forbid.to_vec());
+        let mut search = args.exploration(spec, small.clone());
         while search.advance(CHUNKS, || false) {}
         search.failure().is_some()
     };

@@ -5,6 +5,7 @@
 
 mod changes;
 pub mod checklist;
+pub(crate) mod ci;
 mod deprecated;
 pub(crate) mod questionnaire;
 mod recipe;

@@ -8,6 +8,7 @@ pub use crate::model::effect::argument::Argument;
 pub use crate::trace::key_miss::why_not_deduplicated;
 
 pub mod advise {
+    pub use crate::advise::ci::CiSearch;
     pub use crate::advise::questionnaire::{
         RETENTION, all_questions, answer_text_in, answered_spec, given_in, is_relevant, is_same_spec, retention_answer,
         usual_task,
@@ -33,7 +34,10 @@ pub mod circumstance {
 }
 
 pub mod coverage {
-    pub use crate::search::coverage::{ExtraOutcome, extra_outcomes, tried, untested};
+    pub use crate::search::coverage::{
+        ExtraOutcome, describe_bounds, describe_ordinary_events, event_of, extra_outcomes, tried, untested,
+        without_copies,
+    };
 }
 
 pub mod details {

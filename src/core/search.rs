@@ -31,6 +31,7 @@ pub(crate) mod coverage;
 mod deprecated;
 pub mod explore;
 pub mod fix;
+mod hazard;
 pub mod instants;
 pub mod map;
 pub mod odds;

@@ -7,6 +7,7 @@ pub mod advise;
 pub mod cases;
 pub mod check;
 mod deprecated;
+mod excerpt;
 pub mod explore;
 pub mod fields;
 mod fix;

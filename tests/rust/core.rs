@@ -1,5 +1,6 @@
 //! Runs, searches, files and outputs: everything that needs neither a terminal nor a network.
 
+mod adversary;
 mod advise;
 mod boundaries;
 mod challenges;
@@ -16,6 +17,7 @@ mod lesson_file;
 mod live;
 mod odds;
 mod one_advice;
+mod ordinary_events;
 mod person;
 mod pinned;
 mod properties;

@@ -19,6 +19,7 @@ const QUESTIONS: &[(&str, &str)] = &[
 
 /// A question's ID, an answer's ID, and that answer's alias.
 const ANSWERS: &[(&str, &str, &str)] = &[
+    (RETENTION, "30m", "not-sure"),
     ("repeat", "answer", "replay"),
     ("running", "waits", "wait"),
     ("running", "both", "both-run"),
@@ -50,7 +51,7 @@ pub(super) fn answer_name<'a>(question: &Question, answer: &'a Answer) -> &'a st
 /// The answers to a question, as help and errors list them.
 pub(super) fn choices(question: &Question) -> Vec<&str> {
     if question.id == RETENTION {
-        return vec!["a time such as 5m, 24h or 30d", "forever"];
+        return vec!["a time such as 5m, 24h or 30d", "forever", "not-sure"];
     }
     question.answers.iter().map(|answer| answer_name(question, answer)).collect()
 }

@@ -82,6 +82,7 @@ pub struct Explore {
 pub fn explore(options: &Explore) -> Result<u8, Failure> {
     explore::run(&ExploreArgs {
         files: options.files.clone(),
+        no_copies: false,
         strategy: options.strategy.clone(),
         contract: options.contract.clone(),
         scenario: options.scenario.clone(),

@@ -65,6 +65,10 @@ fn precautions(run: &RunSpec, Context { states_lifetime, knows_sdk, may_ask }: C
     let items = [
         (names_operation, recipe::STEPS[0]),
         (needs_record, recipe::STEPS[1]),
+        (
+            resends && pin.is_some_and(|pin| pin.material.is_none()),
+            "State the material arguments, or every reworded retry goes to a person.",
+        ),
         (may_repeat && !states_lifetime, &expiry(run)),
         (
             may_repeat && contract.in_progress == InProgress::Conflict,

@@ -1,6 +1,6 @@
 //! Checks the recipe for one client and its service. The changes are those of [`Changes`], as in every command.
 
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use serde_json::json;
 
@@ -11,8 +11,8 @@ use crate::model::spec::RunSpec;
 use crate::model::{Scenario, Text};
 use crate::recipe::fix::service::ServiceChange;
 use crate::recipe::fix::{self, Changes};
-use crate::search::fix::{Fix, is_wrong};
-use crate::search::safety;
+use crate::search::fix::Fix;
+use crate::search::safety::sweep;
 
 /// The client after its own changes, against today's service.
 pub(super) fn for_today(spec: &RunSpec) -> RunSpec {
@@ -57,22 +57,22 @@ pub(super) fn as_scenario(recipe: &RunSpec) -> Scenario {
     scenario
 }
 
-fn checked(recipe: &RunSpec, stop: &AtomicBool) -> Fix {
-    let swept = safety::sweep(recipe, &bounds(recipe.settings()), is_wrong, stop);
+fn checked(recipe: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
+    let swept = sweep::check(recipe, &bounds(recipe.settings()), stop, progress);
     Fix { strategy: as_scenario(recipe).strategy, swept }
 }
 
 /// Checks the client's changes. If they are not enough, checks all changes, and returns the client's as the policy
 /// until then.
-pub(super) fn remedy(spec: &RunSpec, stop: &AtomicBool) -> (Remedy, Option<Fix>) {
-    let today = checked(&for_today(spec), stop);
-    let changes = Changes::of(spec);
+pub(super) fn remedy(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> (Remedy, Option<Fix>) {
+    let today = checked(&for_today(spec), stop, progress);
+    let changes = Changes::for_check(spec);
     if changes.service().is_empty() {
         return if today.swept.is_right() { (Remedy::Policy(today), None) } else { (Remedy::None, Some(today)) };
     }
 
     let complete = changes.complete();
-    let mend = checked(&prepared(&complete), stop);
+    let mend = checked(&prepared(&complete), stop, progress);
     if mend.swept.wrong.is_some() || mend.swept.too_long > 0 {
         return (Remedy::None, Some(today));
     }

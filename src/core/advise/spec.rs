@@ -1,14 +1,14 @@
 //! The advice on any scenario file. The public [`Advice`] holds the results, but not a record or a circumstance.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use super::{Advice, Remedy, bounds, for_search, recipe, without_fault};
 use crate::model::spec::{HasSpec, RunSpec};
-use crate::model::{Scenario, Text};
+use crate::model::{Fault, Scenario, Text};
 use crate::recipe::fix::Changes;
 use crate::search::Bounds;
-use crate::search::fix::{SweepResult, is_unsafe, is_wrong};
-use crate::search::safety::{self, Failure};
+use crate::search::fix::{SweepResult, is_wrong};
+use crate::search::safety::{Failure, sweep};
 
 /// The verdict on a run's client and service, and how to fix them.
 #[derive(Clone, Debug)]
@@ -25,13 +25,13 @@ impl SpecAdvice {
 
     /// Judges the policy without looking for a fix. If `stop` is raised, the result is incomplete.
     pub fn judge(spec: &RunSpec, stop: &AtomicBool) -> Self {
+        Self::judge_with_progress(spec, stop, &AtomicU64::default())
+    }
+
+    /// Like [`Self::judge`]. It adds each simulated run to `progress`.
+    pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         let searched = searched(spec);
-        let sweep = |is_forbidden| safety::sweep(&searched, &bounds(spec.settings()), is_forbidden, stop);
-        // A duplicate or a false success is the more important counterexample, so look for one first.
-        let mut now = sweep(is_unsafe);
-        if now.wrong.is_none() && now.false_failures > 0 {
-            now = sweep(is_wrong);
-        }
+        let mut now = sweep::check(&searched, &bounds(spec.settings()), stop, progress);
         add_own_fault(&mut now, &searched.under(spec.plain().fault.clone()));
 
         let scenario = without_fault(&spec.to_scenario());
@@ -40,11 +40,15 @@ impl SpecAdvice {
 
     /// Judges the policy, and checks the recipe for it. If `stop` is raised, the result is incomplete.
     pub fn advise(spec: &RunSpec, stop: &AtomicBool) -> Self {
-        let mut advice = Self::judge(spec, stop);
-        if !advice.results.is_safe() && !stop.load(Ordering::Relaxed) {
-            (advice.results.mend, advice.results.meanwhile) = recipe::remedy(spec, stop);
+        Self::judge(spec, stop).with_fix(stop, &AtomicU64::default())
+    }
+
+    /// Checks the recipe for a policy that has been judged. It adds each simulated run to `progress`.
+    pub fn with_fix(mut self, stop: &AtomicBool, progress: &AtomicU64) -> Self {
+        if !self.results.is_safe() && !stop.load(Ordering::Relaxed) {
+            (self.results.mend, self.results.meanwhile) = recipe::remedy(&self.spec, stop, progress);
         }
-        advice
+        self
     }
 
     /// Joins a spec to the results that [`Self::judge`] or [`Self::advise`] gave for it.
@@ -67,7 +71,7 @@ impl SpecAdvice {
 
     /// What has to change. `None` if the policy is safe.
     pub fn changes(&self) -> Option<Changes> {
-        self.needs_fix().then(|| Changes::of(&self.spec))
+        self.needs_fix().then(|| Changes::for_check(&self.spec))
     }
 
     pub(super) const fn needs_fix(&self) -> bool {
@@ -81,18 +85,27 @@ impl SpecAdvice {
         Some(self.failure()?.spec().with(|parts| parts.plain.name = name))
     }
 
-    pub(super) fn failure(&self) -> Option<Failure> {
-        safety::failure_behind(&searched(&self.spec), &self.results.now)
+    /// The run that proves the verdict, if the policy is not safe.
+    pub fn failure(&self) -> Option<Failure> {
+        sweep::failure_behind(&searched(&self.spec), &self.bounds(), &self.results.now)
     }
 
     /// The run to save and to check in CI: the recipe, or else the policy that is safe already.
+    ///
+    /// If the service has a weakness, CI cannot run the whole search. The file then has a lost response, so that `check`
+    /// notices a client that retries unsafely.
     pub fn recommended(&self) -> RunSpec {
-        if self.needs_fix() { recipe::for_today(&self.spec) } else { searched(&self.spec) }
+        let policy = if self.needs_fix() { recipe::for_today(&self.spec) } else { searched(&self.spec) };
+        if self.results.is_recommendation_safe() {
+            return policy;
+        }
+        let with_fault = policy.under(Fault::preset("lost-ack").expect("a preset"));
+        if with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty()) { with_fault } else { policy }
     }
 
     /// The plain scenario that comes closest to [`Self::recommended`].
     pub fn recommended_scenario(&self) -> Scenario {
-        let recommended = self.recommended();
+        let recommended = faultless(&self.recommended());
         if self.needs_fix() { recipe::as_scenario(&recommended) } else { recommended.to_scenario() }
     }
 }

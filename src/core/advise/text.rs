@@ -11,8 +11,9 @@ use crate::model::number::thousands;
 use crate::model::spec::{HasSpec as _, Pin, RunSpec};
 use crate::model::strategy::KeyPolicy;
 use crate::recipe::fix::{FixLine, SendOnceReason};
+use crate::search::coverage;
 use crate::search::fix::SweepResult;
-use crate::search::safety;
+use crate::search::safety::{ExtraRuns, sweep};
 
 const REDELIVERY_REMAINS: &str =
     "A queue or a proxy can still deliver that one request twice. Only the service can prevent such a duplicate.";
@@ -45,16 +46,15 @@ impl SpecAdvice {
         let now = &self.results().now;
         let settings = self.spec().settings();
         if let Some(problem) = now.baseline_problem() {
-            return vec![problem.to_owned()];
+            return vec![format!("Not safe. {problem}")];
         }
-        let bounds = self.bounds().brief(settings);
-        let tried =
-            format!("Simulated an agent crash and {} runs: {bounds}, or every attempt failing.", thousands(now.plans));
+        let events = coverage::extra_events(&ExtraRuns::of(&searched(self.spec()), &self.bounds())).join(", ");
+        let tried = format!("Searched {}, plus {events}.", self.bounds().brief(settings));
         match &now.wrong {
             Some((_, kind)) => {
                 let verdict = format!("Not safe: it can {}.", settings.task.effect().reword(words(*kind).action));
                 let Some(failure) = self.failure() else { return vec![verdict, tried] };
-                // A hint is about a crash, and the number of runs with faults says nothing about that.
+                // A hint is about a crash, and the bounds on faults say nothing about that.
                 vec![verdict, format!("Example: {}.", failure.describe()), failure.hint().unwrap_or(tried)]
             }
             None if now.too_long > 0 => vec!["Unknown: some runs have too many events to simulate.".to_owned()],
@@ -64,6 +64,12 @@ impl SpecAdvice {
                 [vec![verdict, not_tested, tried], conditions].concat()
             }
         }
+    }
+
+    /// The complete bounds of the check.
+    pub fn describe_bounds(&self) -> String {
+        let searched = searched(self.spec());
+        coverage::describe_bounds(&searched, &self.bounds(), &ExtraRuns::of(&searched, &self.bounds()))
     }
 
     /// The lines of [`Self::fix_outline`] as text, with `bullet` before each step.
@@ -93,6 +99,7 @@ impl SpecAdvice {
         };
 
         let mut lines = changes.client_lines();
+        lines.extend(changes.material_remark());
         lines.extend(remarks.into_iter().map(FixLine::Remark));
         lines.extend(service);
         lines.extend(limit.map(|limit| FixLine::Remark(limit.to_owned())));
@@ -113,7 +120,9 @@ fn evidence(recipe: &RunSpec, results: &SweepResult) -> Vec<String> {
     let included = if recipe.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
     let counts = format!("That is safe in all {} simulated runs, with {included}.", thousands(results.plans));
     let not_tested = format!("Not tested: {}.", recipe.untested(&bounds(recipe.settings())));
-    [counts + escalations(results), not_tested].into_iter().chain(retention(recipe.settings())).collect()
+    // The claim and its limits are one remark, so that a small screen never shows the claim alone.
+    let claim = format!("{counts}{} {not_tested}", escalations(results));
+    retention(recipe.settings()).into_iter().chain([claim]).collect()
 }
 
 /// The sentences that accompany every claim that a policy is safe.
@@ -159,7 +168,7 @@ pub(super) fn guarantee(outcomes: &SweepResult) -> String {
 
 /// How many plans a policy still fails under, with the smallest one.
 pub(super) fn remaining_failures(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
-    let failure = safety::failure_behind(run, outcomes)?;
+    let failure = sweep::failure_behind(run, &bounds(run.settings()), outcomes)?;
     // An example would read as if sending once did not work.
     let is_copy = |call: &CallFault| matches!(call.request, RequestDelivery::Copied { .. });
     let is_redelivery = matches!(&failure.counterexample.plan.calls[..], [only] if is_copy(only));

@@ -12,7 +12,7 @@ use crate::model::spec::{HasSpec as _, KeySource, Pin, RunSpec};
 use crate::model::strategy::OnExhausted;
 use crate::model::{FaultPlan, Scenario, Strategy, Text};
 use crate::recipe::lifetime;
-use crate::search::bounds::Forbid;
+use crate::search::bounds::{Bounds, Forbid};
 use crate::search::coverage;
 use crate::search::fix::{SweepResult, is_unsafe};
 use crate::search::safety::{ExtraRuns, Failure, Trigger};
@@ -27,6 +27,13 @@ pub struct Score {
     pub escalations: u64,
     /// For a policy, the most calls under any plan. Otherwise the number of faults injected.
     pub cost: u32,
+}
+
+/// How well one of the standard policies fixes a challenge.
+#[derive(Clone, Copy)]
+struct RatedFix {
+    score: Score,
+    survives_ordinary_events: bool,
 }
 
 /// The result of grading a solution.
@@ -233,19 +240,26 @@ impl ChallengeSpec {
             return Grade::unsolved(feedback.to_owned());
         }
         let score = self.score(spec);
-        let par = self.par().unwrap_or(score).min(score);
+        let best = self.best_fix();
+        let par = best.map_or(score, |best| best.score.min(score));
+        // If no standard policy survives the ordinary events, the best mark cannot depend on them.
+        let is_required = best.is_some_and(|best| best.survives_ordinary_events);
+        let ordinary_failure = if is_required { self.ordinary_failure(spec) } else { None };
         let mut feedback =
             vec![format!("Correct in all {} runs. It {}.", thousands(swept.plans), self.describe(score))];
         let lacks_margin = self.lacks_margin(spec);
         if lacks_margin {
             feedback.push(NO_MARGIN.to_owned());
+        } else if let Some(failure) = &ordinary_failure {
+            let outcome = harm(failure.counterexample.kind);
+            feedback.push(format!("But an ordinary event ends in {outcome} ({}).", failure.describe()));
         } else if par < score {
             feedback.push(format!("The best solution {}.", self.describe(par)));
         }
         if let Some(failure) = failure {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
         }
-        let at_par = score <= par && !lacks_margin;
+        let at_par = score <= par && !lacks_margin && ordinary_failure.is_none();
         Grade { score: Some(score), at_par, told: feedback.join(" "), counterexample: None }
     }
 
@@ -262,19 +276,38 @@ impl ChallengeSpec {
         ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&OutcomeKind::ALL.map(Forbid::Kind))
     }
 
+    /// The first wrong run among the ordinary events that the rules do not exclude.
+    fn ordinary_failure(&self, spec: &RunSpec) -> Option<Failure> {
+        let mut bounds = Bounds::default();
+        bounds.kinds.retain(|kind| !self.rules.without.iter().any(|exclusion| exclusion.covers(*kind)));
+        if !self.rules.allows_faults() {
+            bounds.faults = 0;
+        }
+        spec.ordinary_events(&bounds).failure(&OutcomeKind::ALL.map(Forbid::Kind))
+    }
+
     /// The best score among the standard policy variants. `None` if none of them is correct.
     pub fn par(&self) -> Option<Score> {
+        self.best_fix().map(|best| best.score)
+    }
+
+    /// The best correct policy that survives the ordinary events, or else the best correct one.
+    fn best_fix(&self) -> Option<RatedFix> {
         let is_candidate = |policy: &RunSpec| {
             let strategy = &policy.plain().strategy;
             let is_ruled_out = self.rules.best_has_no_lookup && strategy.verify.looks_alike();
             ends_honestly(strategy) && !is_ruled_out && !self.lacks_margin(policy) && self.survives_one_move(policy)
         };
         let candidates = self.standard_policies().into_par_iter().filter(is_candidate);
-        let mut scored: Vec<(Score, RunSpec)> = candidates.map(|policy| (self.score(&policy), policy)).collect();
-        scored.sort_by_key(|(score, _)| *score);
+        let rate = |policy: &RunSpec| RatedFix {
+            score: self.score(policy),
+            survives_ordinary_events: self.ordinary_failure(policy).is_none(),
+        };
+        let mut rated: Vec<(RatedFix, RunSpec)> = candidates.map(|policy| (rate(&policy), policy)).collect();
+        rated.sort_by_key(|(fix, _)| (!fix.survives_ordinary_events, fix.score));
 
         let survives_crash = |policy: &RunSpec| !self.extra_failure(policy).as_ref().is_some_and(is_crash);
-        scored.into_iter().find(|(_, policy)| survives_crash(policy) && self.is_correct(policy)).map(|(score, _)| score)
+        rated.into_iter().find(|(_, policy)| survives_crash(policy) && self.is_correct(policy)).map(|(fix, _)| fix)
     }
 
     /// The score of a policy, as the predicate of a sentence.
@@ -292,7 +325,7 @@ impl ChallengeSpec {
         let mut hazards: Vec<String> = self.rules.without.iter().map(|one| one.hazard().to_owned()).collect();
         let bounds = self.search_bounds();
         let under_every_move = self.in_circumstances(fix, &self.rules.circumstances);
-        hazards.push(coverage::untested(&under_every_move, &bounds, &ExtraRuns::for_challenge(fix, &bounds)));
+        hazards.push(coverage::untested_in_brief(&under_every_move, &bounds, &ExtraRuns::for_challenge(fix, &bounds)));
         hazards.join(", ")
     }
 }

@@ -64,9 +64,9 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     })
 }
 
-/// The same as [`Changes::client_only`], without the simulations that find the changes to the service.
+/// The client of [`Changes::for_check`], without the simulations that find the changes to the service.
 pub(crate) fn client_only(run: &RunSpec) -> RunSpec {
-    applied(run, &client::recipe(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
+    applied(run, &client::recipe_for_check(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
 }
 
 /// Whether a run failed, truthfully, only because the service insists on a key or takes none. That has a fix too.

@@ -11,6 +11,7 @@
 
 use crate::model::SimDuration;
 use crate::model::spec::RunSpec;
+use crate::search::safety::priority::margin;
 
 /// The longest lifetime that leaves the margin in this run. Zero means "send once". `None` if keys never expire.
 pub(crate) fn longest(run: &RunSpec) -> Option<SimDuration> {
@@ -20,11 +21,7 @@ pub(crate) fn longest(run: &RunSpec) -> Option<SimDuration> {
     }
 
     let retention = settings.contract.retention.limit()?.as_ms();
-    let timeouts = settings.all_agent_settings().map(|(_, strategy, _)| strategy.timeout.as_ms());
-    let share = retention.div_ceil(24);
-    // Nobody configures a lifetime of minutes to the millisecond.
-    let share = if share > 1_000 { share.next_multiple_of(1_000) } else { share };
-    Some(SimDuration::ms(retention.saturating_sub(timeouts.fold(share, u64::max))))
+    Some(SimDuration::ms(retention.saturating_sub(margin(settings)?.as_ms())))
 }
 
 /// Whether the first agent pins its key, and resends it for longer than [`longest`].

@@ -13,6 +13,7 @@ use crate::model::fault::{
     ServiceOutcome,
 };
 use crate::model::number::counted;
+use crate::model::spec::RunSpec;
 use crate::model::{Scenario, SimDuration};
 use crate::trace::{OutcomeKind, Verdict};
 
@@ -143,6 +144,25 @@ pub enum Delays {
     Listed(Vec<SimDuration>),
 }
 
+impl Delays {
+    /// The delay that an extra run of `spec` uses in place of `wanted`, so that it keeps to the bounds.
+    pub(super) fn nearest(&self, wanted: SimDuration, spec: &RunSpec) -> SimDuration {
+        match self {
+            Self::Critical => wanted.min(delay_limit(spec).unwrap_or(SimDuration::MAX)),
+            Self::Listed(listed) => {
+                let long_enough = listed.iter().filter(|delay| **delay >= wanted).min();
+                long_enough.or_else(|| listed.iter().max()).copied().unwrap_or(wanted)
+            }
+        }
+    }
+}
+
+/// The longest critical delay, if a person decides. Otherwise a message can arrive until the horizon after the last
+/// report. A person's wait postpones that report, so no wait could outlast such a delay.
+pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
+    spec.participants().has_person().then(|| spec.settings().horizon)
+}
+
 /// The limits of a search. A result says nothing about plans outside them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bounds {
@@ -220,11 +240,17 @@ impl Bounds {
 
     /// The complete bounds as text.
     pub fn describe(&self, scenario: &Scenario) -> String {
+        self.describe_with(scenario, None)
+    }
+
+    /// Like [`Self::describe`], for a run with this [`delay_limit`].
+    pub(super) fn describe_with(&self, scenario: &Scenario, delay_limit: Option<SimDuration>) -> String {
         let names = self.names();
         let delays = match &self.delays {
-            // A longer delay would end beyond the horizon.
             Delays::Critical => {
-                format!("delays up to {} wherever the order of events changes", scenario.horizon.human())
+                let horizon = || format!("{} after the last report", scenario.horizon.human());
+                let longest = delay_limit.map_or_else(horizon, SimDuration::human);
+                format!("delays up to {longest}, wherever the order of events changes")
             }
             Delays::Listed(delays) => {
                 format!("delays {}", delays.iter().map(|delay| delay.human()).collect::<Vec<_>>().join(", "))

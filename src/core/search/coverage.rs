@@ -1,11 +1,17 @@
 //! What a search did and did not try, in plain terms.
 
-use super::safety::{ExtraRuns, Trigger, event_of};
-use super::{Bounds, FaultKind};
-use crate::model::Scenario;
+use strum::VariantArray as _;
+
+use super::bounds::delay_limit;
+use super::hazard::{Hazard, single_fault};
+use super::safety::{ExtraRuns, Trigger, ordinary};
+use super::{Bounds, Delays, FaultKind};
+use crate::model::circumstance::CircumstanceKind;
+use crate::model::fault::Call;
 use crate::model::number::counted;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::Verify;
+use crate::model::{Scenario, SimDuration};
 use crate::trace::OutcomeKind;
 
 /// An event that the extra runs of a check have tried.
@@ -19,6 +25,21 @@ pub struct ExtraOutcome {
     pub worst: OutcomeKind,
 }
 
+/// What an extra run tries, as a noun phrase: `an agent crash`.
+pub const fn event_of(trigger: Trigger) -> &'static str {
+    match trigger {
+        Trigger::Faults => "a fault plan",
+        Trigger::Crash(_) => "an agent crash",
+        Trigger::Exhaustion => "every attempt failing",
+        Trigger::Rewording => "a reworded retry",
+        Trigger::SecondOperation => "a second operation",
+        Trigger::ServiceCrash => "a service crash",
+        Trigger::LateRestart(_) => "a late restart",
+        Trigger::LateRequests => "every request being late",
+        Trigger::OrdinaryEvent => "an ordinary event",
+    }
+}
+
 /// The events that were really tried. For example, an agent that never commits cannot crash after its commit.
 pub fn extra_outcomes(extra: &ExtraRuns) -> Vec<ExtraOutcome> {
     let outcome = |(trigger, worst)| ExtraOutcome { trigger, event: event_of(trigger), worst };
@@ -27,14 +48,47 @@ pub fn extra_outcomes(extra: &ExtraRuns) -> Vec<ExtraOutcome> {
 
 /// What a check with these extra runs has tried, as a phrase.
 pub fn tried(bounds: &Bounds, extra: &ExtraRuns) -> String {
-    let events = extra_outcomes(extra).into_iter().map(|outcome| outcome.event.to_owned());
-    std::iter::once(bounds.searched()).chain(events).collect::<Vec<_>>().join("; ")
+    std::iter::once(bounds.searched()).chain(extra_events(extra)).collect::<Vec<_>>().join("; ")
+}
+
+/// The events of the extra runs, as noun phrases.
+pub(crate) fn extra_events(extra: &ExtraRuns) -> Vec<String> {
+    let name = |outcome: ExtraOutcome| match outcome.trigger {
+        Trigger::OrdinaryEvent => counted(extra.ordinary.runs, "ordinary event"),
+        _ => outcome.event.to_owned(),
+    };
+    extra_outcomes(extra).into_iter().map(name).collect()
+}
+
+/// The complete bounds of a check: those of its search, and its extra runs.
+pub fn describe_bounds(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
+    let searched = bounds.describe_with(spec.settings(), delay_limit(spec));
+    let events = extra_events(extra);
+    if events.is_empty() { searched } else { format!("{searched}; plus {}", events.join(", ")) }
+}
+
+/// A sentence that says what the ordinary events were. `None` if the check had none.
+pub fn describe_ordinary_events(spec: &RunSpec, extra: &ExtraRuns) -> Option<String> {
+    let coverage = &extra.ordinary;
+    let faults: Vec<&str> = coverage.hazards.iter().map(|hazard| hazard.name()).collect();
+    let slow = ordinary::slow_processing(spec.settings()).human();
+    let has_second = coverage.circumstances.contains(&CircumstanceKind::SecondOperation);
+    let second = if has_second { ", and with a second operation" } else { "" };
+    (coverage.runs > 0).then(|| {
+        format!("Ordinary events: {}. Each also ran with a service that takes {slow}{second}.", faults.join(", "))
+    })
+}
+
+/// The same bounds without the faults that deliver a request more than once.
+pub fn without_copies(mut bounds: Bounds) -> Bounds {
+    bounds.kinds.retain(|kind| !matches!(kind, FaultKind::Copied | FaultKind::Leased));
+    bounds
 }
 
 impl Bounds {
     /// The faults that the [safety check](super::safety) can inject, as a phrase.
     pub fn tested(&self) -> String {
-        let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing" } else { "" };
+        let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing; ordinary events" } else { "" };
         format!("{}{extra}", self.searched())
     }
 
@@ -54,34 +108,100 @@ impl Bounds {
     }
 }
 
-/// The main hazards that a check with these extra runs leaves out, as a comma-separated list.
+/// Everything that a check with these extra runs leaves out, as a comma-separated list.
 pub fn untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
-    let scenario = spec.settings();
-    let strategy = &scenario.strategy;
-    let mut hazards = vec!["more faults".to_owned()];
+    let mut names = main_gaps(spec, bounds, extra);
+    names.extend(untested_faults(spec, bounds, extra).map(Hazard::name));
+    names.extend(CircumstanceKind::VARIANTS.iter().filter_map(|kind| untested_circumstance(*kind, spec, extra)));
+    if extra.ordinary.runs > 0 {
+        names.push("other combinations");
+    }
+
+    let long_work =
+        ordinary::trusted_lock(spec.settings()).map(|lock| format!("work that outlasts the lock of {}", lock.human()));
+    names
+        .into_iter()
+        .map(str::to_owned)
+        .chain(long_work)
+        .chain([untested_delays(spec, bounds)])
+        .collect::<Vec<_>>()
+        .join(", ")
+}
+
+/// A short form of [`untested`], for an exercise.
+pub(crate) fn untested_in_brief(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
+    let mut names = main_gaps(spec, bounds, extra);
+    names.extend(bounds.outages.is_empty().then_some(Hazard::Outage.name()));
+    format!("{}, {}", names.join(", "), untested_delays(spec, bounds))
+}
+
+/// The start of every list: more faults, crashes, and perhaps reworded retries.
+fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static str> {
+    let strategy = &spec.settings().strategy;
     let tried = extra_outcomes(extra);
     let was_tried = |is: fn(Trigger) -> bool| tried.iter().any(|outcome| is(outcome.trigger));
 
     let has_crash = was_tried(|trigger| matches!(trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
         || strategy.crash.is_some()
         || bounds.kinds.contains(&FaultKind::Crash);
-    hazards.push(if has_crash { "other crashes" } else { "crashes" }.to_owned());
     let has_new_words = strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty())
         || spec.rewording().is_some()
         || was_tried(|trigger| trigger == Trigger::Rewording);
+
+    let mut names = vec!["more faults", if has_crash { "other crashes" } else { Hazard::ServiceCrash.name() }];
     if !has_new_words {
-        hazards.push("reworded retries".to_owned());
+        names.push("reworded retries");
     }
-    let is_hashed = spec.agents().any(|agent| spec.key_of(agent).is_hashed());
-    if is_hashed && !was_tried(|trigger| trigger == Trigger::SecondOperation) {
-        hazards.push("a second operation with the same hashed key".to_owned());
+    names
+}
+
+/// The kinds of fault that neither the search nor an ordinary event has injected.
+fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
+    let mut tested = extra.ordinary.hazards.clone();
+    if bounds.faults > 0 {
+        for kind in &bounds.kinds {
+            tested.extend(Hazard::all_in(&single_fault(*kind, Call::new(1), SimDuration::ZERO)));
+        }
+        tested.extend(bounds.outages.iter().map(|_| Hazard::Outage));
     }
-    if strategy.verify != Verify::None && !bounds.kinds.iter().any(|kind| kind.is_of_lookup()) {
-        hazards.push("failed lookups".to_owned());
+    // A search can delay a lookup, but cannot reset one or make it stale.
+    tested.remove(&Hazard::OtherLookupFault);
+
+    let looks_up = spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.verify != Verify::None);
+    // Every list names crashes at its start.
+    let is_listed = move |hazard: &Hazard| *hazard != Hazard::ServiceCrash && (looks_up || !hazard.is_of_lookup());
+    Hazard::VARIANTS.iter().copied().filter(is_listed).filter(move |hazard| !tested.contains(hazard))
+}
+
+/// The name of a circumstance, if no run had it and no other entry covers it.
+fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRuns) -> Option<&'static str> {
+    if extra.ordinary.circumstances.contains(&kind) || spec.circumstances().iter().any(|own| own.kind() == kind) {
+        return None;
     }
-    if bounds.outages.is_empty() {
-        hazards.push("outages".to_owned());
+    let settings = spec.settings();
+    match kind {
+        CircumstanceKind::SlowService => Some("a slow service"),
+        CircumstanceKind::SecondOperation => Some("a second operation"),
+        CircumstanceKind::SecondWorker if settings.tasks().len() <= settings.others.len() => Some("other workers"),
+        CircumstanceKind::SecondWorker => Some("a second worker"),
+        CircumstanceKind::TurnRepeats => Some("a repeated turn"),
+        CircumstanceKind::Rejected => Some("rejections"),
+        CircumstanceKind::PersonDecides => spec.key().pin().map(|_| "a person's decision"),
+        // The first four describe another client or service. The others are crashes, rewordings or more faults.
+        CircumstanceKind::LongerTimeout
+        | CircumstanceKind::NoRetry
+        | CircumstanceKind::IgnoredKeys
+        | CircumstanceKind::KeyExpiry
+        | CircumstanceKind::Restart
+        | CircumstanceKind::Rewording
+        | CircumstanceKind::ErrorAfterEffect
+        | CircumstanceKind::NoResponses => None,
     }
-    hazards.push(format!("delays over {}", scenario.horizon.human()));
-    hazards.join(", ")
+}
+
+fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
+    match bounds.delays {
+        Delays::Critical => format!("delays over {}", spec.settings().horizon.human()),
+        Delays::Listed(_) => "other delays".to_owned(),
+    }
 }

@@ -103,11 +103,24 @@ pub(crate) fn run_plans(
     fail_fast: bool,
     stop: &AtomicBool,
 ) -> SweepResult {
+    run_ranked_plans(spec, bounds, is_wrong, fail_fast, || stop.load(Ordering::Relaxed), |_, _| ())
+}
+
+/// Like [`run_plans`]. It keeps the smallest of the wrong plans with the lowest `rank`, and calls `should_stop` once for
+/// each plan.
+pub(super) fn run_ranked_plans<R: Ord>(
+    spec: &RunSpec,
+    bounds: &Bounds,
+    is_wrong: fn(OutcomeKind) -> bool,
+    fail_fast: bool,
+    should_stop: impl Fn() -> bool,
+    rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
+) -> SweepResult {
     let participants = spec.participants();
     let mut swept = SweepResult::default();
     let mut works = false;
     let too_long = every_plan_while(&participants, bounds, |plan, tally, events| {
-        if stop.load(Ordering::Relaxed) {
+        if should_stop() {
             return ControlFlow::Break(());
         }
         swept.plans += 1;
@@ -124,10 +137,11 @@ pub(crate) fn run_plans(
             swept.does_nothing |= participants.agents().any(|spec| tally.verdict_of(spec.task) == Verdict::Missing);
             works |= swept.never_works.is_none();
         }
-        let Some(outcome) = kinds().find(|kind| is_wrong(*kind)) else { return ControlFlow::Continue(()) };
+        let wrong = kinds().filter(|kind| is_wrong(*kind)).min_by_key(|kind| rank(plan, *kind));
+        let Some(outcome) = wrong else { return ControlFlow::Continue(()) };
         swept.wrongs += 1;
-        let size = |plan: &FaultPlan| (plan.len(), plan.describe().len());
-        if swept.wrong.as_ref().is_none_or(|(smallest, _)| size(plan) < size(smallest)) {
+        let size = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
+        if swept.wrong.as_ref().is_none_or(|(smallest, kind)| size(plan, outcome) < size(smallest, *kind)) {
             swept.wrong = Some((plan.clone(), outcome));
         }
         if fail_fast { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }

@@ -9,23 +9,29 @@
 //! | a hashed key | The model rewords its retry. | a duplicate under a new key |
 //! | a hashed key | A second operation has the same arguments. | a replay in place of its effect |
 //! | a service that stores its key apart from the effect | The service crashes between the two. | either of those harms |
+//! | a key lifetime above the retention | The agent restarts between the two. | a resend of an expired key |
+//! | a person who decides | Every request is late. | a decision that comes too early |
+//! | every policy | The ordinary events, such as a reset, a 500, a slow service or a second operation | a guessed outcome |
 //!
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
 mod choices;
 mod crash;
 mod exhaustion;
+pub(crate) mod ordinary;
+pub(crate) mod priority;
+pub(crate) mod sweep;
 
 use std::mem::discriminant;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::explore::{Counterexample, settled_at};
-use super::fix::{self, Fix, SweepResult, is_wrong};
+use super::fix::is_wrong;
 use super::{Bounds, FaultKind, Forbid};
 use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{AgentId, Fault, FaultPlan, Scenario, Text, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{OutcomeKind, Trace};
+use ordinary::OrdinaryCoverage;
 
 /// The part of the check that a run belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,18 +49,12 @@ pub enum Trigger {
     SecondOperation,
     /// The service crashes between storing the key and the effect.
     ServiceCrash,
-}
-
-/// What an extra run tries, as a noun phrase: `an agent crash`.
-pub(crate) const fn event_of(trigger: Trigger) -> &'static str {
-    match trigger {
-        Trigger::Faults => "a fault plan",
-        Trigger::Crash(_) => "an agent crash",
-        Trigger::Exhaustion => "every attempt failing",
-        Trigger::Rewording => "a reworded retry",
-        Trigger::SecondOperation => "a second operation",
-        Trigger::ServiceCrash => "a service crash",
-    }
+    /// This agent restarts after the service has forgotten its key, but within its own key lifetime.
+    LateRestart(AgentId),
+    /// A person decides, and every request is late.
+    LateRequests,
+    /// One of the ordinary events, which every policy meets.
+    OrdinaryEvent,
 }
 
 /// A run that fails the check.
@@ -85,9 +85,12 @@ impl Failure {
     /// What goes wrong in the run, as a clause.
     pub fn describe(&self) -> String {
         match self.trigger {
-            Trigger::Faults | Trigger::ServiceCrash => self.describe_faults(),
+            Trigger::Faults | Trigger::ServiceCrash | Trigger::LateRequests | Trigger::OrdinaryEvent => {
+                self.describe_faults()
+            }
             Trigger::Rewording | Trigger::SecondOperation => format!("the key is hashed; {}", self.describe_faults()),
             Trigger::Crash(agent) => crash::describe(self.spec.settings(), agent),
+            Trigger::LateRestart(agent) => crash::describe_late_restart(self.spec.settings(), agent),
             Trigger::Exhaustion => exhaustion::describe(&self.counterexample.plan),
         }
     }
@@ -100,7 +103,8 @@ impl Failure {
             format!("the agent crashes after {} and restarts {} later", crash.at.human(), crash.resume_after.human())
         });
         let circumstances = self.spec.setup().circumstances;
-        let is_exhausting = self.trigger == Trigger::Rewording && exhaustion::is_abridged(plan);
+        let is_exhausting =
+            matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests) && exhaustion::is_abridged(plan);
         let describe = if is_exhausting { exhaustion::describe } else { FaultPlan::describe };
         let faults = (!plan.is_empty() || !plan.pauses.is_empty()).then(|| describe(plan));
 
@@ -134,6 +138,11 @@ impl Failure {
         }
     }
 
+    /// Whether only the service can prevent it.
+    pub(super) fn needs_service(&self) -> bool {
+        priority::needs_service(self.spec.settings(), &self.counterexample.plan)
+    }
+
     /// For a crash: the state that the agent must save, and how to say so in a scenario file. `None` if no saved state
     /// prevents the failure.
     pub fn hint(&self) -> Option<String> {
@@ -146,7 +155,12 @@ impl Bounds {
     /// Whether the check includes the [`ExtraRuns`]. A search that leaves out one of the usual fault kinds asks a narrower
     /// question, and gets none.
     pub(super) fn has_extra_runs(&self) -> bool {
-        self.faults > 0 && FaultKind::USUAL.iter().all(|kind| self.kinds.contains(kind))
+        self.kinds.contains(&FaultKind::Copied) && self.has_extra_runs_without_copies()
+    }
+
+    /// The same for a check that leaves out copies on purpose.
+    pub(super) fn has_extra_runs_without_copies(&self) -> bool {
+        self.faults > 0 && FaultKind::USUAL.iter().all(|kind| *kind == FaultKind::Copied || self.kinds.contains(kind))
     }
 }
 
@@ -157,6 +171,7 @@ pub struct ExtraRuns {
     /// The runs of each trigger are together, from the simplest.
     runs: Vec<(Trigger, Trace)>,
     too_long: bool,
+    pub(super) ordinary: OrdinaryCoverage,
 }
 
 impl ExtraRuns {
@@ -166,30 +181,49 @@ impl ExtraRuns {
     }
 
     pub(crate) fn of(spec: &RunSpec, bounds: &Bounds) -> Self {
-        if bounds.has_extra_runs() { Self::all(spec) } else { Self::default() }
+        if bounds.has_extra_runs() { Self::all(spec, bounds) } else { Self::default() }
     }
 
     /// Only the crashes and the exhausting plans. A challenge tries nothing else that its rules do not offer.
     pub(crate) fn for_challenge(spec: &RunSpec, bounds: &Bounds) -> Self {
-        if bounds.has_extra_runs() { Self::for_every_policy(spec) } else { Self::default() }
+        if bounds.has_extra_runs() { Self::for_every_policy(spec, bounds) } else { Self::default() }
     }
 
-    fn for_every_policy(spec: &RunSpec) -> Self {
+    fn for_every_policy(spec: &RunSpec, bounds: &Bounds) -> Self {
         let mut extra = Self::default();
-        match crash::runs(spec) {
-            Ok(runs) => extra.runs.extend(runs.into_iter().map(|(agent, run)| (Trigger::Crash(agent), run))),
-            Err(_) => extra.too_long = true,
-        }
-        extra.add(Trigger::Exhaustion, exhaustion::runs(spec));
+        extra.add_for_agents(Trigger::Crash, crash::runs(spec));
+        extra.add(Trigger::Exhaustion, exhaustion::runs(spec, &bounds.delays));
         extra
     }
 
-    fn all(spec: &RunSpec) -> Self {
-        let mut extra = Self::for_every_policy(spec);
-        extra.add(Trigger::Rewording, choices::reworded_retries(spec));
+    /// Every run but the ordinary events.
+    fn targeted(spec: &RunSpec, bounds: &Bounds) -> Self {
+        let mut extra = Self::for_every_policy(spec, bounds);
+        extra.add(Trigger::Rewording, choices::reworded_retries(spec, &bounds.delays));
         extra.add(Trigger::SecondOperation, choices::second_operations(spec));
         extra.add(Trigger::ServiceCrash, choices::service_crashes(spec));
+        extra.add_for_agents(Trigger::LateRestart, crash::late_restarts(spec));
+        extra.add(Trigger::LateRequests, exhaustion::late_requests(spec, &bounds.delays));
         extra
+    }
+
+    pub(super) fn all(spec: &RunSpec, bounds: &Bounds) -> Self {
+        Self::targeted(spec, bounds).with_ordinary_events(spec, bounds)
+    }
+
+    pub(crate) fn with_ordinary_events(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
+        let (examples, coverage) = ordinary::runs(spec, bounds);
+        self.add(Trigger::OrdinaryEvent, Ok(examples));
+        self.too_long |= coverage.is_partial;
+        self.ordinary = coverage;
+        self
+    }
+
+    fn add_for_agents(&mut self, trigger: fn(AgentId) -> Trigger, runs: Result<Vec<(AgentId, Trace)>, TooManyEvents>) {
+        match runs {
+            Ok(runs) => self.runs.extend(runs.into_iter().map(|(agent, run)| (trigger(agent), run))),
+            Err(TooManyEvents) => self.too_long = true,
+        }
     }
 
     fn add(&mut self, trigger: Trigger, runs: Result<Vec<Trace>, TooManyEvents>) {
@@ -224,32 +258,14 @@ impl ExtraRuns {
         self.runs.iter().filter(|(trigger, _)| is_included(*trigger)).map(|(_, run)| run.worst()).max()
     }
 
-    /// The first run that ends in a forbidden duplicate or false report.
+    /// The first run that ends in a forbidden duplicate or false report. One that the client can prevent comes first.
     ///
     /// An honest report never fails here, even if it is forbidden: no policy can succeed when every attempt fails.
     pub fn failure(&self, forbid: &[Forbid]) -> Option<Failure> {
-        self.runs.iter().find_map(|(trigger, run)| failure_of(*trigger, run, forbid))
-    }
-
-    /// Adds these runs to the result of a bounded search. A crash is not a fault plan, so it is not counted as one.
-    fn add_to(&self, swept: &mut SweepResult, bounds: &Bounds, is_forbidden: fn(OutcomeKind) -> bool) {
-        swept.too_long += u64::from(self.too_long);
-        for (trigger, run) in &self.runs {
-            let plan = &run.scenario().fault.plan;
-            let kinds = run.kinds();
-            let wrong = kinds.iter().copied().find(|kind| is_forbidden(*kind));
-            if swept.wrong.is_none() {
-                swept.wrong = wrong.map(|kind| (plan.clone(), kind));
-            }
-            let is_within_bounds = plan.len() <= bounds.faults as usize && plan.lookups.is_empty();
-            if *trigger == Trigger::Exhaustion && !is_within_bounds {
-                swept.plans += 1;
-                swept.calls = swept.calls.max(exhaustion::MessageCount::of(run).calls);
-                swept.escalations += u64::from(kinds.contains(&OutcomeKind::HonestUnknown));
-                swept.false_failures += u64::from(kinds.contains(&OutcomeKind::FalseFailure));
-                swept.wrongs += u64::from(wrong.is_some());
-            }
-        }
+        self.runs
+            .iter()
+            .filter_map(|(trigger, run)| failure_of(*trigger, run, forbid))
+            .min_by_key(Failure::needs_service)
     }
 }
 
@@ -263,51 +279,6 @@ fn failure_of(trigger: Trigger, run: &Trace, forbid: &[Forbid]) -> Option<Failur
     let plan = run.scenario().fault.plan.clone();
     let counterexample = Counterexample { plan, at: settled_at(run.events()), forbidden, kind };
     Some(Failure::new(trigger, counterexample, run.spec()))
-}
-
-/// The whole check, with the counts that rank policies.
-pub(crate) fn sweep(
-    spec: &RunSpec,
-    bounds: &Bounds,
-    is_forbidden: fn(OutcomeKind) -> bool,
-    stop: &AtomicBool,
-) -> SweepResult {
-    let mut swept = fix::run_plans(spec, bounds, is_forbidden, false, stop);
-    if !stop.load(Ordering::Relaxed) {
-        ExtraRuns::of(spec, bounds).add_to(&mut swept, bounds, is_forbidden);
-    }
-    swept
-}
-
-/// The variants of the scenario's policy that pass the whole check.
-pub(crate) fn safe_policies(
-    scenario: &Scenario,
-    bounds: &Bounds,
-    is_forbidden: fn(OutcomeKind) -> bool,
-    stop: &AtomicBool,
-) -> Vec<Fix> {
-    let mut policies = fix::all_right(scenario, bounds, is_forbidden, stop);
-    policies.retain_mut(|policy| {
-        if stop.load(Ordering::Relaxed) {
-            return false;
-        }
-        let scenario = Scenario { strategy: policy.strategy.clone(), ..scenario.clone() };
-        ExtraRuns::of(&RunSpec::of(scenario), bounds).add_to(&mut policy.swept, bounds, is_forbidden);
-        policy.swept.is_right()
-    });
-    policies
-}
-
-/// The run behind [`SweepResult::wrong`] of a [`sweep`].
-///
-/// That public field holds a fault plan, which cannot express a crash or a circumstance. If the plan alone does not
-/// give the outcome, the run is one of the [`ExtraRuns`].
-pub(crate) fn failure_behind(spec: &RunSpec, swept: &SweepResult) -> Option<Failure> {
-    let (plan, kind) = swept.wrong.as_ref()?;
-    let forbid = [Forbid::Kind(*kind)];
-    let run = under(spec, plan.clone()).simulate().ok()?;
-    let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };
-    failure_of(trigger, &run, &forbid).or_else(|| ExtraRuns::all(spec).failure(&forbid))
 }
 
 fn under(spec: &RunSpec, plan: FaultPlan) -> RunSpec {

@@ -16,6 +16,16 @@ impl RunSpec {
         Exploration::of(self.clone(), self.participants(), bounds, forbid)
     }
 
+    /// Like [`Self::exploration`], but the network delivers no request twice.
+    pub fn exploration_without_copies(&self, bounds: Bounds, forbid: Vec<Forbid>) -> Exploration<'_> {
+        self.exploration(bounds, forbid).without_copies()
+    }
+
+    /// The ordinary events alone, without the rest of the safety check.
+    pub fn ordinary_events(&self, bounds: &Bounds) -> ExtraRuns {
+        ExtraRuns::default().with_ordinary_events(self, bounds)
+    }
+
     /// See [`explore::is_affordable`].
     pub fn is_affordable(&self, bounds: &Bounds) -> bool {
         explore::is_spec_affordable(self, bounds)

@@ -351,6 +351,8 @@ impl<'a> Walk<'a> {
                 PlanDecision::Landed(_, at) | PlanDecision::Outage(at) => on_time.max(at + SimDuration::ms(1)),
             };
             let from = from.max(node.undecided_from());
+            // A person's wait postpones the last report, so the horizon then limits the delay itself.
+            let horizon = if participants.has_person() { horizon.min(base + scenario.horizon) } else { horizon };
             let mut plan = node.plan.clone();
             let run = |at: Time, events: &mut Vec<Event>| {
                 set(&mut plan, target, kind, at - base);

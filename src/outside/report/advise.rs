@@ -4,13 +4,13 @@ pub(crate) mod spec;
 
 use crate::advise::Advice;
 
-/// The CI commands that guard the recommended policy, joined by `&&`. If that policy is not safe, they only check the
-/// run without faults.
+/// The CI commands that guard the recommended policy, joined by `&&`. They leave out what only the service can
+/// prevent.
 pub fn ci_line(advice: &Advice, file: &str) -> String {
     spec::ci_line(&advice.into(), file)
 }
 
-/// The answers, the verdict, the fix, the checklist, the recipe and the CI commands.
+/// The verdict, its example, the fix, the checklist, the recipe, the answers and the CI commands.
 pub fn text(advice: &Advice, file: &str) -> String {
     spec::text(&advice.into(), file)
 }

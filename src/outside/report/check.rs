@@ -9,7 +9,7 @@ use serde::Serialize;
 pub use super::deprecated::Checked;
 use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
-use super::{fix, shown};
+use super::{excerpt, fix, shown};
 use crate::internal::CheckOptions;
 use crate::model::{Scenario, Text};
 use crate::search::fix::is_wrong;
@@ -53,14 +53,14 @@ impl CheckResult {
                 why.push(problem.trim_end_matches('.').to_owned());
             }
         }
-        if let Some(observed) = run.observed() {
-            // The notes name the option that would settle an unknown verdict.
-            if run.unknown_verdict_reason().is_some() {
-                why.extend(observed.notes.iter().map(|note| note.trim_end_matches('.').to_owned()));
-            }
-            if run.scenario().expect.is_none() && run.worst() == OutcomeKind::FalseFailure {
-                warnings.push("The client reported failure, but its task took effect.".to_owned());
-            }
+        // The notes name the option that would settle an unknown verdict.
+        if let Some(observed) = run.observed()
+            && run.unknown_verdict_reason().is_some()
+        {
+            why.extend(observed.notes.iter().map(|note| note.trim_end_matches('.').to_owned()));
+        }
+        if run.scenario().expect.is_none() && run.worst() == OutcomeKind::FalseFailure {
+            warnings.push("The client reported failure, but its task took effect.".to_owned());
         }
         if strict {
             why.extend(warnings.iter().map(|warning| format!("--strict: {}", warning.trim_end_matches('.'))));
@@ -127,10 +127,11 @@ impl CheckResult {
     }
 }
 
-/// The fix for the first file that fails with a duplicate, a false report or a stored error, unless it expects a certain
+/// The fix for the first file that fails with a duplicate, a false report or a stored error, unless it expects a wrong
 /// outcome.
 pub(crate) fn advice(checked: &[CheckResult]) -> Option<String> {
-    let is_judged = |run: &Trace| run.scenario().expect.is_none() && run.unknown_verdict_reason().is_none();
+    let expects_harm = |run: &Trace| run.scenario().expect.as_ref().is_some_and(|expect| is_wrong(expect.outcome));
+    let is_judged = |run: &Trace| !expects_harm(run) && run.unknown_verdict_reason().is_none();
     let failed = || checked.iter().filter(|checked| !checked.passed() && is_judged(&checked.run));
     let Some(CheckResult { file, run, .. }) = failed().find(|checked| is_wrong(checked.run.worst())) else {
         let stuck = failed().find(|checked| fails_over_stored_error(&checked.run))?;
@@ -138,7 +139,16 @@ pub(crate) fn advice(checked: &[CheckResult]) -> Option<String> {
     };
 
     let kind = run.worst();
-    let fix = if run.observed().is_some() { fix::in_general() } else { fix::for_file(run.spec(), run.spec()) };
+    let fix = if run.observed().is_some() {
+        fix::in_general()
+    } else {
+        format!(
+            "Setup: {}.\n\n{}\n\n{}",
+            run.spec().setup(),
+            excerpt::of_run(run),
+            fix::for_file(run.spec(), run.spec())
+        )
+    };
     Some(format!("{file} has a {kind}. {}\n{fix}", run.scenario().task.effect().reword(kind.meaning())))
 }
 

@@ -6,81 +6,107 @@ use serde_json::json;
 
 use super::json::{by_name, line, pretty};
 use super::junit::{Case, Found};
-use retryscope_core::internal::coverage::{ExtraOutcome, extra_outcomes, untested};
+use retryscope_core::internal::coverage::{
+    ExtraOutcome, describe_bounds, describe_ordinary_events, event_of, extra_outcomes, untested,
+};
 use retryscope_core::internal::outcome;
 use retryscope_core::internal::spec::HasSpec as _;
 
-use super::{fix, shown, thousands, written};
+use super::{excerpt, fix, shown, thousands, written};
 use crate::model::number::counted;
-use crate::search::Delays;
 use crate::search::explore::Exploration;
 use crate::search::fix::is_wrong;
 use crate::search::safety::{Failure, Trigger};
+use crate::search::{Delays, FaultKind};
 use crate::trace::OutcomeKind;
 
-/// The bounds, the counts, and a certificate or the smallest counterexample.
+const NO_COPIES: &str = "Without keys, no client survives a request that the network copies. To test only what the \
+                         client can prevent, add --no-copies.";
+
+/// The verdict, the run that proves it and the fix, followed by the bounds and the counts.
 pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
-    let scenario = search.scenario();
-    let found = search.findings();
-    let partial = !search.is_done();
-    let setup = search.spec().setup();
+    let failure = search.failure();
     written(|out| {
-        file.map_or(Ok(()), |file| write!(out, "{file}: "))?;
-        writeln!(out, "{} under {} ({setup})", shown(&scenario.strategy.name), shown(&scenario.contract.name))?;
-        writeln!(out, "Each plan is one combination of faults, such as a lost response and then a late request.")?;
-        writeln!(out, "Bounds: {}.", search.bounds().describe(scenario))?;
-        let (done, chunks) = search.progress();
-        if partial {
-            writeln!(out, "PARTIAL: interrupted after {done} of {chunks} chunks of work.")?;
-        }
-        let left_out = thousands(found.idle);
-        writeln!(out, "Skipped: {left_out} redundant plans, in which a fault has no effect.")?;
-        if found.too_long > 0 {
-            writeln!(out, "NOT SEARCHED: {} plans whose runs have too many events.", thousands(found.too_long))?;
-        }
-        setup.left_out.iter().try_for_each(|clause| writeln!(out, "NOT SEARCHED: {clause}."))?;
-        writeln!(out, "\nPlans per outcome (for probabilities, use retryscope odds):")?;
-        for kind in OutcomeKind::ALL {
-            writeln!(
-                out,
-                "  {:<16}{:>12}  {}",
-                kind.words(),
-                thousands(found.counts.of(kind)),
-                outcome::words(kind).phrase
-            )?;
-        }
-        if !scenario.others.is_empty() {
-            writeln!(
-                out,
-                "Each plan counts under its worst outcome. A forbidden outcome of any agent fails the search."
-            )?;
-        }
-        let failure = search.failure();
-        extra_runs(out, search, failure.is_some())?;
-        writeln!(out)?;
-        let forbidden = forbidden(search).join(" or ");
+        writeln!(out, "{}", verdict(&subject(file, search), search, failure.as_ref()))?;
+        writeln!(out, "Setup: {}.", search.spec().setup())?;
         match &failure {
-            None if partial => writeln!(
-                out,
-                "{}\nNo plan so far ends in {forbidden}, but the search is incomplete.",
-                summary_line(search)
-            ),
-            None if found.too_long > 0 || !setup.left_out.is_empty() => {
-                writeln!(
-                    out,
-                    "{}\nNone of these ends in {forbidden}, but the search is incomplete.",
-                    summary_line(search)
-                )
-            }
-            None => writeln!(
-                out,
-                "Certificate: {}\nWithin these bounds, no plan ends in {forbidden}.\nNot tested: {}.",
-                summary_line(search),
-                untested(search.spec(), search.bounds(), search.extra_runs())
-            ),
-            Some(failure) => counterexample(out, search, failure),
+            Some(failure) => example_and_fix(out, search, failure)?,
+            None => writeln!(out, "Not tested: {}.", untested(search.spec(), search.bounds(), search.extra_runs()))?,
         }
+
+        writeln!(out)?;
+        bounds(out, search)?;
+        counts(out, search)?;
+        extra_runs(out, search, failure.is_some())?;
+
+        let label = if failure.is_none() && is_complete(search) { "Certificate: " } else { "" };
+        writeln!(out, "\n{label}{}", summary_line(search))?;
+        failure.as_ref().map_or(Ok(()), |failure| writeln!(out, "Forbidden: {}.", forbidden_runs(search, failure)))
     })
+}
+
+/// The file, or else the names of the strategy and the contract.
+fn subject(file: Option<&str>, search: &Exploration<'_>) -> String {
+    let scenario = search.scenario();
+    let policy = || format!("{} under {}", shown(&scenario.strategy.name), shown(&scenario.contract.name));
+    file.map_or_else(policy, str::to_owned)
+}
+
+/// Whether every plan within the bounds was simulated, with all of the file's agents.
+fn is_complete(search: &Exploration<'_>) -> bool {
+    search.is_done() && search.findings().too_long == 0 && search.spec().left_out().is_empty()
+}
+
+fn verdict(subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) -> String {
+    let forbidden = forbidden(search).join(" or ");
+    match failure {
+        Some(failure) => format!("FAIL {subject}: it can {}.", outcome::words(failure.counterexample.kind).action),
+        None if is_complete(search) => format!("pass {subject}: within the bounds below, no plan ends in {forbidden}."),
+        None => format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."),
+    }
+}
+
+fn example_and_fix(out: &mut String, search: &Exploration<'_>, failure: &Failure) -> std::fmt::Result {
+    writeln!(out, "\n{}", excerpt::text(failure))?;
+    // A user can also forbid an honest outcome, which needs no fix.
+    if !is_wrong(failure.counterexample.kind) {
+        return Ok(());
+    }
+    writeln!(out, "\n{}", fix::for_file(search.spec(), failure.spec()))?;
+    if !search.scenario().contract.stores_keys() && search.bounds().kinds.contains(&FaultKind::Copied) {
+        writeln!(out, "{NO_COPIES}")?;
+    }
+    failure.hint().map_or(Ok(()), |hint| writeln!(out, "{hint}"))
+}
+
+fn bounds(out: &mut String, search: &Exploration<'_>) -> std::fmt::Result {
+    let found = search.findings();
+    writeln!(out, "Bounds: {}.", describe_bounds(search.spec(), search.bounds(), search.extra_runs()))?;
+    if let Some(events) = describe_ordinary_events(search.spec(), search.extra_runs()) {
+        writeln!(out, "{events}")?;
+    }
+    writeln!(out, "Each plan is one combination of faults, such as a lost response and then a late request.")?;
+    if !search.is_done() {
+        let (done, chunks) = search.progress();
+        writeln!(out, "PARTIAL: interrupted after {done} of {chunks} chunks of work.")?;
+    }
+    writeln!(out, "Skipped: {} redundant plans, in which a fault has no effect.", thousands(found.idle))?;
+    if found.too_long > 0 {
+        writeln!(out, "NOT SEARCHED: {} plans whose runs have too many events.", thousands(found.too_long))?;
+    }
+    search.spec().setup().left_out.iter().try_for_each(|clause| writeln!(out, "NOT SEARCHED: {clause}."))
+}
+
+fn counts(out: &mut String, search: &Exploration<'_>) -> std::fmt::Result {
+    writeln!(out, "\nPlans per outcome (for probabilities, use retryscope odds):")?;
+    for kind in OutcomeKind::ALL {
+        let count = thousands(search.findings().counts.of(kind));
+        writeln!(out, "  {:<16}{count:>12}  {}", kind.words(), outcome::words(kind).phrase)?;
+    }
+    if !search.scenario().others.is_empty() {
+        writeln!(out, "Each plan counts under its worst outcome. A forbidden outcome of any agent fails the search.")?;
+    }
+    Ok(())
 }
 
 /// The worst outcome of each kind of extra run.
@@ -94,7 +120,7 @@ fn extra_runs(out: &mut String, search: &Exploration<'_>, has_failed: bool) -> s
         writeln!(out)?;
     }
     if extra.is_partial() {
-        writeln!(out, "NOT SEARCHED: runs with a crash or with every attempt failing that have too many events.")?;
+        writeln!(out, "NOT SEARCHED: extra runs that have too many events.")?;
     }
     Ok(())
 }
@@ -116,46 +142,20 @@ fn summary_line(search: &Exploration<'_>) -> String {
     format!("{of}, {}: {}.", bounds.brief(search.scenario()), found.summary())
 }
 
-fn counterexample(out: &mut String, search: &Exploration<'_>, failure: &Failure) -> std::fmt::Result {
+/// The part of the check that has failed.
+fn forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> String {
     let found = search.findings();
     let example = &failure.counterexample;
-    writeln!(out, "{}", summary_line(search))?;
-    match failure.trigger {
-        Trigger::Crash(_) => writeln!(out, "Forbidden: a run with an agent crash, which ends at {}:", example.at),
-        Trigger::Rewording => writeln!(out, "Forbidden: a run with a reworded retry, which ends at {}:", example.at),
-        Trigger::SecondOperation => {
-            writeln!(out, "Forbidden: a run with a second operation, which ends at {}:", example.at)
-        }
-        Trigger::ServiceCrash => writeln!(out, "Forbidden: a run with a service crash, which ends at {}:", example.at),
-        Trigger::Exhaustion => {
-            writeln!(out, "Forbidden: a run in which every attempt fails, which ends at {}:", example.at)
-        }
-        _ => writeln!(
-            out,
-            "Forbidden: {} of {} plans. The smallest{} has {} and ends at {}:",
-            thousands(found.forbidden),
-            thousands(found.plans()),
-            if search.is_done() { "" } else { " so far" },
-            match example.plan.len() {
-                0 => "no fault".to_owned(),
-                n => counted(n, "fault"),
-            },
-            example.at
-        ),
-    }?;
-    writeln!(out, "  {}", failure.describe())?;
-    writeln!(out, "  {}: {}", example.kind, search.scenario().task.effect().reword(example.kind.meaning()))?;
-    failure.hint().map_or(Ok(()), |hint| writeln!(out, "{hint}"))?;
-    // A user can also forbid an honest outcome, which needs no fix.
-    if is_wrong(example.kind) {
-        writeln!(out, "\n{}", fix::for_file(search.spec(), failure.spec()))?;
+    if failure.trigger != Trigger::Faults {
+        return format!("a run with {}, which ends at {}", event_of(failure.trigger), example.at);
     }
-    Ok(())
+    let faults = if example.plan.is_empty() { "no fault".to_owned() } else { counted(example.plan.len(), "fault") };
+    let [forbidden, plans] = [found.forbidden, found.plans()].map(thousands);
+    format!("{forbidden} of {plans} plans. The example has {faults} and ends at {}", example.at)
 }
 
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
-    let scenario = search.scenario();
     let found = search.findings();
     let judged = match search.failure() {
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
@@ -166,9 +166,7 @@ pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
         None if !search.spec().left_out().is_empty() => Found::Error(search.spec().setup().left_out.join("; ")),
         None => Found::Passed,
     };
-    let policy = format!("{} under {}", shown(&scenario.strategy.name), shown(&scenario.contract.name));
-    let name = file.map_or(policy, str::to_owned);
-    Case { name, found: judged, out: text(file, search), err: String::new() }
+    Case { name: subject(file, search), found: judged, out: text(file, search), err: String::new() }
 }
 
 /// The result as JSON, indented unless `one_line` is set.
@@ -186,6 +184,9 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
             Trigger::Rewording => "reworded-retry",
             Trigger::SecondOperation => "second-operation",
             Trigger::ServiceCrash => "service-crash",
+            Trigger::LateRestart(_) => "late-restart",
+            Trigger::LateRequests => "every-request-late",
+            Trigger::OrdinaryEvent => "ordinary-event",
             _ => "faults",
         };
         json!({
@@ -202,6 +203,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
     let setup = search.spec().setup();
     let outcomes = extra_outcomes(extra);
     let worst_after = |trigger| outcomes.iter().find(|one| one.trigger == trigger).map(|one| one.worst.name());
+    let late_restart = outcomes.iter().find(|one| matches!(one.trigger, Trigger::LateRestart(_)));
     let mut document = json!({
         "strategy": scenario.strategy.name,
         "contract": scenario.contract.name,
@@ -227,9 +229,12 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
             "rewordedRetry": worst_after(Trigger::Rewording),
             "secondOperation": worst_after(Trigger::SecondOperation),
             "serviceCrash": worst_after(Trigger::ServiceCrash),
+            "lateRestart": late_restart.map(|one| one.worst.name()),
+            "everyRequestLate": worst_after(Trigger::LateRequests),
+            "ordinaryEvents": worst_after(Trigger::OrdinaryEvent),
             "complete": !extra.is_partial(),
         },
-        "certificate": search.is_done() && found.too_long == 0 && setup.left_out.is_empty() && failure.is_none(),
+        "certificate": is_complete(search) && failure.is_none(),
         "counterexample": counterexample,
     });
     if scenario.has_jitter() {

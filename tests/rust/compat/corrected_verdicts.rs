@@ -1,4 +1,4 @@
-//! Files that release 0.1.2 passed wrongly. They still open, and now fail. `docs/reference/upgrading.md` lists the same.
+//! Files that earlier releases judged wrongly. They still open. `docs/reference/upgrading.md` lists the same.
 
 use serde_json::{Value, json};
 
@@ -10,8 +10,8 @@ fn crash(at: &str, down: &str, progress: &str) -> Value {
     json!({ "at": at, "resumeAfter": down, "key": "kept", "progress": progress })
 }
 
-/// Each correction as the command, the file, and a part of the new output.
-fn corrections() -> Vec<(&'static str, Value, &'static str)> {
+/// Each false pass of 0.1.2 as the command, the file, and a part of the new output.
+fn false_passes_of_0_1_2() -> Vec<(&'static str, Value, &'static str)> {
     let old_hash = json!({ "key": "per-intent", "drift": { "fromAttempt": 2, "args": {}, "keyFollows": true } });
     let third_wording = json!({ "fromAttempt": 3, "args": { "description": "Third try" }, "keyFollows": true });
     let two_losses = json!([{ "call": 1, "request": "lose" }, { "call": 2, "response": "lose" }]);
@@ -66,9 +66,39 @@ fn corrections() -> Vec<(&'static str, Value, &'static str)> {
     ]
 }
 
+fn false_passes_of_0_1_3() -> Vec<(&'static str, Value, &'static str)> {
+    let with = |field: &str, value: Value| json!({ "strategy": { "key": "per-intent", "onExhausted": "escalate", field: value }, "fault": "none" });
+    let pinned = |field: &str, value: Value| json!({ "strategy": { "key": "pinned", "onExhausted": "escalate" }, "fault": "none", field: value });
+    let sdk = json!({ "retries": 1, "timeout": "10s", "backoff": "1s", "repeatsKey": false, "retryOn": ["reset"] });
+    let stored_error = json!({ "strategy": { "key": "per-intent" }, "contract": "stripe-v1", "fault": "error-after" });
+    let no_record = json!({ "strategy": "pinned-intent-key", "fault": "none", "whatIf": ["person-decides"] });
+    vec![
+        (EXPLORE, with("onServerError", json!("completed")), "the service fails before the commit"),
+        (EXPLORE, with("transport", sdk), "the connection is reset"),
+        (EXPLORE, with("verify", json!("look-alike")), "the customer buys it again"),
+        (EXPLORE, with("memo", json!("by-arguments")), "the customer buys it again"),
+        (EXPLORE, pinned("contract", json!({ "inProgress": "both-run" })), "Example: the service takes 45 s"),
+        (EXPLORE, pinned("contract", json!("paypal")), "resends an expired key 6 h later"),
+        ("advise", with("onReset", json!("fail")), "the connection is reset"),
+        ("advise", with("onConflict", json!("fail")), "Example: the service takes 45 s"),
+        ("advise", pinned("whatIf", json!(["person-decides"])), "A person decides too early"),
+        ("check --strict", stored_error, "reported failure, but its task took effect"),
+        ("check --strict", no_record, "person-decides has no effect"),
+    ]
+}
+
+/// Under "delays up to 1 h", 0.1.3 failed this file with a delay of more than a day.
+#[test]
+fn a_failure_beyond_the_printed_bounds_now_passes() {
+    let strategy = json!({ "key": "pinned", "maxAttempts": 1, "onExhausted": "escalate" });
+    let file = json!({ "strategy": strategy, "fault": "none", "whatIf": [{ "person-decides": { "after": "24h" } }] });
+    let (status, output) = run_on_file(EXPLORE, &file);
+    assert!(status == 0 && output.contains("delays up to 1 h, "), "{output}");
+}
+
 #[test]
 fn a_false_pass_now_fails() {
-    for (command, file, reason) in corrections() {
+    for (command, file, reason) in false_passes_of_0_1_2().into_iter().chain(false_passes_of_0_1_3()) {
         let (status, output) = run_on_file(command, &file);
         assert!(status == 1 && output.contains(reason), "{command} {file}: exit {status}\n{output}");
     }

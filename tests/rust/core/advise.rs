@@ -246,9 +246,9 @@ fn a_policy_that_is_always_refused_is_not_safe() {
     let advice = summary(&both);
     assert!(!advice.is_recommendation_safe());
     assert_ne!(simulate(&advice.recommended()).expect("a short run").tally().charges, 0, "{}", advice.fix_summary());
-    // The output warns that the CI check will fail.
+    // The output names what the CI check leaves out.
     let text = report::advise::text(&summary(&[("keys", "no"), ("above", "restart")]), "mine.json");
-    assert!(text.ends_with("`retryscope explore mine.json` fails until the service has changed.\n"), "{text}");
+    assert!(text.contains("The search leaves out copied requests"), "{text}");
 }
 
 #[test]
@@ -511,7 +511,7 @@ fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command(
         "--format",
         "markdown",
     ]);
-    assert!(text.contains("` fails until the service has changed"), "{text}");
+    assert!(text.contains("The search leaves out copied requests"), "{text}");
     // The order of the answers does not matter.
     let answers = ["--answer", "looks=by-key", "--answer", "client-key=per-intent", "--answer", "tries=three-asks"];
     let (json, _, status) = retryscope(&[&["advise", "--format", "json"], &answers[..]].concat());
@@ -519,7 +519,7 @@ fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command(
     assert_eq!((status, &form["safe"], &form["answers"]["client-key"]), (Some(0), &true.into(), &"per-intent".into()));
     // Assumed answers never fail the command.
     let (text, _, status) = retryscope(&["advise"]);
-    assert!(status == Some(0) && text.starts_with("No answers were given"), "{text}");
+    assert!(status == Some(0) && text.contains(".\nNo answers were given"), "{text}");
     assert!(text.contains("retryscope check retries.json"), "the text has the CI command, too: {text}");
     let (_, err, _) = retryscope(&["advise", "--answer", "looks=by-key"]);
     assert!(err.contains("try adding --answer client-key=pinned"), "{err}");

@@ -312,3 +312,13 @@ fn an_earlier_file_keeps_the_rules_that_were_in_the_program_unless_it_is_renamed
     assert_eq!(edited.par_of_faults(), Some(1));
     assert_eq!(Challenge { name: Text::new("Mine"), ..hashed }.par_of_faults(), None);
 }
+
+#[test]
+fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
+    let level = built_in().into_iter().find(|level| level.challenge().kind == Kind::Mend).unwrap();
+    let pinned = level.start().with(Parts::pin_key);
+    assert!(level.judge_all(&pinned).grade.at_par);
+
+    let grade = level.judge_all(&pinned.with(|parts| parts.plain.strategy.verify = Verify::LookAlike)).grade;
+    assert!(grade.score.is_some() && !grade.at_par && grade.told.contains("buys it again"), "{}", grade.told);
+}

@@ -228,7 +228,7 @@ fn several_files_are_searched_each_named_and_one_that_fails_fails_all() {
     let both = explore(&[&not, &safe]);
     assert_eq!(both.status.code(), Some(1));
     let message = text(&both.stdout);
-    assert!(message.contains(&format!("{safe}: pinned-intent-key under keyed")) && message.contains(&not), "{message}");
+    assert!(message.contains(&format!("pass {safe}: ")) && message.starts_with(&format!("FAIL {not}: ")), "{message}");
     let lines = text(&explore(&[&not, &safe, "--format", "json"]).stdout);
     let lines: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert_eq!((lines.len(), &lines[0]["certificate"], &lines[1]["certificate"]), (2, &false.into(), &true.into()));

@@ -249,11 +249,14 @@ fn a_service_is_not_told_to_change_what_does_no_harm() {
 
 #[test]
 fn a_policy_that_fails_under_the_files_own_fault_is_not_safe() {
-    let strategy = json!({ "key": "per-intent", "onExhausted": "escalate", "onUnavailable": "completed" });
-    let judged = |fault| SpecAdvice::judge(&read(&json!({ "strategy": strategy, "fault": fault })), &NEVER);
-    assert!(judged("none").results().is_safe(), "the search injects no 503");
-    let run = judged("unavailable").counterexample().expect("a run").simulate().expect("a short run");
-    assert_eq!(run.worst(), OutcomeKind::FalseSuccess);
+    let strategy = json!({ "key": "per-intent", "onExhausted": "escalate" });
+    let judged = |fault| {
+        SpecAdvice::judge(&read(&json!({ "strategy": strategy, "contract": "paypal", "fault": fault })), &NEVER)
+    };
+    assert!(judged(json!("none")).results().is_safe(), "no 429 of the check outlasts the key");
+    let fault = json!([{ "call": 1, "response": "lose" }, { "call": 2, "service": { "rate-limited": { "retryAfter": "7h" } } }]);
+    let run = judged(fault).counterexample().expect("a run").simulate().expect("a short run");
+    assert_eq!(run.worst(), OutcomeKind::QuietDuplicate);
 }
 
 #[test]
@@ -323,7 +326,7 @@ fn a_person_who_decides_too_early_is_told_to_wait() {
     let fault = json!([{ "call": 1, "request": { "delay": "50m" } }]);
     let folder = Folder::with("person", &json!({ "strategy": strategy, "fault": fault, "whatIf": ["person-decides"] }));
     let (status, output) = folder.run("check mine.json");
-    assert!(status == 1 && output.contains("wait as long as a request can take, here 50 min."), "{output}");
+    assert!(status == 1 && output.contains("wait as long as a request can take, here 1 h."), "{output}");
     assert!(output.contains("A person decides too early:"), "{output}");
 }
 
@@ -333,8 +336,8 @@ fn explore_gives_one_wait_which_outlasts_the_request_that_it_found() {
     for fault in [json!("none"), json!([{ "call": 1, "request": { "delay": "50m" } }])] {
         let file = json!({ "strategy": strategy, "fault": fault, "whatIf": ["person-decides"] });
         let (status, output) = support::run_on_file("explore", &file);
-        assert!(status == 1 && output.contains("the request takes 3,627.999 s to arrive"), "{output}");
-        let advice = "wait as long as a request can take, here 3,627.999 s.\nThat corrects this run.";
+        assert!(status == 1 && output.contains("the request takes 1 h to arrive"), "{output}");
+        let advice = "wait as long as a request can take, here 1 h.\nThat corrects this run.";
         assert!(output.contains(advice) && output.matches("must first wait").count() == 1, "{output}");
         assert!(!output.contains("already follows the recipe"), "{output}");
     }

@@ -23,10 +23,13 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
     }
     for size in SIZES {
         let shown = flat(&mut app, size);
-        for part in [recipe::SUMMARY, "a reworded retry and a restart", "keys never expire", "Not tested:"] {
+        for part in ["Not safe: ", "Example: call 1", recipe::SUMMARY, "material arguments", "keys never expire"] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
-        assert_eq!(shown.contains("def once("), size.1 >= 24, "{shown}");
+        for part in ["That is safe", "Not tested:"] {
+            assert_eq!(shown.contains(part), size.1 >= 24, "{shown}");
+        }
+        assert_eq!(shown.contains("def once("), size.1 >= 40, "{shown}");
     }
     press(&mut app, "Enter");
     for size in SIZES {

@@ -79,7 +79,8 @@ fn a_passing_search_says_what_it_left_out() {
         let shown = flat(&mut app, size);
         for expected in [
             "✓ None of 26 fault combinations ends in a duplicate or a false \"completed\".",
-            "Not tested: more faults, other crashes, reworded retries, outages, delays over 1 h.",
+            "Not tested: more faults, other crashes, reworded retries, outages, queue redelivery,",
+            "other combinations, delays over 1 h.",
             "Tried: up to 1 fault in 5 calls",
         ] {
             assert!(shown.contains(expected), "{expected}\n{shown}");
@@ -232,7 +233,7 @@ fn saving_advice_waits_for_the_search() {
     let mut app = opened();
     paint::press(&mut app, "y Ctrl-S");
     let shown = text(&paint(&app, (60, 18)));
-    assert!(shown.contains("Simulating faults, then saving."), "{shown}");
+    assert!(shown.contains("Simulating faults, then saving: "), "{shown}");
     assert_eq!(app.take_save(), None);
     app.finish_tasks();
     app.advance(Duration::ZERO);

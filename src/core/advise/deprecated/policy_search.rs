@@ -1,6 +1,7 @@
 //! Searches the variations of an unsafe policy for the smallest fix. Only [`prevent`](super::prevent) still does that.
 
 use std::sync::atomic::AtomicBool;
+use std::sync::atomic::AtomicU64;
 
 use serde_json::json;
 
@@ -47,7 +48,7 @@ pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fi
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
     // The bounded search may never run out of attempts, and then only escalating is truthful.
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
-    let swept = safety::sweep(&RunSpec::of(scenario.clone()), &bounds, is_wrong, stop);
+    let swept = safety::sweep::check(&RunSpec::of(scenario.clone()), &bounds, stop, &AtomicU64::default());
     Some(named(Fix { strategy: scenario.strategy, swept }))
 }
 
@@ -56,7 +57,7 @@ fn smallest_safe_policy(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool)
     let mut starts = vec![own.clone(), escalating(own)];
     starts.dedup();
     let safe = starts.into_iter().flat_map(|strategy| {
-        safety::safe_policies(&Scenario { strategy, ..for_search(scenario) }, bounds, is_wrong, stop)
+        safety::sweep::safe_policies(&Scenario { strategy, ..for_search(scenario) }, bounds, is_wrong, stop)
     });
     safe.min_by_key(|policy| (policy.strategy.verify.looks_alike(), policy.size(own))).map(named)
 }

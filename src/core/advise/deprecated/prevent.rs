@@ -45,7 +45,7 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     let is_affordable = is_affordable(run);
     let is_forbidden = if is_harmed { is_unsafe } else { is_wrong };
     let mut safe = if is_affordable {
-        safety::safe_policies(&for_search(run), &bounds(run), is_forbidden, stop)
+        safety::sweep::safe_policies(&for_search(run), &bounds(run), is_forbidden, stop)
     } else {
         // The full search would take too long, but a fix for this run is still useful.
         all_right(&for_search(run), &Bounds { faults: 0, ..bounds(run) }, is_forbidden, stop)

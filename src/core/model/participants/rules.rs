@@ -94,6 +94,10 @@ impl<'a> RunRules<'a> {
         }
     }
 
+    pub(super) fn has_person(&self) -> bool {
+        self.person_waits.is_some() && self.agents.iter().any(|agent| agent.key.pin().is_some())
+    }
+
     pub(crate) fn of(&self, agent: AgentId) -> AgentRules<'a> {
         self.agents[agent.index()]
     }

@@ -7,6 +7,9 @@ use crate::model::json::{Error, Errors, one_of, quote};
 use crate::model::text::capital;
 use crate::model::{Scenario, Text};
 
+const NO_RECORD_TO_RESOLVE: &str =
+    "The circumstance person-decides has no effect: only the key \"pinned\" has a record for a person to resolve.";
+
 impl RunSpec {
     /// Rejects contradictory settings and exceeded limits. The paths are those of a file.
     pub fn check(&self) -> Result<(), Errors> {
@@ -45,6 +48,9 @@ impl RunSpec {
 
         let mut warnings = stated.plain.warnings();
         warnings.extend(self.setup().left_out.iter().map(|clause| capital(clause) + "."));
+        if self.person_waits().is_some() && !self.participants().has_person() {
+            warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
+        }
         warnings
     }
 }

@@ -267,7 +267,7 @@ fn strategy_json(strategy: &Strategy, key: &KeySource) -> Value {
 }
 
 /// Like [`strategy_json`], without the name and the fields that have their default, for a user to paste.
-pub(super) fn short_strategy_json(strategy: &Strategy, pin: Pin) -> Value {
+pub(crate) fn short_strategy_json(strategy: &Strategy, pin: Pin) -> Value {
     let usual = policy(r#"{"key": "pinned"}"#);
     let usual = strategy_json(&usual.strategy, &usual.key);
     let mut object = strategy_json(strategy, &KeySource::Pinned(pin));

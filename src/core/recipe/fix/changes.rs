@@ -1,21 +1,24 @@
 //! The changes that `check`, `explore`, `advise` and Why give for a file.
 //!
 //! They follow from the file's client and service, so they are the same whichever run has failed. Only a person's
-//! wait depends on the run, because it must outlast the slowest request. They come in the order in which they can be
-//! made:
+//! wait differs: in Why it outlasts the slowest request of one run, and in the commands that of the whole safety check.
+//! The changes come in the order in which they can be made:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change could be
 //!    right only by luck: a retry without a key corrects a lost request, but duplicates after a lost response.
 //! 2. The service loses each weakness through which that client could still cause a duplicate or a false report.
 //! 3. If the client had to send once, it may then resend.
 
+use serde_json::{Value, json};
+
 use super::client::{self, ClientChange};
-use super::person;
 use super::service::{self, ServiceChange};
 use super::trial::{FixChange, applied, corrects, without};
-use crate::model::SimDuration;
 use crate::model::number::counted;
+use crate::model::spec::file::short_strategy_json;
 use crate::model::spec::{Pin, RunSpec};
+use crate::model::text::shown;
+use crate::model::{SimDuration, Text};
 use crate::recipe::lifetime;
 
 /// Everything that has to change in a file's client and service.
@@ -60,14 +63,35 @@ impl Changes {
         changes
     }
 
-    /// The changes for a file of which a search has found a `failing` run, which may have a slower request.
-    pub fn for_failure(file: &RunSpec, failing: &RunSpec) -> Self {
-        let mut changes = Self::of(file);
-        if let Some(wait) = person::needed_wait(&applied(failing, &changes.of_client().collect::<Vec<_>>())) {
-            changes.client.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
-            changes.client.push(ClientChange::LetPersonWait(wait));
+    /// The changes after which the file passes the safety check, whose requests may be slower than the file's own.
+    pub fn for_check(file: &RunSpec) -> Self {
+        Self { client: client::recipe_for_check(file), ..Self::of(file) }
+    }
+
+    /// The top-level fields of the file that the client's changes replace, with their new values.
+    pub fn changed_fields(&self) -> Vec<(&'static str, Value)> {
+        let fixed = self.client_only();
+        let before = json!(self.run);
+        let mut after = json!(fixed);
+        let mut names = vec!["strategy", "others", "whatIf"];
+        names.retain(|name| before[name] != after[name]);
+
+        if let Some(pin) = fixed.key().pin() {
+            after["strategy"] = short_strategy_json(&fixed.plain().strategy, pin.clone());
         }
-        changes
+        names.into_iter().map(|name| (name, after[name].take())).collect()
+    }
+
+    /// A sentence on the material arguments, if the client is told to pin its key.
+    pub fn material_remark(&self) -> Option<FixLine> {
+        if !self.client.contains(&ClientChange::PinKey) {
+            return None;
+        }
+        let names = Vec::from_iter(self.client_only().key().pin()?.material.clone()?);
+        let listed = if names.is_empty() { "none".to_owned() } else { shown(&Text::new(&names.join(", "))) };
+        Some(FixLine::Remark(format!(
+            "State the material arguments ({listed}), or every reworded retry goes to a person."
+        )))
     }
 
     /// The file with the client's changes, against today's service.

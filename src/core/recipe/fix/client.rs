@@ -59,6 +59,17 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     changes
 }
 
+/// Like [`recipe`], but a person also waits for the slowest request of the safety check.
+pub(super) fn recipe_for_check(run: &RunSpec) -> Vec<ClientChange> {
+    let mut changes = recipe(run);
+    let so_far = run.with(|parts| changes.iter().for_each(|change| change.apply(parts)));
+    if let Some(wait) = person::wait_for_check(&so_far) {
+        changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
+        changes.push(ClientChange::LetPersonWait(wait));
+    }
+    changes
+}
+
 /// `None` if every agent waits long enough for a request without faults.
 fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
     let processing = run.settings().contract.processing;

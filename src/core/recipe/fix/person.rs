@@ -3,6 +3,7 @@
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{Parts, RunSpec};
+use crate::search::safety::ordinary::{slow_processing, usual_delay};
 use crate::trace::steps::{self, StepKind};
 use crate::trace::{Message, Payload};
 
@@ -20,6 +21,15 @@ pub(super) fn needed_wait(run: &RunSpec) -> Option<SimDuration> {
     };
     let longest = trace.messages().filter_map(duration).max()?.min(SimDuration::MAX);
     (chooses_failed && longest > wait).then_some(longest)
+}
+
+/// The time that the slowest request of the safety check takes. `None` unless a person decides after a shorter wait.
+pub(super) fn wait_for_check(run: &RunSpec) -> Option<SimDuration> {
+    let settings = run.settings();
+    let in_search = settings.horizon + settings.contract.processing;
+    let in_ordinary_events = usual_delay(settings) + slow_processing(settings);
+    let longest = in_search.max(in_ordinary_events).min(SimDuration::MAX);
+    (longest > run.person_waits()?).then_some(longest)
 }
 
 pub(super) fn lengthen_wait(parts: &mut Parts, least: SimDuration) {

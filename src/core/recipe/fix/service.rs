@@ -6,6 +6,7 @@ use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention, 
 use crate::model::spec::{Parts, Pin, RunSpec};
 use crate::model::strategy::{Jitter, Reaction};
 use crate::model::{Contract, FaultPlan, SimDuration, Time};
+use crate::search::safety::ordinary::slow_processing;
 use crate::trace::OutcomeKind;
 
 /// The least processing time that is assumed for a service without a lock. Otherwise two requests could never overlap.
@@ -57,7 +58,7 @@ impl ServiceChange {
             Self::KeepKeys => contract.retention.limit().is_some_and(|retention| outlasts(recipe, retention)),
             Self::HoldLock => {
                 let assumed = if contract.in_progress == InProgress::BothRun { OVERLAP } else { SimDuration::ZERO };
-                !contract.lock.holds(contract.processing.max(assumed))
+                !contract.lock.holds(slow_processing(recipe.settings()).max(assumed))
             }
             // A key without an effect is harmless if the service treats it as still in progress.
             Self::SaveAtomically => {

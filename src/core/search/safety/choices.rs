@@ -6,15 +6,16 @@
 use super::{crash, exhaustion, under};
 use crate::model::circumstance::{Circumstance, CircumstanceKind};
 use crate::model::contract::KeyRecording;
-use crate::model::fault::{Call, MessageDelivery};
+use crate::model::fault::Call;
 use crate::model::spec::{HasSpec as _, Policy, RunSpec};
 use crate::model::{AgentId, FaultPlan, SimDuration, Time};
-use crate::search::FaultKind;
+use crate::search::hazard::single_fault;
+use crate::search::{Delays, FaultKind};
 use crate::sim::TooManyEvents;
 use crate::trace::Trace;
 
 /// The runs in which an agent with a hashed key repeats its call in other words, for whichever reason.
-pub(super) fn reworded_retries(spec: &RunSpec) -> Result<Vec<Trace>, TooManyEvents> {
+pub(super) fn reworded_retries(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
     // The rest of the check already runs under the file's own rewording.
     if spec.rewording().is_some() {
         return Ok(Vec::new());
@@ -30,12 +31,12 @@ pub(super) fn reworded_retries(spec: &RunSpec) -> Result<Vec<Trace>, TooManyEven
         if reworded.check().is_err() {
             continue;
         }
-        let late = MessageDelivery::Delayed(reworded.settings().strategy.timeout.scaled(3, 1));
+        let late = delays.nearest(reworded.settings().strategy.timeout.scaled(3, 1), spec);
         for kind in [FaultKind::ResponseLost, FaultKind::RequestLate, FaultKind::ErrorAfter] {
-            runs.push(under(&reworded, one_fault(kind, Call::new(1), late)).simulate()?);
+            runs.push(under(&reworded, single_fault(kind, Call::new(1), late)).simulate()?);
         }
         runs.extend(crash::runs(&reworded)?.into_iter().map(|(_, run)| run));
-        runs.extend(exhaustion::runs(&reworded)?);
+        runs.extend(exhaustion::runs(&reworded, delays)?);
     }
     Ok(runs)
 }
@@ -64,13 +65,7 @@ pub(super) fn service_crashes(spec: &RunSpec) -> Result<Vec<Trace>, TooManyEvent
 
     let faultless = under(spec, FaultPlan::default()).simulate()?;
     let calls = spec.agents().filter_map(|agent| crash::first_commit(&faultless, agent));
-    calls
-        .map(|(_, call)| under(spec, one_fault(FaultKind::Crash, call, MessageDelivery::Delivered)).simulate())
-        .collect()
-}
-
-fn one_fault(kind: FaultKind, call: Call, late: MessageDelivery) -> FaultPlan {
-    FaultPlan { calls: vec![kind.of_call(call, late, SimDuration::ZERO)], ..FaultPlan::default() }
+    calls.map(|(_, call)| under(spec, single_fault(FaultKind::Crash, call, SimDuration::ZERO)).simulate()).collect()
 }
 
 /// The runs in which to try a hashed key. Beside other agents, each hashing one is also tried alone, because another

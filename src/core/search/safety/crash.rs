@@ -6,7 +6,7 @@
 use super::under;
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
-use crate::model::spec::RunSpec;
+use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, FaultPlan, Scenario, SimDuration, Strategy, Text, Time};
 use crate::search::fix::is_wrong;
@@ -37,6 +37,36 @@ pub(super) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvent
         runs.push((agent, with_crash(&under(spec, plan), agent, Some(crash)).simulate()?));
     }
     Ok(runs)
+}
+
+/// One run for each agent whose key lifetime exceeds the service's retention. It restarts between the two.
+pub(super) fn late_restarts(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
+    let contract = &spec.settings().contract;
+    let (Some(retention), true) = (contract.retention.limit(), contract.stores_keys()) else { return Ok(Vec::new()) };
+
+    let mut restarts = Vec::new();
+    for (agent, run) in runs(spec)? {
+        if spec.key_of(agent).pin().is_none_or(|pin| pin.key_lifetime <= retention) {
+            continue;
+        }
+        let (_, strategy, starts_at) = run.scenario().agent_settings(agent.index());
+        let crash = strategy.crash.clone().unwrap_or(ASSUMED);
+
+        // A round time is easier to read. The earliest one also finds a lifetime that is only just too long.
+        let earliest = (Time::ZERO + starts_at + retention).since(Time::ZERO + crash.at);
+        for resume_after in [retention, earliest] {
+            let late = Crash { resume_after, ..crash.clone() };
+            restarts.push((agent, with_crash(run.spec(), agent, Some(late)).simulate()?));
+        }
+    }
+    Ok(restarts)
+}
+
+/// The crash of a run from [`late_restarts`], as a clause.
+pub(super) fn describe_late_restart(run: &Scenario, agent: AgentId) -> String {
+    let down = strategy_of(run, agent).crash.as_ref().unwrap_or(&ASSUMED).resume_after.human();
+    let subject = subject(run, agent);
+    run.task.effect().reword(&format!("{subject} crashes after the charge, and resends an expired key {down} later"))
 }
 
 /// The time and the call of the agent's first effect.

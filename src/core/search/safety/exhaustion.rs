@@ -8,6 +8,7 @@ use super::under;
 use crate::model::fault::{Call, MessageDelivery};
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, SimDuration, Time};
+use crate::search::Delays;
 use crate::search::bounds::FaultKind::{self, ErrorAfter, LookupLost, RequestLate, RequestLost, ResponseLost};
 use crate::sim::TooManyEvents;
 use crate::trace::{Payload, Trace};
@@ -19,15 +20,16 @@ const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
 const CALLS_DESCRIBED: usize = 3;
 
 /// One run for each distinct plan, from the shortest plan.
-pub(super) fn runs(spec: &RunSpec) -> Result<Vec<Trace>, TooManyEvents> {
+pub(super) fn runs(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
     let mut runs: Vec<Trace> = Vec::new();
     for loses_lookups in [false, true] {
         for later in AMBIGUOUS {
             let lost = Pattern { first: RequestLost, later, loses_lookups, delay: SimDuration::ZERO };
             // A late first request arrives just after the client has given up.
             let delay = lost.run(spec)?.end().since(Time::ZERO) + SimDuration::secs(1);
+            let delay = delays.nearest(delay, spec);
             for first in AMBIGUOUS.into_iter().chain([RequestLate]) {
-                let run = Pattern { first, delay: delay.min(SimDuration::MAX), ..lost }.run(spec)?;
+                let run = Pattern { first, delay, ..lost }.run(spec)?;
                 if runs.iter().all(|known| known.scenario().fault != run.scenario().fault) {
                     runs.push(run);
                 }
@@ -36,6 +38,15 @@ pub(super) fn runs(spec: &RunSpec) -> Result<Vec<Trace>, TooManyEvents> {
     }
     runs.sort_by_key(|run| run.scenario().fault.plan.len());
     Ok(runs)
+}
+
+/// The run in which every request takes as long as the bounds allow, if a person decides. They may look too early.
+pub(super) fn late_requests(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
+    if !spec.participants().has_person() {
+        return Ok(Vec::new());
+    }
+    let delay = delays.nearest(SimDuration::MAX, spec);
+    Ok(vec![Pattern { first: RequestLate, later: RequestLate, loses_lookups: false, delay }.run(spec)?])
 }
 
 /// Whether [`describe`] shortens the plan.

@@ -1,5 +1,8 @@
 //! The state of the advice screen: the current answers and their background assessment.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use retryscope_core::internal::advise::{
     RETENTION, SpecAdvice, all_questions, answered_spec, faultless, given_in, is_relevant, is_same_spec,
     retention_answer, usual_task,
@@ -52,6 +55,8 @@ pub struct AdviceState {
     typed: Option<String>,
     /// The background search. It looks for a fix only on request, because that is slower.
     pub told: Task<Assessment>,
+    /// The number of runs that the background search has simulated.
+    simulated_runs: Arc<AtomicU64>,
     /// Whether the user asked for a fix.
     pub mended: bool,
     /// Whether to save the advice as soon as the search ends.
@@ -98,6 +103,7 @@ impl AdviceState {
             scenario: advise::without_fault(&run.to_scenario()),
             typed: None,
             told: Task::default(),
+            simulated_runs: Arc::default(),
             mended: false,
             saves: false,
             refused: None,
@@ -112,18 +118,30 @@ impl AdviceState {
         if !self.search().is_due() {
             return;
         }
-        let ask = if self.is_fix_requested() { SpecAdvice::advise } else { SpecAdvice::judge };
+        let needs_fix = self.is_fix_requested();
+        self.simulated_runs = Arc::default();
+        let progress = Arc::clone(&self.simulated_runs);
         let answered = self.answered.clone();
         let known = self.told.latest.take();
+        // A changed answer resets the search, so a known verdict still holds.
+        let verdict = known.as_ref().map(|known| self.about_answers(&known.advice));
         self.told.start_with(spawner, known, move |publisher| {
             if !SpecAdvice::is_affordable(&answered) {
                 return;
             }
-            let assessment = Assessment::of(ask(&answered, &publisher.stop));
+            let verdict =
+                verdict.unwrap_or_else(|| SpecAdvice::judge_with_progress(&answered, &publisher.stop, &progress));
+            let assessment =
+                Assessment::of(if needs_fix { verdict.with_fix(&publisher.stop, &progress) } else { verdict });
             if !publisher.is_stopped() {
                 publisher.publish(assessment, (1, 1));
             }
         });
+    }
+
+    /// Zero until the background search has started.
+    pub(crate) fn simulated_runs(&self) -> u64 {
+        self.simulated_runs.load(Ordering::Relaxed)
     }
 
     /// The background search. The field is public, so it keeps its older name.

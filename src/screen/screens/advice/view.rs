@@ -10,6 +10,7 @@ use ratatui::text::Line;
 use super::state::{AdviceState, Page};
 use crate::advise::TOO_LONG;
 use crate::explain::wording;
+use crate::model::number::counted;
 use crate::runs::task::AnyTask as _;
 use crate::stage::chrome;
 use crate::stage::input::ViewInput;
@@ -44,5 +45,9 @@ fn progress(appearance: Appearance, advising: &AdviceState, columns: usize) -> V
         return lines::wrapped(appearance, StyleRole::Late, &format!("Not checked: {TOO_LONG}."), columns);
     }
     let then = if advising.saves { ", then saving" } else { "" };
-    lines::wrapped(appearance, StyleRole::Text, &format!("Simulating faults{then}{}", search.dots()), columns)
+    let state = match advising.simulated_runs() {
+        0 => "waiting to start".to_owned(),
+        runs => format!("{} so far", counted(runs, "run")),
+    };
+    lines::wrapped(appearance, StyleRole::Text, &format!("Simulating faults{then}: {state}{}", search.dots()), columns)
 }

@@ -1,7 +1,10 @@
 //! The pages after the last question: what to change, and the recipe.
 //!
 //! ```text
-//!  Your client needs 2 changes.                              the headline
+//!  Not safe: it can cause a duplicate …                      the verdict
+//!  - Example: call 1: the response is lost.                  the run that proves it
+//!
+//!  Your client needs 2 changes:
 //!  - Pin the key: save it and the first …                    the changes
 //!
 //!  That is safe in all 634 simulated runs. …                 the evidence and its limits
@@ -99,14 +102,14 @@ fn last_rows(area: Rect, rows: usize) -> Rect {
 
 /// The headline, and the lines below it.
 fn sentences(advice: &SpecAdvice) -> (String, Vec<FixLine>) {
-    let mut lines = advice.fix_outline();
-    let headline = match lines.remove(0) {
-        FixLine::Heading(heading) => heading + ".",
-        FixLine::Step(sentence) | FixLine::Remark(sentence) => sentence,
+    let mut verdict = advice.verdict_lines().into_iter();
+    let headline = verdict.next().unwrap_or_default();
+    let details = verdict.map(FixLine::Remark);
+    let lines = if advice.results().is_safe() {
+        advice.fix_outline().into_iter().chain(details).collect()
+    } else {
+        details.take(1).chain(advice.fix_outline()).collect()
     };
-    if advice.results().is_safe() {
-        lines = advice.verdict_lines().into_iter().map(FixLine::Remark).collect();
-    }
     (headline, lines)
 }
 

@@ -52,7 +52,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
     if let Some(failure) = search.conclusion().and_then(|conclusion| conclusion.failure.as_ref()) {
         notes.extend(wrapped(appearance, StyleRole::Text, &example(failure), columns));
         notes.extend(failure.hint().iter().flat_map(|hint| wrapped(appearance, StyleRole::Text, hint, columns)));
-    } else {
+    } else if search.conclusion().is_some() {
         let untested = format!("Not tested: {}.", coverage::untested(input.spec(), &search.bounds, extra_runs));
         notes.extend(wrapped(appearance, StyleRole::Text, &untested, columns));
     }
@@ -136,15 +136,12 @@ fn answer(
     let plans = counted(findings.plans(), "fault combination");
     let result = match conclusion.failure.as_ref().map(|failure| failure.trigger) {
         None => format!("None of {plans} ends in {target}."),
-        Some(Trigger::Crash(_)) => format!("An agent crash ends in {target}."),
-        Some(Trigger::Rewording) => format!("A reworded retry ends in {target}."),
-        Some(Trigger::SecondOperation) => format!("A second operation ends in {target}."),
-        Some(Trigger::ServiceCrash) => format!("A service crash ends in {target}."),
         Some(Trigger::Exhaustion) => format!("If every attempt fails, the run ends in {target}."),
-        Some(_) => {
+        Some(Trigger::Faults) => {
             let verb = if findings.forbidden > 1 { "end" } else { "ends" };
             format!("{} of {plans} {verb} in {target}.", thousands(findings.forbidden))
         }
+        Some(trigger) => format!("{} ends in {target}.", capital(coverage::event_of(trigger))),
     };
     let mut sentences = Vec::new();
     if conclusion.failure.is_none() {

@@ -1,0 +1,147 @@
+//! Every kind of fault that the simulator can inject, and whether it is an ordinary event.
+//!
+//! No `match` here has a wildcard. A new kind of fault therefore does not compile until it has a [`Hazard`], and a
+//! hazard that no run of a check contains is listed under "Not tested".
+
+use strum::VariantArray;
+
+use super::FaultKind;
+use crate::model::fault::{
+    Call, CallFault, LookupFault, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome,
+};
+use crate::model::{FaultPlan, SimDuration};
+
+/// A kind of fault. Unlike the released [`FaultKind`], it covers everything that a fault plan can state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
+pub(super) enum Hazard {
+    LostRequest,
+    ResetRequest,
+    RefusedConnection,
+    LateRequest,
+    Copy,
+    LostResponse,
+    ResetResponse,
+    LateResponse,
+    ErrorBefore,
+    ErrorAfter,
+    Unavailable,
+    RateLimit,
+    LostLookup,
+    FailedLookup,
+    OtherLookupFault,
+    ServiceCrash,
+    Outage,
+    Lease,
+}
+
+impl Hazard {
+    /// The plan that has only this fault, on the call or lookup `target`. `None` if it is not an ordinary event.
+    pub(super) fn ordinary_plan(self, target: Call, delay: SimDuration) -> Option<FaultPlan> {
+        let kind = match self {
+            Self::LostRequest => FaultKind::RequestLost,
+            Self::ResetRequest => FaultKind::RequestReset,
+            Self::LateRequest => FaultKind::RequestLate,
+            Self::Copy => FaultKind::Copied,
+            Self::LostResponse => FaultKind::ResponseLost,
+            Self::ResetResponse => FaultKind::ResponseReset,
+            Self::LateResponse => FaultKind::ResponseLate,
+            Self::ErrorBefore => FaultKind::ErrorBefore,
+            Self::ErrorAfter => FaultKind::ErrorAfter,
+            Self::Unavailable => FaultKind::Unavailable,
+            Self::RateLimit => FaultKind::RateLimited,
+            Self::LostLookup => FaultKind::LookupLost,
+            Self::FailedLookup => FaultKind::ReadError,
+            Self::RefusedConnection => {
+                let refused = CallFault { request: RequestDelivery::Refused, ..CallFault::none(target) };
+                return Some(FaultPlan { calls: vec![refused], ..FaultPlan::default() });
+            }
+            Self::OtherLookupFault | Self::ServiceCrash | Self::Outage | Self::Lease => return None,
+        };
+        Some(single_fault(kind, target, delay))
+    }
+
+    /// Its name under "Not tested".
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::LostRequest => "lost requests",
+            Self::ResetRequest => "reset requests",
+            Self::RefusedConnection => "failed connections",
+            Self::LateRequest => "late requests",
+            Self::Copy => "copied requests",
+            Self::LostResponse => "lost responses",
+            Self::ResetResponse => "reset responses",
+            Self::LateResponse => "late responses",
+            Self::ErrorBefore => "a 500 before the effect",
+            Self::ErrorAfter => "a 500 after the effect",
+            Self::Unavailable => "a 503",
+            Self::RateLimit => "a 429",
+            Self::LostLookup => "lost lookups",
+            Self::FailedLookup => "failed lookups",
+            Self::OtherLookupFault => "other faults of lookups",
+            Self::ServiceCrash => "crashes",
+            Self::Outage => "outages",
+            Self::Lease => "queue redelivery",
+        }
+    }
+
+    pub(super) const fn is_of_lookup(self) -> bool {
+        matches!(self, Self::LostLookup | Self::FailedLookup | Self::OtherLookupFault)
+    }
+
+    /// The hazards in a plan.
+    pub(super) fn all_in(plan: &FaultPlan) -> impl Iterator<Item = Self> {
+        let FaultPlan { calls, lookups, outages, pauses: _ } = plan;
+        let of_messages = calls.iter().flat_map(Self::of_call).chain(lookups.iter().flat_map(Self::of_lookup));
+        of_messages.flatten().chain(outages.iter().map(|_| Self::Outage))
+    }
+
+    const fn of_call(fault: &CallFault) -> [Option<Self>; 3] {
+        let request = match fault.request {
+            RequestDelivery::Once(one) => {
+                Self::of_delivery(one, [Self::LostRequest, Self::ResetRequest, Self::LateRequest])
+            }
+            RequestDelivery::Copied { .. } => Some(Self::Copy),
+            RequestDelivery::Leased { .. } => Some(Self::Lease),
+            RequestDelivery::Refused => Some(Self::RefusedConnection),
+        };
+        let service = match fault.service {
+            ServiceOutcome::Works => None,
+            ServiceOutcome::ErrorBefore => Some(Self::ErrorBefore),
+            ServiceOutcome::ErrorAfter => Some(Self::ErrorAfter),
+            ServiceOutcome::Unavailable => Some(Self::Unavailable),
+            ServiceOutcome::RateLimited { .. } => Some(Self::RateLimit),
+            ServiceOutcome::Crash => Some(Self::ServiceCrash),
+        };
+        let response = Self::of_delivery(fault.response, [Self::LostResponse, Self::ResetResponse, Self::LateResponse]);
+        [request, service, response]
+    }
+
+    const fn of_lookup(fault: &LookupFault) -> [Option<Self>; 3] {
+        let service = match fault.service {
+            LookupOutcome::Works => None,
+            LookupOutcome::Error => Some(Self::FailedLookup),
+            LookupOutcome::Lag(_) => Some(Self::OtherLookupFault),
+        };
+        let hazards = [Self::LostLookup, Self::OtherLookupFault, Self::OtherLookupFault];
+        [Self::of_delivery(fault.request, hazards), service, Self::of_delivery(fault.response, hazards)]
+    }
+
+    const fn of_delivery(delivery: MessageDelivery, [lost, reset, late]: [Self; 3]) -> Option<Self> {
+        match delivery {
+            MessageDelivery::Delivered => None,
+            MessageDelivery::Lost => Some(lost),
+            MessageDelivery::Reset => Some(reset),
+            MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. } => Some(late),
+        }
+    }
+}
+
+/// The plan with one fault on a call or a lookup. `delay` applies to a late message or a copy.
+pub(super) fn single_fault(kind: FaultKind, target: Call, delay: SimDuration) -> FaultPlan {
+    let late = MessageDelivery::Delayed(delay);
+    if kind.is_of_lookup() {
+        FaultPlan { lookups: vec![kind.of_lookup(target, late)], ..FaultPlan::default() }
+    } else {
+        FaultPlan { calls: vec![kind.of_call(target, late, delay)], ..FaultPlan::default() }
+    }
+}

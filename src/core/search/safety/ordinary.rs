@@ -1,0 +1,144 @@
+//! The ordinary events, which every policy meets whatever its settings.
+//!
+//! [`Hazard::ordinary_plan`] gives 12 faults of a call, and 2 of a lookup.
+//!
+//! | Plans | Number |
+//! |---|---|
+//! | no fault | 1 |
+//! | each fault on call 1, and each on call 2 | 24 |
+//! | a lost request or response, and then each fault on call 2 or lookup 1 | 28 |
+//!
+//! Each plan runs as it is, with a slow service, and with a second operation. That makes 159 runs.
+
+use std::collections::BTreeSet;
+
+use strum::VariantArray as _;
+
+use super::{priority, under};
+use crate::model::circumstance::{Circumstance, CircumstanceKind};
+use crate::model::fault::Call;
+use crate::model::spec::RunSpec;
+use crate::model::{FaultPlan, Scenario, SimDuration};
+use crate::search::hazard::{Hazard, single_fault};
+use crate::search::{Bounds, Delays, FaultKind};
+use crate::sim::Simulator;
+use crate::trace::Trace;
+
+/// The time between a request and its copy, as in the preset `redelivery`.
+const COPY_DELAY: SimDuration = SimDuration::secs(1);
+
+/// What the ordinary events of a check have tried.
+#[derive(Clone, Debug, Default)]
+pub(in crate::search) struct OrdinaryCoverage {
+    pub(in crate::search) runs: usize,
+    pub(in crate::search) hazards: BTreeSet<Hazard>,
+    pub(in crate::search) circumstances: BTreeSet<CircumstanceKind>,
+    /// Whether a run was left out for having too many events.
+    pub(super) is_partial: bool,
+}
+
+/// Runs the ordinary events within `bounds`. A trace costs far more than a count, so only the first run with each result
+/// is returned.
+pub(super) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, OrdinaryCoverage) {
+    let plans = plans(spec, bounds);
+    let mut simulator = Simulator::default();
+    let mut coverage = OrdinaryCoverage::default();
+    let mut examples = Vec::new();
+
+    for variant in variants(spec) {
+        let settings = variant.settings();
+        let participants = variant.participants();
+        let mut results = BTreeSet::new();
+        for plan in &plans {
+            let Ok(tally) = simulator.count_under(&participants, plan, settings.seed) else {
+                coverage.is_partial = true;
+                continue;
+            };
+            coverage.runs += 1;
+            coverage.hazards.extend(Hazard::all_in(plan));
+
+            let known = results.len();
+            let needs_service = priority::needs_service(settings, plan);
+            results.extend(tally.kinds(&participants).map(|kind| (kind, needs_service)));
+            if results.len() > known {
+                examples.extend(under(&variant, plan.clone()).trace_with(&mut simulator));
+            }
+        }
+        coverage.circumstances.extend(variant.circumstances().iter().map(Circumstance::kind));
+    }
+    (examples, coverage)
+}
+
+/// The run as it is, with a slow service, and with a second operation if it has room for another agent.
+fn variants(spec: &RunSpec) -> Vec<RunSpec> {
+    let slow = spec.with(|parts| parts.add(Circumstance::SlowService(slow_processing(spec.settings()))));
+    let repeated = spec.with(|parts| parts.add(CircumstanceKind::SecondOperation.usual(spec.settings())));
+
+    let mut variants = vec![spec.clone(), slow];
+    if repeated.left_out().is_empty() {
+        variants.push(repeated);
+    }
+    variants
+}
+
+/// The plans within `bounds`, from the shortest.
+fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
+    let [first, second] = [1, 2].map(Call::new);
+    let (on_first_call, on_lookup): (Vec<_>, Vec<_>) =
+        single_faults(spec, bounds, first).into_iter().partition(|plan| plan.lookups.is_empty());
+    let mut on_second_call = single_faults(spec, bounds, second);
+    on_second_call.retain(|plan| plan.lookups.is_empty() && bounds.calls >= second.get());
+
+    let mut plans = vec![FaultPlan::default()];
+    plans.extend(on_first_call);
+    plans.extend(on_second_call.iter().cloned());
+    for loss in [FaultKind::RequestLost, FaultKind::ResponseLost] {
+        for next in on_second_call.iter().chain(&on_lookup) {
+            let mut plan = single_fault(loss, first, SimDuration::ZERO);
+            plan.calls.extend_from_slice(&next.calls);
+            plan.lookups.extend_from_slice(&next.lookups);
+            plans.push(plan);
+        }
+    }
+    plans.retain(|plan| plan.len() <= bounds.faults as usize);
+    plans
+}
+
+/// One plan for each ordinary fault on `target`, with each of its delays.
+fn single_faults(spec: &RunSpec, bounds: &Bounds, target: Call) -> Vec<FaultPlan> {
+    let delays = |usual| match &bounds.delays {
+        Delays::Critical => vec![bounds.delays.nearest(usual, spec)],
+        Delays::Listed(listed) => listed.clone(),
+    };
+
+    let mut plans = Vec::new();
+    for hazard in Hazard::VARIANTS {
+        let delays = match hazard {
+            Hazard::Copy if !bounds.kinds.contains(&FaultKind::Copied) => continue,
+            Hazard::LateRequest if !bounds.kinds.contains(&FaultKind::RequestLate) => continue,
+            Hazard::Copy => delays(COPY_DELAY),
+            Hazard::LateRequest | Hazard::LateResponse => delays(usual_delay(spec.settings())),
+            _ => vec![SimDuration::ZERO],
+        };
+        plans.extend(delays.into_iter().filter_map(|delay| hazard.ordinary_plan(target, delay)));
+    }
+    plans
+}
+
+/// The time that a late message takes: three timeouts, but no more than the horizon.
+pub(crate) fn usual_delay(settings: &Scenario) -> SimDuration {
+    settings.strategy.timeout.scaled(3, 1).min(settings.horizon).max(settings.network.latency)
+}
+
+/// The time that the slow service takes: one and a half timeouts, but less than a [`trusted_lock`].
+pub(crate) fn slow_processing(settings: &Scenario) -> SimDuration {
+    let usual = settings.strategy.timeout.scaled(3, 2);
+    let longest = trusted_lock(settings).map_or(usual, |lock| SimDuration::ms(lock.as_ms() - 1));
+    usual.min(longest).max(settings.contract.processing)
+}
+
+/// The duration of the service's lock, if the contract states a processing time below it.
+pub(in crate::search) fn trusted_lock(settings: &Scenario) -> Option<SimDuration> {
+    let processing = settings.contract.processing;
+    settings.contract.lock.limit().filter(|lock| !processing.is_zero() && processing < *lock)
+}
