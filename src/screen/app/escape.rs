@@ -41,7 +41,8 @@ impl App {
         let shows_notes = self.notes && matches!(self.view(), View::Page | View::Run | View::Summary);
         // A message about a list or a jump goes with that list or jump.
         let is_about_list_or_jump = self.is_covered() || self.talk.before_jump.is_some();
-        self.pending_confirmation == Some(Action::Quit) || (!is_about_list_or_jump && (self.told.is_some() || shows_notes))
+        self.pending_confirmation == Some(Action::Quit)
+            || (!is_about_list_or_jump && (self.told.is_some() || shows_notes))
     }
 
     /// Removes the prompt or the message or, if there is none, the notes.

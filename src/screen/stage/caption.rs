@@ -126,8 +126,8 @@ fn between_events(scene: &Scene<'_>) -> String {
     match world.doing_of(agent) {
         Activity::Attempting(number) => {
             let until = world.last_attempt_of(agent).and_then(|attempt| attempt.times_out_at);
-// During playback, a countdown would change the headline in every frame.
-let until = if scene.position.is_some() { None } else { until };
+            // During playback, a countdown would change the headline in every frame.
+            let until = if scene.position.is_some() { None } else { until };
             let more = until.map(|until| format!(", for up to {} more", time_left(until.since(world.at))));
             format!("{name} waits for a response to request {number}{}.", more.unwrap_or_default())
         }

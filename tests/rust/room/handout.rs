@@ -45,7 +45,9 @@ impl Session {
 
     fn press(&mut self, action: Action) {
         self.app.update(Some(action));
-if self.app.lesson_state().page().kind == PageKind::Question { self.app.advance(Duration::from_secs(60)); }
+        if self.app.lesson_state().page().kind == PageKind::Question {
+            self.app.advance(Duration::from_secs(60));
+        }
     }
 
     fn state(&mut self) -> Value {
@@ -113,7 +115,7 @@ fn a_lesson_without_a_summary_is_offered_on_its_last_page_as_export_writes_it() 
     assert!(session.app.lesson_state().is_advanced() && session.app.lesson_state().is_at_end());
     session.assert_nothing_is_offered();
     session.press(Action::PageBack);
-session.press(Action::PageForward);
+    session.press(Action::PageForward);
     let Response { headers, body, .. } = session.download();
     assert!(body == page::lesson(&lesson, false).expect("short runs"));
     assert!(body.contains("Thank you") && !body.contains("Only for the speaker."));

@@ -104,7 +104,7 @@ fn another_page_or_screen_leaves_no_doubled_row_behind() {
 
     for page in 2..=5 {
         // F5 finishes the page, so that the arrow turns it.
-session.send(b"\x1b[15~");
+        session.send(b"\x1b[15~");
         session.send(RIGHT);
         wait_for("the next page", || session.title_bar().contains(&format!(" {page}/")));
         if !session.doubled_rows().is_empty() {

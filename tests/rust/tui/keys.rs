@@ -164,9 +164,9 @@ fn the_key_bar_offers_why_for_a_run() {
     for keys in ["", "l PgDn m ↓ Enter", "l PgDn x Enter", "l End Enter"] {
         let mut app = opened();
         press(&mut app, keys);
-let bar = row(&paint(&app, (120, 40)), 39);
-assert!(bar.contains("w why") && bar.trim().split("  ").count() <= 9, "{keys}: {bar}");
-assert!(screen(&app).contains("x what if  c compare"), "{}", screen(&app));
+        let bar = row(&paint(&app, (120, 40)), 39);
+        assert!(bar.contains("w why") && bar.trim().split("  ").count() <= 9, "{keys}: {bar}");
+        assert!(screen(&app).contains("x what if  c compare"), "{}", screen(&app));
         press(&mut app, "w");
         assert_eq!(app.screen, Screen::Why, "{keys}");
     }

@@ -315,7 +315,8 @@ fn assert_valid(app: &App) {
         assert!(cell.strategy < app.grid().strategies.len() && cell.fault < app.grid().faults.len());
     }
     assert_eq!(&app.grid().scenario(app.grid().chosen), app.trace().scenario());
-    let is_visible = app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare | Screen::Summary);
+    let is_visible =
+        app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare | Screen::Summary);
     // A page's playback is suspended under an overlay.
     assert!(!app.player.playing || is_visible || app.lesson().is_some(), "playback is suspended");
     paint(app, SIZE);

@@ -138,8 +138,10 @@ impl Action {
 impl App {
     /// Applies an action, or `None` for an unbound key, and tells the event loop how to continue.
     pub fn update(&mut self, action: Option<Action>) -> ControlFlow {
-// Programs rely on these to skip a page's animation, and to turn the page in one call.
-if self.is_page_unfinished() && !self.is_covered() && matches!(action, None | Some(Action::PageForward)) { self.finish_playback(); }
+        // Programs rely on these to skip a page's animation, and to turn the page in one call.
+        if self.is_page_unfinished() && !self.is_covered() && matches!(action, None | Some(Action::PageForward)) {
+            self.finish_playback();
+        }
         let Some(action) = action else { return self.apply(None) };
         let is_searching = self.context() == Context::Search && self.overlay.is_none();
         let current = match action {

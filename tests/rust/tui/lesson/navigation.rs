@@ -26,8 +26,8 @@ fn turning_back_retraces_every_page() {
     let last = pictures.len() - 1;
     press_in_vain(&mut app, "PgDn");
     assert!(screen(&app).contains("This is the last page."), "{}", screen(&app));
-// The first press returns to the stop that the summary has just passed.
-press(&mut app, "PgUp");
+    // The first press returns to the stop that the summary has just passed.
+    press(&mut app, "PgUp");
     for before in pictures[..last].iter().rev() {
         press(&mut app, "PgUp");
         assert_eq!(&picture(&app), before);

@@ -32,8 +32,18 @@ fn assert_shows_the_16_runs(app: &App) {
 
 #[test]
 fn the_summary_has_the_talks_runs_and_questions_however_it_is_reached() {
-    let ways =
-        ["s", "End", "Esc s", "Esc 1 End →", "Esc p p s", "x 2 Enter s", "x s", "Esc c s", "m o s", "End Enter p Esc Esc"];
+    let ways = [
+        "s",
+        "End",
+        "Esc s",
+        "Esc 1 End →",
+        "Esc p p s",
+        "x 2 Enter s",
+        "x s",
+        "Esc c s",
+        "m o s",
+        "End Enter p Esc Esc",
+    ];
     for (keys, has_closing_page) in ways.into_iter().flat_map(|keys| [(keys, false), (keys, true)]) {
         let mut app = if has_closing_page { with_closing_page() } else { lesson() };
         while app.lesson_state().beat().scenario.strategy.drift.is_none() {

@@ -123,8 +123,8 @@ fn a_chat_after_a_title_slide_plays_briefly() {
         json!([{ "screen": "text", "title": "Hi" }, { "run": run, "at": "end", "chat": chat, "say": ["Why?"] }]);
     let mut app = present(&beats, Appearance::default());
     press(&mut app, "→");
-assert!(screen(&app).contains("Why?"), "a page without a setup shows its text at once");
-app.advance(std::time::Duration::from_secs(3));
+    assert!(screen(&app).contains("Why?"), "a page without a setup shows its text at once");
+    app.advance(std::time::Duration::from_secs(3));
     let shown = screen(&app);
     assert!(!app.is_animating() && shown.contains("Reported: completed") && shown.contains("2 charges"), "{shown}");
 }

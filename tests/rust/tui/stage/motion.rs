@@ -151,8 +151,8 @@ fn arrows_grow_between_ticks_during_playback() {
         let mut app = open_at("naive-retry", "none", seconds);
         let tick = app.at();
         press(&mut app, "space");
-// An event is held first, so that its caption can be read.
-app.advance(app.wake().expect("playback"));
+        // An event is held first, so that its caption can be read.
+        app.advance(app.wake().expect("playback"));
         let mut lengths = Vec::new();
         while app.at() == tick {
             let wait = app.wake().expect("playback");
