@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { BYTES_MAX, DESKTOP, PHONE, audit, check, open, phone, same, stageText } from './browser.mjs';
-import { END, HOME, RIGHT, present, turnToQuestion, voter } from './presenter.mjs';
+import { END, HOME, NEXT_PAGE, RIGHT, present, turnToQuestion, voter } from './presenter.mjs';
 
 const DOWNLOADS = 200;
 const VOTERS = 100;
@@ -99,7 +99,7 @@ async function quiz() {
   const page = await phone(address);
   try {
     // More than the quiz has pages, so this ends on its last answer.
-    press(RIGHT.repeat(40));
+    press(NEXT_PAGE.repeat(40));
     await page.waitForSelector('#options .right');
     check('a quiz offers nothing', !(await page.isVisible('#lesson')));
     same('and serves nothing', await statusOfFile(address), 404);

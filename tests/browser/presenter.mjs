@@ -6,6 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS } from './browser.mjs';
 
 export const RIGHT = '\u001b[C';
+/** Turns the page, and shows it finished by F5. The key in between also keeps a room from taking two presses for skimming. */
+export const NEXT_PAGE = `${RIGHT}\u001b[15~`;
 export const LEFT = '\u001b[D';
 export const HOME = '\u001b[H';
 export const END = '\u001b[F';
@@ -47,7 +49,7 @@ export async function present(what = '', givenPort = '') {
 export async function turnToQuestion({ address, press }) {
   const { ask } = await voter(address);
   for (let turns = 0; turns < 100; turns += 1) {
-    press(RIGHT);
+    press(NEXT_PAGE);
     for (let looks = 0; looks < 10; looks += 1) {
       await sleep(100);
       const found = await ask();

@@ -1,6 +1,6 @@
 // Phone voting end to end: two phones, and the lesson in a pseudo-terminal.
 import { audit, check, phone, results, same } from './browser.mjs';
-import { HOME, LEFT, RIGHT, present, turnToQuestion } from './presenter.mjs';
+import { HOME, LEFT, NEXT_PAGE, RIGHT, present, turnToQuestion } from './presenter.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
 
 /** Clearing the answers resets a phone's vote, even if the same question stays open. */
@@ -45,7 +45,7 @@ async function numbered(form) {
   const upright = await phone(address, { width: 360, height: 640, theme: form === 'a' ? 'light' : 'dark' });
   const sideways = await phone(address, { width: 844, height: 390 });
   const turnTo = async (number) => {
-    press(RIGHT);
+    press(NEXT_PAGE);
     for (const page of [upright, sideways]) await page.getByText(number, { exact: true }).waitFor();
   };
   try {
@@ -81,7 +81,7 @@ async function slides() {
   const { address, press, end } = await present(`--lesson "${ownLesson()}"`);
   const page = await phone(address);
   const turnTo = async (heading) => {
-    press(RIGHT);
+    press(NEXT_PAGE);
     await page.waitForFunction((text) => document.getElementById('ask').textContent === text, heading);
   };
   try {

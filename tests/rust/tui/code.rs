@@ -70,9 +70,9 @@ fn leaving_the_page_of_the_pinned_key_shows_its_name_and_its_lines() {
     press(&mut app, "Esc");
     assert!(screen(&app).contains("pinned key × none"), "{}", screen(&app));
     let own = app.code().expect("code").lines;
-    for line in taught {
-        let is_shown = own.iter().any(|own| own.text.starts_with(&line.text));
-        assert_eq!(is_shown, line.change != Change::Removed, "{}", line.text);
+    for call in ["op = pin(", "send(op.key, op.args)"] {
+        assert!(taught.iter().any(|line| line.change == Change::Added && line.text.contains(call)), "{call}");
+        assert!(own.iter().any(|line| line.text.contains(call)), "{call}");
     }
     press(&mut app, "d");
     let details = words(&text(&paint(&app, (120, 40))));

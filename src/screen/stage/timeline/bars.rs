@@ -1,6 +1,6 @@
 //! A lane of states, each as a bar that lasts until the next one.
 //!
-//! A bar has a whole word or none. The words of the last bar follow the playhead until the bar has grown to hold them.
+//! A bar has a whole word or none. The words of the last bar stay at its start, and the bar grows beneath them.
 
 use std::ops::Range;
 
@@ -56,21 +56,20 @@ pub(super) fn place(appearance: Appearance, axis: &Axis, bars: &[Bar], head: u16
             None => appearance.left_edge().to_owned(),
         };
         let is_growing = index + 1 == bars.len() && extent.end < axis.width && bar.role != StyleRole::Bad;
-        let mut label = bar.label_within(room.saturating_sub(columns(&lead)));
-        let mut outside = None;
         if is_growing {
-            // A short form would soon be replaced, which would make the lane flicker.
-            label = label.filter(|label| columns(label) >= columns(&bar.words[0]));
-            outside = after_playhead(appearance, axis, bar, label.as_deref(), extent.end);
+            pieces.extend(growing(appearance, axis, bar, &lead, extent));
+            break;
         }
-        let text = match label {
-            Some(label) => Some(format!("{lead}{label}")),
-            None if is_growing => None,
-            None => bar.label_within(room),
+        let text = bar
+            .label_within(room.saturating_sub(columns(&lead)))
+            .map(|label| format!("{lead}{label}"))
+            .or_else(|| bar.label_within(room));
+        let needs_pointer = text.is_none() && bar.is_essential;
+        let outside = if needs_pointer {
+            previous_role.and_then(|role| pointer(appearance, bar, first_free..extent.start, role))
+        } else {
+            None
         };
-        if text.is_none() && !is_growing && bar.is_essential {
-            outside = previous_role.and_then(|role| pointer(appearance, bar, first_free..extent.start, role));
-        }
 
         if room > 0 {
             let text = text.unwrap_or_else(|| lead.trim_end().to_owned());
@@ -99,15 +98,20 @@ fn extents(axis: &Axis, bars: &[Bar], head: u16) -> Vec<Range<u16>> {
     extents
 }
 
-/// The part of a growing bar's label that is not `inside` it yet.
-fn after_playhead(appearance: Appearance, axis: &Axis, bar: &Bar, inside: Option<&str>, head: u16) -> Option<Piece> {
-    let room = axis.width - head - 1;
-    let text = match inside {
-        None => bar.label_within(room)?,
-        Some(label) if label == bar.words[0] => bar.remark.filter(|remark| columns(remark) <= room)?.to_owned(),
-        Some(_) => return None,
-    };
-    Some(Piece::new(head + 1, text + " ", appearance.quiet(bar.role)))
+/// The last bar, and the part of its words that it has not reached yet.
+fn growing(appearance: Appearance, axis: &Axis, bar: &Bar, lead: &str, extent: Range<u16>) -> [Piece; 3] {
+    let label = bar.label_within((axis.width - extent.start).saturating_sub(columns(lead)));
+    let text = format!("{lead}{} ", label.unwrap_or_default());
+    let is_reached = |end: &usize| columns(&text[..*end]) <= extent.end - extent.start;
+    let boundary = text.char_indices().map(|(index, _)| index).chain([text.len()]).take_while(is_reached).last();
+    let (inside, ahead) = text.split_at(boundary.unwrap_or(0));
+
+    let style = appearance.tinted(bar.role);
+    [
+        Piece::repeated(extent.clone(), " ", style),
+        Piece::new(extent.start, inside, style),
+        Piece::new(extent.start + columns(inside), ahead, appearance.quiet(bar.role)),
+    ]
 }
 
 /// The word of a bar that is too short for it, at the end of the `free` columns of the bar before.

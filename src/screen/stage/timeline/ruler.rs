@@ -53,9 +53,8 @@ pub(super) fn with_marks(appearance: Appearance, axis: &Axis, playhead: &Playhea
     let marks = marks::place(axis, marks);
     let taken: Vec<u16> = marks.iter().map(|(column, _)| *column).collect();
     let flag = playhead.flag(appearance, axis, taken.last().map_or(0, |column| column + 1));
-    let progress = Piece::repeated(0..flag.column, appearance.glyph(Glyph::Holding), appearance.style(StyleRole::Dim));
 
-    let mut pieces = vec![line(appearance, axis), progress];
+    let mut pieces = vec![line(appearance, axis)];
     pieces.extend(labels(appearance, axis, &flag, &taken));
     pieces
         .extend(marks.iter().map(|(column, mark)| Piece::new(*column, mark.symbol, appearance.line_style(mark.role))));
