@@ -97,6 +97,11 @@ impl Pace {
         ..Self::WITHOUT_HOLDS
     };
 
+    /// This pace with more time before anything moves.
+    pub(crate) fn delayed_by(self, delay: Duration) -> Self {
+        Self { lead_in: self.lead_in + delay, shortest: self.shortest + delay, ..self }
+    }
+
     /// A move in a game, up to the next choice.
     pub const MOVE: Self = Self { message: ms(300), wait: ms(450), longest: ms(900), ..Self::WITHOUT_HOLDS };
 }

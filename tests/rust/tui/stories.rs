@@ -59,7 +59,7 @@ fn why_verify_then_retry_charges_twice() {
             The lookup reads the ledger and finds no charge for acme and $49.00. Request 1 is still in flight.
     ]       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
             Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
-    ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: 1 charge, $49.00 so far
+    ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: 1 charge so far
             The service charges acme $49.00 for request 2: ch_1. Request 1 is still in flight.
     ]       00:39 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 1 charge, request 1 in flight
             The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ratatui::buffer::Buffer;
-use ratatui::style::{Color, Modifier};
+use ratatui::style::Color;
 use retryscope::model::{AgentId, Scenario, Time};
 use retryscope::trace::world::Activity;
 use retryscope::trace::{Payload, Snapshot};
@@ -44,7 +44,9 @@ impl Timeline {
         let columns = title.x + BEFORE..buffer.area.width;
         let read = |y| part_of_row(buffer, y, columns.clone()).trim_end().to_owned();
         let last = (title.y..buffer.area.height).find(|y| row(buffer, *y).trim_start().starts_with("Ledger "));
-        let playhead = columns.clone().position(|x| buffer[(x, title.y)].modifier.contains(Modifier::REVERSED));
+        // Only the playhead has the style of the row's title.
+        let playhead =
+            columns.clone().position(|x| buffer[(x, title.y)].style() == buffer[(title.x + 1, title.y)].style());
         Self {
             top: title.y,
             playhead: playhead.expect("a playhead"),

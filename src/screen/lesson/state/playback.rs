@@ -1,5 +1,7 @@
 //! How the current page plays: its start, its setup sentence, its stop and its lanes.
 
+use std::time::Duration;
+
 use retryscope_core::internal::lesson::{self, StopPoint};
 use retryscope_core::lesson::View;
 
@@ -9,6 +11,9 @@ use crate::runs::clock;
 use crate::runs::pace::Pace;
 use crate::runs::schedule::{Schedule, Span, Stop};
 use crate::trace::{EventKind, Trace};
+
+/// A short run starts later, so that its setup sentence stays for this long.
+const SETUP_TIME_MIN: Duration = Duration::from_secs(3);
 
 impl LessonState {
     /// The sentence that takes the headline's place while the page plays.
@@ -80,6 +85,13 @@ impl LessonState {
         } else {
             Span { start, end, is_agent_only: !staging.hide.is_empty(), stop: self.stop(runs) }
         };
-        Schedule::new(runs, pace, span)
+        let schedule = Schedule::new(runs, pace, span);
+        let setup_time = schedule.stop_time().unwrap_or(schedule.duration());
+        match SETUP_TIME_MIN.checked_sub(setup_time) {
+            Some(delay) if self.setup().is_some() && pace == Pace::PAGE => {
+                Schedule::new(runs, pace.delayed_by(delay), span)
+            }
+            _ => schedule,
+        }
     }
 }

@@ -10,7 +10,7 @@ use crate::stage::input::{Playback, ViewInput};
 use crate::theme::symbols::RIGHT;
 use crate::theme::{Appearance, Glyph, StyleRole};
 
-/// A flag with the clock. It starts at the present, and so covers only the empty future.
+/// The clock, in bold. It starts at the present, and so covers only the empty future.
 pub(super) struct Playhead {
     position: Time,
     clock: Time,
@@ -32,11 +32,11 @@ impl Playhead {
     /// The flag, no further left than `first_free`.
     fn flag(&self, appearance: Appearance, axis: &Axis, first_free: u16) -> Piece {
         let column = axis.column(self.position).max(first_free);
-        let mut text = format!(" {} {}", self.clock, self.state);
+        let mut text = format!("{}{} {}", appearance.left_edge(), self.clock, self.state);
         if column + columns(&text) > axis.width {
             text = self.clock.to_string();
         }
-        Piece::new(column.min(axis.width.saturating_sub(columns(&text))), text, appearance.style(StyleRole::Cursor))
+        Piece::new(column.min(axis.width.saturating_sub(columns(&text))), text, appearance.style(StyleRole::Title))
     }
 }
 

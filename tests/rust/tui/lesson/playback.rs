@@ -11,7 +11,9 @@ use retryscope_screen::internal::{ignores_repeat, start_motion};
 use serde_json::json;
 
 use super::{first_question, is_question, lesson, page, play_out, present, question};
-use crate::tui::paint::{key, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen, words};
+use crate::tui::paint::{
+    key, open_file, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen, words,
+};
 
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
@@ -218,4 +220,25 @@ fn a_strategy_and_fault_can_be_picked_from_the_title_page() {
     let scenario = app.trace().scenario();
     assert_eq!((&*scenario.strategy.name, &*scenario.fault.name), ("verify-then-retry", "late-commit"));
     assert_eq!(app.key_context(), KeyContext::Run);
+}
+
+#[test]
+fn a_setup_stays_for_long_enough_to_be_read() {
+    let mut app = lesson();
+    while !app.lesson_state().is_at_end() {
+        press_unchecked(&mut app, "PgDn");
+        let has_setup = app.is_animating() && !app.is_playing_answer();
+        app.advance(Duration::from_millis(2_900));
+        assert!(!has_setup || app.is_animating(), "{}", screen(&app));
+        play_out(&mut app);
+    }
+}
+
+#[test]
+fn the_status_names_no_operation_before_it_has_begun() {
+    let mut app = open_file(r#"{"strategy": "naive-retry", "fault": "none", "whatIf": ["second-operation"]}"#);
+    press(&mut app, "]");
+    assert!(screen(&app).contains("Ledger: 1 charge") && !screen(&app).contains("2 operations"), "{}", screen(&app));
+    press(&mut app, "End");
+    assert!(screen(&app).contains("2 operations"), "{}", screen(&app));
 }

@@ -61,7 +61,12 @@ impl Stage {
             .find(|(_, row)| row.contains(" Agent ") && row.contains("In flight") && row.contains(" Ledger "))?;
         let corners: Vec<u16> = (0..buffer.area.width).filter(|x| is_corner(x, top)).collect();
         let borders: [u16; 4] = *corners.last_chunk()?;
-        let bottom = (top..buffer.area.height).find(|y| BOTTOM_CORNERS.contains(&buffer[(borders[0], *y)].symbol()))?;
+        // In a low terminal, the status bar takes the place of the bottom border.
+        let is_bottom = |y: &u16| {
+            [" "].iter().chain(&BOTTOM_CORNERS).any(|end| *end == buffer[(borders[0], *y)].symbol())
+                || row(buffer, *y).contains("Reported: ")
+        };
+        let bottom = (top..buffer.area.height).find(is_bottom)?;
         let read = |y: u16| {
             let between = |left: usize| part_of_row(buffer, y, borders[left] + 1..borders[left + 1]).trim().to_owned();
             Row {
