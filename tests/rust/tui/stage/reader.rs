@@ -113,6 +113,15 @@ impl Stage {
         self.footing.contains(" more")
     }
 
+    /// The row of the status bar. It is in the bottom border if only a blank row parts that from the Timeline.
+    pub(crate) fn status_row(&self, buffer: &Buffer) -> u16 {
+        let below = self.bottom + 1;
+        let is_in_border = below + 1 < buffer.area.height
+            && row(buffer, below).is_empty()
+            && row(buffer, below + 1).contains("Timeline");
+        if is_in_border { self.bottom } else { below }
+    }
+
     #[track_caller]
     pub(crate) fn assert_borders_intact(&self, buffer: &Buffer) {
         let check = |x: u16, y: u16, allowed: &[&[&str]]| {
@@ -125,6 +134,9 @@ impl Stage {
             check(agent_right, y, &[&VERTICAL, &RIGHT_TEES]);
             check(ledger_left, y, &[&VERTICAL, &LEFT_TEES]);
             check(ledger_right, y, &[&VERTICAL]);
+        }
+        if self.status_row(buffer) == self.bottom {
+            return;
         }
         for x in self.borders {
             check(x, self.bottom, &[&BOTTOM_CORNERS]);
