@@ -54,7 +54,9 @@ impl App {
             }
             Click::Run(cell) => {
                 self.apply(None);
-                self.place.origin = Origin::Ordinary;
+                if self.page_keys_resume() {
+                    self.place.origin = Origin::Ordinary;
+                }
                 self.switch_run(cell);
                 self.update_tasks();
                 self.sync_phones();

@@ -6,6 +6,7 @@
 //! 4. The screen uses the key itself, to stop a search or the grading of a fix, or to go from the result of Advice back
 //!    towards its questions.
 //! 5. The screen closes, and the screen from which it was opened returns as it was left. This pops the stack of places.
+//!    If that would discard an edited run, Esc has to be pressed twice.
 //! 6. The first screen, which the command has opened, stays. Only a run of `import` returns to the list of findings.
 //!
 //! A talk has three exceptions. The first comes before rule 5, and the second replaces rule 6.
@@ -20,6 +21,7 @@ use super::{App, Layer, Modal, Opener, Origin, Place, View};
 use crate::keys::Action;
 use crate::keys::step::StepDirection;
 use crate::screens::advice::state::AdviceState;
+use crate::stage::input::StatusMessage;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Escape {
@@ -38,6 +40,9 @@ pub(super) enum Escape {
 impl App {
     /// Whether Esc has a prompt, a message or the notes to dismiss.
     pub(super) fn has_notice(&self) -> bool {
+        if self.pending_confirmation == Some(Action::Close) {
+            return false;
+        }
         let shows_notes = self.notes && matches!(self.view(), View::Page | View::Run | View::Summary);
         // A message about a list or a jump goes with that list or jump.
         let is_about_list_or_jump = self.is_covered() || self.talk.before_jump.is_some();
@@ -72,12 +77,18 @@ impl App {
     }
 
     pub(super) fn escape(&mut self) {
+        let is_confirmed = self.pending_confirmation.take().is_some();
         match self.next_escape() {
             Some(Escape::CloseList(_)) => self.modal = None,
             Some(Escape::UndoJump) => self.undo_jump(),
             Some(Escape::StopSearch) => _ = self.evidence.stop(),
             Some(Escape::StopGrading) => self.analysis.challenges.grading.cancel_submission(),
             Some(Escape::PreviousAdvicePage) => self.analysis.advising.iter_mut().for_each(AdviceState::go_back),
+            Some(Escape::Back(_)) if matches!(self.place.origin, Origin::Edit) && !is_confirmed => {
+                self.pending_confirmation = Some(Action::Close);
+                self.told =
+                    Some(StatusMessage::Elsewhere("Press Esc again to go back and discard your edits.".to_owned()));
+            }
             Some(Escape::Back(_)) => self.pop(),
             Some(Escape::ExplorePage) => self.explore_page(),
             Some(Escape::BackToFindings) | None => {}

@@ -47,7 +47,7 @@ impl App {
         self.file_is_wrong = matches!(self.told, Some(StatusMessage::Problem(_)));
         self.step(at.min(self.trace().end()));
         if self.follows_file() {
-            self.keep_current_run();
+            self.keep_current_run(0);
         }
         match (self.view(), by) {
             (View::Editor, _) if self.file_is_wrong => {}

@@ -53,7 +53,7 @@ impl App {
         place
     }
 
-    /// Opens a view of the subject. If that place is open already, the stack unwinds to it.
+    /// Opens a view of the subject. If that place is open already, the stack unwinds to it, unless that discards edits.
     pub(super) fn open(&mut self, view: View) {
         let place = match view {
             View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.at()),
@@ -63,7 +63,8 @@ impl App {
         let is_unique = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
         let is_same =
             |open: &Place| open.view() == view && (is_unique || open.grid.open_spec() == place.grid.open_spec());
-        let depth = self.places().rposition(is_same);
+        let depth =
+            self.places().rposition(is_same).filter(|depth| view == View::Levels || !self.has_edits_above(*depth));
         if let Some(depth) = depth {
             return self.unwind_to(depth);
         }
@@ -182,7 +183,7 @@ impl App {
             None => place.view() == View::Summary && place.grid.cell_of(current.open_spec()).is_some(),
         };
         let final_pane = self.depth_of(View::Page).filter(|_| self.talk.lesson.is_on_final_summary());
-        let depth = self.places().rposition(is_same).or(final_pane);
+        let depth = self.places().rposition(is_same).or(final_pane).filter(|depth| !self.has_edits_above(*depth));
         if let Some(depth) = depth {
             self.unwind_to(depth);
         } else {

@@ -57,6 +57,8 @@ pub(super) enum Origin {
     LeftPage,
     /// By a question of What if.
     Question,
+    /// By an edit, which is lost if the place closes.
+    Edit,
     /// By a step past the end of a run.
     EndOfRun,
     /// A prepared answer. Afterwards, the lesson returns to the page with this index.
@@ -197,7 +199,7 @@ impl App {
         match closed.origin {
             Origin::Answer { page } => self.talk.lesson.open_page(page),
             Origin::Quiz { lesson } => self.talk.lesson = *lesson,
-            Origin::Ordinary | Origin::LeftPage | Origin::Question | Origin::EndOfRun => {}
+            Origin::Ordinary | Origin::LeftPage | Origin::Question | Origin::Edit | Origin::EndOfRun => {}
         }
         if matches!(closed.view, View::Game | View::Fix) {
             self.close_challenge();

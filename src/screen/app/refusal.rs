@@ -48,8 +48,16 @@ impl App {
             _ if action == WhatIf && self.picture() != View::WhatIf && self.would_reveal_answer() => {
                 Some("What if would give the answer away. It opens after the answer.")
             }
-            Some(lesson) if action == Why && lesson.has_open_question() && !lesson.is_quiz() => {
-                Some("Why would give the answer away. It opens after the answer.")
+            _ if matches!(action, Why | Compare)
+                && !self.is_on_screen_of(action)
+                && !self.talk.lesson.is_quiz()
+                && self.would_reveal_answer() =>
+            {
+                Some(if action == Why {
+                    "Why would give the answer away. It opens after the answer."
+                } else {
+                    "Compare would give the answer away. It opens after the answer."
+                })
             }
             // A quiz from the menu can be abandoned.
             Some(_) if action == Close && (self.depth() > 0 || self.talk.before_jump.is_some()) => None,
@@ -134,14 +142,17 @@ impl App {
         }
     }
 
-    /// Whether What if would show how the run of the lesson's open question ends.
+    /// Whether What if, Why or Compare would show how the run of the lesson's open question ends.
     fn would_reveal_answer(&self) -> bool {
         let lesson = &self.talk.lesson;
         if self.lesson().is_some() {
             return lesson.has_open_question() || lesson.is_quiz();
         }
         let is_its_run = self.picture() != View::Summary && *self.spec() == lesson.beat_run();
-        lesson.begun && lesson.has_open_question() && is_its_run && self.place.at < self.end_of_run()
+        self.depth_of(View::Page).is_some()
+            && lesson.has_open_question()
+            && is_its_run
+            && self.place.at < self.end_of_run()
     }
 
     fn is_on_uniform_map(&self) -> bool {

@@ -1,6 +1,6 @@
 //! Switches the runs on screen: to another cell, contract or grid, or to the edited run.
 
-use super::{App, Place, View};
+use super::{App, Origin, Place, View};
 use crate::explain::wording;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::model::{Contract, Time};
@@ -104,25 +104,36 @@ impl App {
             if was_at_end {
                 self.set_clock(self.end_of_run());
             }
-            self.keep_current_run();
+            let is_about_run_below =
+                |view| matches!(view, View::Editor | View::Why | View::WhatIf | View::Search | View::Advice);
+            let depth = self.places().rposition(|place| !is_about_run_below(place.view()));
+            self.keep_current_run(depth.unwrap_or(0));
         }
     }
 
-    /// Makes Esc lead to the current run, and to no earlier version of it, which would discard an edit or a reload.
-    pub(super) fn keep_current_run(&mut self) {
+    /// Makes Esc lead to the current run, which has been edited or reloaded. The places above `depth` close, and a run
+    /// at that depth is its earlier version.
+    pub(super) fn keep_current_run(&mut self, depth: usize) {
         if self.depth() == 0 {
             return;
         }
         let [run, top] = [View::Run, self.view()].map(|view| Place::new(view, self.grid().clone(), self.at()));
+        let run = run.opened_by(Origin::Edit);
         let edit = self.analysis.edit.take();
-        self.unwind_to(0);
-        match self.view() {
-            View::Run | View::Summary => self.replace(run),
-            _ => self.push(run),
+        self.unwind_to(depth);
+        if self.view() == View::Run {
+            self.replace(run)
+        } else {
+            self.push(run)
         }
         if top.view() != View::Run {
             self.push(top);
         }
         self.analysis.edit = edit;
+    }
+
+    /// Whether going back to this depth would discard an edited run.
+    pub(super) fn has_edits_above(&self, depth: usize) -> bool {
+        self.places().skip(depth + 1).any(|place| matches!(place.origin, Origin::Edit))
     }
 }

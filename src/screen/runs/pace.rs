@@ -59,7 +59,7 @@ impl Pace {
     };
 
     /// The run screen and Compare.
-    pub const RUN: Self = Self { duplicate: ms(1_000), caption: ms(1_200), ..Self::WITHOUT_HOLDS };
+    pub const RUN: Self = Self { duplicate: ms(1_800), caption: ms(1_200), ..Self::WITHOUT_HOLDS };
 
     /// A lesson page, whose words do not change while it plays.
     pub const PAGE: Self = Self {

@@ -388,10 +388,11 @@ fn an_abandoned_challenge_does_not_grade_other_runs() {
     play(&mut app, "j 4 Enter s 4 Enter i");
     assert_eq!(app.screen, Screen::Edit);
     press_in_vain(&mut app, "=");
-    // An edit closes the challenge, so file watching works again.
     play(&mut app, "↓ ← Esc");
-    assert!(app.challenges().open.is_none() && app.challenges().progress.is_empty());
     assert_eq!(app.screen, Screen::Run);
+    assert!(app.challenges().progress.is_empty());
+    // The list closes the challenge, so file watching works again.
+    play(&mut app, "j");
     assert!(app.follows_file());
 }
 

@@ -130,7 +130,7 @@ fn a_late_request_leaves_and_lands_slowly_and_its_wait_is_eased() {
     assert!(takes(2, 3) > takes(15, 16) * 2 && takes(29, 30) > takes(15, 16) * 2);
     let is_hurried = [1, 15, 32, 60, 89].map(|seconds| schedule.position(reaches(seconds)).is_hurried);
     assert_eq!(is_hurried, [false, true, false, true, false]);
-    assert_eq!(schedule.next_change(reaches(90)), Some(ms(1_000)), "the duplicate is held, without any frames");
+    assert_eq!(schedule.next_change(reaches(90)), Some(ms(1_800)), "the duplicate is held, without any frames");
 }
 
 #[test]

@@ -224,3 +224,36 @@ fn the_mouse_picks_a_level() {
     runtime.click(level);
     assert!(shown(&runtime).starts_with("─ 2 Break the lookup"), "{}", shown(&runtime));
 }
+
+#[test]
+fn editing_another_run_keeps_ones_own_and_esc_asks_before_it_discards_the_edit() {
+    let mut app = opened();
+    press(&mut app, "i → Esc");
+    let own = screen(&app);
+    press(&mut app, "o Enter i ↓ → Esc");
+    let edited = screen(&app);
+    press(&mut app, "s Esc o Esc");
+    assert_eq!(screen(&app), edited);
+
+    press_in_vain(&mut app, "Esc");
+    assert!(screen(&app).contains("discard your edits"), "{}", screen(&app));
+    press(&mut app, "Esc Esc");
+    assert_eq!(screen(&app), own);
+}
+
+#[test]
+fn a_jump_out_of_a_prepared_answer_does_not_lose_the_talk() {
+    let mut app = mid_talk();
+    let page = screen(&app);
+    press(&mut app, "A 1 Home Esc");
+    assert_eq!(screen(&app), page);
+}
+
+#[test]
+fn no_screen_about_the_run_answers_an_open_question() {
+    for way in ["m", "Esc"] {
+        let mut app = crate::tui::lesson::first_question();
+        press(&mut app, way);
+        press_in_vain(&mut app, "w x c");
+    }
+}

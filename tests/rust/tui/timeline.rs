@@ -132,6 +132,7 @@ fn bars_start_at_their_times() {
     let column = |second: u16| second * (LARGE.0 - BEFORE - AFTER) / 92;
     assert_eq!(find(&timeline.ruler, "▏00:30").x, column(30));
     assert_eq!(find(timeline.agent(), "◷ retries").x, column(30));
+    assert!(timeline.in_flight()[1].contains("lookup 1"), "{:?}", timeline.lanes);
     assert_eq!(find(timeline.agent(), "▏completed").x, column(39));
     assert_eq!(find(timeline.ledger(), "▏1 charge").x, column(37));
     assert_eq!(find(timeline.ledger(), " 2 charges").x, column(90));

@@ -59,6 +59,8 @@ fn arrange<'a>(scene: &Scene<'a>, axis: &Axis, rows: usize) -> Vec<Vec<Arrow<'a>
         let is_shown = match message.payload {
             Payload::Request { .. } => true,
             Payload::Notice { .. } => false,
+            // A lookup that overtakes a request is the reason why it finds nothing.
+            Payload::Lookup { .. } if free.is_some_and(|row| row > 0) => true,
             _ => !is_on_time || (has_room_for_all && free.is_some()),
         };
         if !is_shown {
@@ -130,7 +132,11 @@ fn name(scene: &Scene<'_>, axis: &Axis, arrows: &[Arrow<'_>], index: usize) -> O
         let after = from(arrow.extent.end);
         let shares_tip = in_front.iter().any(|other| other.extent.end == after.start);
         let fits_after = after.end <= axis.width && is_clear(arrows, &after) && !shares_tip;
-        let range = inside.or_else(|| fits_after.then_some(after))?;
+        // The retry will follow a lookup, so its name comes first if nothing else is there.
+        let leads_row = matches!(arrow.message.payload, Payload::Lookup { .. })
+            && arrows.iter().all(|other| other.extent.start >= arrow.extent.start);
+        let before = arrow.extent.start.checked_sub(columns(&text)).filter(|_| leads_row).map(from);
+        let range = before.or(inside).or_else(|| fits_after.then_some(after))?;
         Some(Piece::new(range.start, text, scene.appearance.quiet(arrow.role())))
     })
 }
