@@ -122,9 +122,9 @@ impl App {
         let edit = self.analysis.edit.take();
         self.unwind_to(depth);
         if self.view() == View::Run {
-            self.replace(run)
+            self.replace(run);
         } else {
-            self.push(run)
+            self.push(run);
         }
         if top.view() != View::Run {
             self.push(top);
