@@ -1,7 +1,8 @@
 //! Where Esc leads. The first rule that applies decides, and the key, the help and the key bar all follow it.
 //!
 //! 1. The help, the details or a value that is being typed closes. Those take the key before it gets here.
-//! 2. A prompt, a message or the presenter's notes disappear: [`App::has_notice`].
+//! 2. A prompt, a message or the presenter's notes disappear: [`App::has_notice`]. A seat skips this rule, because its
+//!    button for Esc names the destination.
 //! 3. The menu or the list of prepared answers closes.
 //! 4. The screen uses the key itself, to stop a search or the grading of a fix, or to go from the result of Advice back
 //!    towards its questions.
@@ -40,7 +41,7 @@ pub(super) enum Escape {
 impl App {
     /// Whether Esc has a prompt, a message or the notes to dismiss.
     pub(super) fn has_notice(&self) -> bool {
-        if self.pending_confirmation == Some(Action::Close) {
+        if self.is_seat() || self.pending_confirmation == Some(Action::Close) {
             return false;
         }
         let shows_notes = self.notes && matches!(self.view(), View::Page | View::Run | View::Summary);

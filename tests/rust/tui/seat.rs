@@ -362,3 +362,11 @@ fn the_host_plays_a_level_and_no_single_key_closes_the_room() {
     assert!(screen(&app).contains("Press q again to quit and close the room."));
     assert_eq!(press_unchecked(&mut app, "q"), ControlFlow::Quit(0));
 }
+
+#[test]
+fn the_button_for_the_levels_works_while_a_message_is_shown() {
+    let mut phone = Phone::upright();
+    phone.keys("q");
+    phone.press("Esc");
+    assert_eq!(phone.seat.app().screen, Screen::Challenges);
+}
