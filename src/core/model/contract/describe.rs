@@ -4,98 +4,145 @@ use super::{Contract, InProgress, KeyRecording, Keys, Mismatch, ReadPath, Repeat
 use crate::model::text::capital;
 use crate::model::time::SimDuration;
 
+/// The clauses of both descriptions. A fact may appear in only one of them.
+#[derive(Default)]
+struct Clauses {
+    full: Vec<String>,
+    brief: Vec<String>,
+}
+
+impl Clauses {
+    fn add(&mut self, full: &str, brief: &str) {
+        self.add_to_full(full);
+        self.add_to_brief(brief);
+    }
+
+    fn add_to_both(&mut self, clause: &str) {
+        self.add(clause, clause);
+    }
+
+    fn add_to_full(&mut self, clause: &str) {
+        self.full.push(clause.to_owned());
+    }
+
+    fn add_to_brief(&mut self, clause: &str) {
+        self.brief.push(clause.to_owned());
+    }
+}
+
 impl Contract {
     /// The full description, as clauses separated by semicolons.
     pub fn describe(&self) -> String {
-        self.clauses(false).join("; ")
+        self.clauses().full.join("; ")
     }
 
     /// One short sentence: key handling, followed by anything unusual.
     pub fn brief(&self) -> String {
-        capital(&self.clauses(true).join("; ")) + "."
+        capital(&self.clauses().brief.join("; ")) + "."
     }
 
-    /// The clauses of the long or short description. An empty string omits a clause from that version.
-    fn clauses(&self, brief: bool) -> Vec<String> {
-        let mut clauses = Vec::new();
-        let mut add = |full: &str, short: &str| clauses.push(if brief { short } else { full }.to_owned());
+    fn clauses(&self) -> Clauses {
+        let mut clauses = Clauses::default();
         match self.keys {
-            Keys::Ignored => add(
+            Keys::Ignored => clauses.add(
                 "idempotency keys are ignored: every request is a new charge",
                 "idempotency keys are ignored, so every request is a new charge",
             ),
-            Keys::Refused => add(
+            Keys::Refused => clauses.add(
                 "a request with an idempotency key is refused: every other request is a new charge",
                 "a request with an idempotency key is refused; any other is a new charge",
             ),
-            Keys::Stored | Keys::Required => self.add_key_clauses(&mut add),
+            Keys::Stored | Keys::Required => {
+                self.add_key_clauses(&mut clauses);
+                self.add_storage_clauses(&mut clauses);
+                self.add_concurrency_clauses(&mut clauses);
+            }
         }
         if self.processing > SimDuration::ZERO {
             let takes = format!("a charge takes {}", self.processing.human());
-            add(&format!("{takes} to make"), &takes);
+            clauses.add(&format!("{takes} to make"), &takes);
         }
         match (self.reads.path, self.reads.lag) {
             (ReadPath::Works, SimDuration::ZERO) => {}
             (ReadPath::Works, lag) => {
                 let sees = format!("lookups lag {} behind the ledger", lag.human());
-                add(&sees, &sees);
+                clauses.add_to_both(&sees);
             }
-            (ReadPath::Fails, _) => add("lookups get an error", "lookups fail"),
-            (ReadPath::None, _) => add("there is no way to look a charge up", "there are no lookups"),
+            (ReadPath::Fails, _) => clauses.add("lookups get an error", "lookups fail"),
+            (ReadPath::None, _) => clauses.add("there is no way to look a charge up", "there are no lookups"),
         }
-        clauses.retain(|clause| !clause.is_empty());
         clauses
     }
 
-    fn add_key_clauses(&self, add: &mut impl FnMut(&str, &str)) {
+    fn add_key_clauses(&self, clauses: &mut Clauses) {
         let required = self.keys == Keys::Required;
         if required {
-            add("", "a key is required");
+            clauses.add_to_brief("a key is required");
         }
+
         let (again, gets) = match self.repeat {
             Repeat::Replay => ("replays the first response", "is replayed"),
             Repeat::Conflict => ("gets a conflict", "is a conflict"),
         };
         match self.mismatch {
-            Mismatch::Refuse => add(
+            Mismatch::Refuse => clauses.add(
                 &format!(
                     "a known idempotency key with the same arguments {again}; with different arguments it is refused"
                 ),
                 &format!("a known idempotency key {gets}, or refused if arguments differ"),
             ),
-            Mismatch::Answer => add(
+            Mismatch::Answer => clauses.add(
                 &format!("a known idempotency key {again}, whatever its arguments"),
                 &format!("a known idempotency key {gets}, whatever its arguments"),
             ),
         }
-        add(if required { "a request without a key is refused" } else { "no key, or a new one, is a new charge" }, "");
+
+        clauses.add_to_full(if required {
+            "a request without a key is refused"
+        } else {
+            "no key, or a new one, is a new charge"
+        });
+    }
+
+    fn add_storage_clauses(&self, clauses: &mut Clauses) {
         match self.retention.limit().map(|kept| format!("keys are kept for {}", kept.human())) {
-            None => add("", "keys never expire"),
-            Some(kept) => add(&kept, &kept),
+            None => clauses.add_to_brief("keys never expire"),
+            Some(kept) => clauses.add_to_both(&kept),
         }
         if self.stores == StoredOutcomes::Everything {
-            add("server errors are stored and replayed", "errors are stored too");
+            clauses.add("server errors are stored and replayed", "errors are stored too");
         }
+
         let before = "the key is recorded before the charge";
         let after = "the key is recorded after the charge";
         match (self.recorded, self.unfinished) {
             (KeyRecording::WithEffect, _) => {}
-            (KeyRecording::Before, UnfinishedKey::InProgress) => add(before, before),
-            (KeyRecording::Before, UnfinishedKey::Success) => add(
+            (KeyRecording::Before, UnfinishedKey::InProgress) => clauses.add_to_both(before),
+            (KeyRecording::Before, UnfinishedKey::Success) => clauses.add(
                 "the key is recorded before the charge, and replayed as a success even without one",
                 "a key is recorded before the charge, and counts as a success even without it",
             ),
-            (KeyRecording::After, _) => add(after, after),
+            (KeyRecording::After, _) => clauses.add_to_both(after),
         }
-        let (full, short) = match self.in_progress {
-            InProgress::Conflict => ("gets a conflict", ""),
-            InProgress::Wait => ("waits for it", "a concurrent retry waits"),
-            InProgress::BothRun => ("runs concurrently", "a concurrent retry runs too"),
-        };
-        let runs = self.processing > SimDuration::ZERO;
-        add(&if runs { format!("a retry of a request in progress {full}") } else { String::new() }, short);
+    }
+
+    fn add_concurrency_clauses(&self, clauses: &mut Clauses) {
+        if self.processing > SimDuration::ZERO {
+            let outcome = match self.in_progress {
+                InProgress::Conflict => "gets a conflict",
+                InProgress::Wait => "waits for it",
+                InProgress::BothRun => "runs concurrently",
+            };
+            clauses.add_to_full(&format!("a retry of a request in progress {outcome}"));
+        }
+        match self.in_progress {
+            InProgress::Conflict => {}
+            InProgress::Wait => clauses.add_to_brief("a concurrent retry waits"),
+            InProgress::BothRun => clauses.add_to_brief("a concurrent retry runs too"),
+        }
+
         if let Some(locked) = self.lock.limit().map(SimDuration::human) {
-            add(
+            clauses.add(
                 &format!("a request in progress locks its key for {locked}, after which a retry runs"),
                 &format!("a request in progress locks its key for {locked}"),
             );
