@@ -52,6 +52,23 @@ fn both_forms_ask_the_same_points_with_the_same_options_in_another_order() {
     }
 }
 
+#[test]
+fn the_quiz_needs_no_term_from_the_talk() {
+    for (n, text) in lesson::quizzes().into_iter().enumerate() {
+        assert!(!text.contains("harness") && !text.contains("idempoten") && !text.contains("he model"));
+        assert!(form(n).beats.iter().all(|beat| beat.say[0].starts_with("A key is ")));
+    }
+}
+
+/// `quiz compare` pairs two results by their topics.
+#[test]
+fn the_topics_are_those_of_released_results() {
+    let released = include_str!("../../data/releases/53cc1689/files/quiz-results.json");
+    for beat in form(0).beats {
+        assert!(released.contains(&format!(r#""about": "{}""#, beat.title)), "{}", beat.title);
+    }
+}
+
 /// The option that describes what a pinned key does last in a run.
 fn option_taken(run: &Trace) -> usize {
     let count = |is_kind: fn(&StepKind) -> bool| steps::all(run).iter().filter(|step| is_kind(&step.what)).count();
@@ -258,7 +275,7 @@ fn retryscope(args: &[&str]) -> (String, String, Option<i32>) {
 fn the_quiz_prints_as_a_handout_and_results_can_be_compared() {
     let (paper, _, status) = retryscope(&["quiz"]);
     assert_eq!((status, paper.matches("   a) ").count(), paper.contains("(right)")), (Some(0), 6, false));
-    assert_eq!(paper.matches("Unless stated otherwise").count(), 1, "{paper}");
+    assert_eq!(paper.matches("A key is an ID").count(), 1, "{paper}");
     let marked = retryscope(&["quiz", "--form", "b", "--answers"]).0;
     assert_eq!(marked.matches("(right)").count(), 6);
     assert!(retryscope(&["quiz", "--ascii"]).0.is_ascii());
