@@ -122,7 +122,7 @@ fn the_client_is_only_called_helpless_if_waiting_longer_does_not_help() {
 
 #[test]
 fn the_cache_that_swallows_a_payment_is_the_marked_line() {
-    let lines = at_end(&case("19")).code().expect("code").lines;
+    let lines = at_end(&case("second-payment-swallowed")).code().expect("code").lines;
     let marked: Vec<&str> =
         lines.iter().filter(|line| line.is_current || line.flaw.is_some()).map(|line| line.text.trim()).collect();
     assert_eq!(marked, ["if args in succeeded: return \"completed\""]);

@@ -10,7 +10,7 @@ use crate::tui::paint::{at_end, case, open, opened, press, screen, words};
 
 #[test]
 fn the_details_list_all_parameters() {
-    let mut app = open(&case("16"), Appearance::default());
+    let mut app = open(&case("after-the-keys-day"), Appearance::default());
     press(&mut app, "d");
     assert_snapshot!("details-80x24", screen(&app));
     let first = screen(&app);

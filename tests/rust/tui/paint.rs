@@ -64,8 +64,9 @@ pub(crate) fn presets_and_cases() -> impl Iterator<Item = Scenario> {
     Scenario::presets().chain(gallery::cases().map(|(_, case)| case))
 }
 
-pub(crate) fn case(number: &str) -> Scenario {
-    gallery::cases().find(|(name, _)| name.starts_with(number)).expect("a case").1
+/// A built-in case, by the name of its file without the number: `plain-retry` is `03-plain-retry.json`.
+pub(crate) fn case(name: &str) -> Scenario {
+    gallery::cases().find(|(file, _)| file.split_once('-').is_some_and(|(_, rest)| rest == name)).expect("a case").1
 }
 
 pub(crate) fn at_end(scenario: &Scenario) -> App {

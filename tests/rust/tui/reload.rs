@@ -16,10 +16,10 @@ use crate::tui::paint::case;
 
 #[test]
 fn an_invalid_reload_keeps_the_last_valid_run() {
-    let mut app = open(&case("03"), Appearance::default());
+    let mut app = open(&case("plain-retry"), Appearance::default());
     press(&mut app, "]");
     let at = app.at();
-    let mut typos = case("03").to_expanded_json();
+    let mut typos = case("plain-retry").to_expanded_json();
     let policy = typos["strategy"].as_object_mut().expect("an object");
     policy.extend([("maxAttemps".to_owned(), 3.into()), ("onRefuse".to_owned(), "retry".into())]);
     app.reload(Scenario::from_json(&typos.to_string()).map_err(|errors| errors.to_string()));
@@ -27,7 +27,7 @@ fn an_invalid_reload_keeps_the_last_valid_run() {
     for hint in ["Not shown: strategy.", "(did you mean \"maxAttempts\"?)", "(did you mean \"onRefused\"?)"] {
         assert!(shown.contains(hint), "{hint}: {shown}");
     }
-    assert_eq!(app.trace().scenario(), &case("03"));
+    assert_eq!(app.trace().scenario(), &case("plain-retry"));
     // The error disappears, but every screen keeps a reminder.
     for keys in ["]", "c", "e", "s", "o"] {
         press(&mut app, keys);
@@ -36,20 +36,20 @@ fn an_invalid_reload_keeps_the_last_valid_run() {
     }
     press(&mut app, "Esc");
     app.set_clock(at);
-    app.reload(Ok(case("18")));
-    assert_eq!((app.trace().scenario(), app.at()), (&case("18"), at));
+    app.reload(Ok(case("stored-failure")));
+    assert_eq!((app.trace().scenario(), app.at()), (&case("stored-failure"), at));
     assert!(!screen(&app).to_lowercase().contains("not shown"));
 }
 
 /// Editing a policy in a file updates the open analysis.
 #[test]
 fn reloading_keeps_the_current_screen() {
-    let mut app = open(&case("03"), Appearance::default());
+    let mut app = open(&case("plain-retry"), Appearance::default());
     for (key, before) in
         [("c", Screen::Compare), ("w", Screen::Why), ("x", Screen::WhatIf), ("s", Screen::Summary), ("i", Screen::Edit)]
     {
         press(&mut app, key);
-        for file in ["18", "03"] {
+        for file in ["stored-failure", "plain-retry"] {
             app.reload(Ok(case(file)));
             assert_eq!((app.screen, app.trace().scenario()), (before, &case(file)));
         }
@@ -68,17 +68,20 @@ fn reloading_keeps_the_current_screen() {
 /// In the editor a reload can be undone. A lesson or challenge ignores it.
 #[test]
 fn reloading_preserves_edits_lessons_and_challenges() {
-    let mut app = open(&case("03"), Appearance::default());
+    let mut app = open(&case("plain-retry"), Appearance::default());
     press(&mut app, "i ↓ →");
     let own = app.trace().scenario().clone();
-    app.reload(Ok(case("18")));
-    assert_eq!((app.trace().scenario(), app.edit().expect("open").scenario()), (&case("18"), &case("18")));
+    app.reload(Ok(case("stored-failure")));
+    assert_eq!(
+        (app.trace().scenario(), app.edit().expect("open").scenario()),
+        (&case("stored-failure"), &case("stored-failure"))
+    );
     press(&mut app, "u");
     assert_eq!((app.trace().scenario(), app.edit().expect("open").scenario()), (&own, &own));
     // It can also be undone if the editor was closed.
     press(&mut app, "Esc");
-    app.reload(Ok(case("18")));
-    assert_eq!(app.trace().scenario(), &case("18"));
+    app.reload(Ok(case("stored-failure")));
+    assert_eq!(app.trace().scenario(), &case("stored-failure"));
     press(&mut app, "i u");
     assert_eq!(app.trace().scenario(), &own);
     for (into, out) in [("Esc l", "Esc"), ("j Enter", "Esc")] {
@@ -95,8 +98,8 @@ fn reloading_preserves_edits_lessons_and_challenges() {
 fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     let file = std::env::temp_dir().join(format!("retryscope-tui-saved-{}.json", std::process::id()));
     let save = |name: &str| std::fs::write(&file, case(name).to_expanded_json().to_string()).expect("a file");
-    save("03");
-    let mut runtime = Runtime::new(open(&case("03"), Appearance::default()), |_, _| Ok(String::new()))
+    save("plain-retry");
+    let mut runtime = Runtime::new(open(&case("plain-retry"), Appearance::default()), |_, _| Ok(String::new()))
         .with_watched_file(&file, |file| {
             Scenario::from_json(&std::fs::read_to_string(file).expect("a file")).map_err(|error| error.to_string())
         });
@@ -112,14 +115,14 @@ fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     };
     press("l → .");
     press(".");
-    save("18");
+    save("stored-failure");
     let left = press("Esc");
     assert!(left.contains("The scenario file was saved meanwhile."), "{left}");
     let back = press("F5");
     assert!(back.contains("─ 2/"), "{back}");
     press("Esc");
-    save("04");
-    assert!(press("").contains(&*case("04").name));
+    save("pressed-again");
+    assert!(press("").contains(&*case("pressed-again").name));
     std::fs::remove_file(&file).expect("a file");
 }
 

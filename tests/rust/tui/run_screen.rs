@@ -142,7 +142,7 @@ fn selectors_and_cells_are_clickable() {
 
 #[test]
 fn warnings_are_plain() {
-    let app = open(&case("07"), Appearance::default());
+    let app = open(&case("key-silently-ignored"), Appearance::default());
     assert!(
         screen(&app).contains(" Warning: The strategy sends an idempotency key, but the service ignores it."),
         "{}",

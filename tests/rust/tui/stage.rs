@@ -98,7 +98,7 @@ fn a_delayed_request_runs_down_past_the_lookup_and_the_retry() {
 
 #[test]
 fn lanes_that_share_a_track_stay_joined() {
-    let stage = Stage::of(&at_end(&case("21")), (60, 20));
+    let stage = Stage::of(&at_end(&case("webhook-and-checkout-race")), (60, 20));
     let track: String = stage.in_flight().concat().matches(['╮', '┤', '├', '╰']).collect();
     assert_eq!(track, "╮┤├╰", "{}", stage.screen);
 }

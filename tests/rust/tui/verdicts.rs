@@ -64,8 +64,8 @@ fn a_headline_counts_a_false_report_as_wrong_and_an_honest_one_as_not_wrong() {
     let run = |strategy, fault| Scenario::new(Strategy::preset(strategy).unwrap(), Fault::preset(fault).unwrap());
     let outage = run("pinned-intent-key", "outage");
     for (scenario, keys, headline) in [
-        (case("11"), "c", "Under the same fault, 4 of the 5 runs go wrong."),
-        (case("11"), "c c", "the fault of run 5."),
+        (case("read-back-times-out"), "c", "Under the same fault, 4 of the 5 runs go wrong."),
+        (case("read-back-times-out"), "c c", "the fault of run 5."),
         (run("escalate-at-once", "none"), "c c", r#"None of the 4 runs goes wrong, but 2 report "unknown"."#),
         (outage, "c", r#"no run has a duplicate, but 1 reports "unknown" and 3 report "failed"."#),
     ] {
@@ -84,13 +84,13 @@ fn without_colours_only_a_wrong_run_has_a_solid_status() {
         let is_solid = (0..80).any(|x| is_reversed(&buffer, x, y));
         assert_eq!(is_solid, !app.trace().worst().is_honest(), "{name}\n{}", text(&buffer));
     }
-    assert!(screen(&at_end(&case("11"))).contains("Reported: failed, FALSE FAILURE"));
+    assert!(screen(&at_end(&case("read-back-times-out"))).contains("Reported: failed, FALSE FAILURE"));
 }
 
 #[test]
 fn large_type_is_never_underlined() {
-    for number in ["11", "18"] {
-        let mut app = mono_at_end(&case(number));
+    for name in ["read-back-times-out", "stored-failure"] {
+        let mut app = mono_at_end(&case(name));
         for keys in ["g", "s"] {
             press_unchecked(&mut app, keys);
             let buffer = paint(&app, (160, 50));

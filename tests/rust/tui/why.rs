@@ -65,7 +65,7 @@ fn an_outage_is_named_and_each_number_stands_on_its_own_entry() {
     assert!(numbered(&mut app, "1").starts_with("! unavailable"));
     assert!(numbered(&mut app, "3").starts_with("× failed"));
 
-    let mut app = at_end(&crate::tui::paint::case("12"));
+    let mut app = at_end(&crate::tui::paint::case("timeout-as-success"));
     press(&mut app, "w");
     assert!(numbered(&mut app, "2").starts_with("✓ completed"));
 

@@ -42,7 +42,7 @@ fn an_entry_is_dated_as_precisely_as_its_request() {
 #[test]
 fn a_slow_service_is_not_shown_checking_the_key_when_it_commits() {
     for size in [SIZE, (120, 40)] {
-        let entries = Stage::of(&at_end(&case("22")), size).ledger();
+        let entries = Stage::of(&at_end(&case("lock-ends-before-the-work")), size).ledger();
         let remark = entries.last().expect("entries");
         assert!(remark.contains("same key") && !remark.contains("not "), "{entries:?}");
     }

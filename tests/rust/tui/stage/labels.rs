@@ -81,19 +81,19 @@ fn each_attempt_shows_its_key_or_its_lack_of_one() {
 /// The key expired between the two charges.
 #[test]
 fn expiries_appear_in_time_order_in_the_ledger() {
-    assert_snapshot!("expiry-80x24", screen(&at_end(&case("16"))));
+    assert_snapshot!("expiry-80x24", screen(&at_end(&case("after-the-keys-day"))));
 }
 
 #[test]
 fn two_agents_are_named_on_their_rows() {
-    assert_snapshot!("two-tasks-80x24", screen(&at_end(&case("19"))));
-    assert_snapshot!("two-agents-60x18", text(&paint(&at_end(&case("21")), (60, 18))));
+    assert_snapshot!("two-tasks-80x24", screen(&at_end(&case("second-payment-swallowed"))));
+    assert_snapshot!("two-agents-60x18", text(&paint(&at_end(&case("webhook-and-checkout-race")), (60, 18))));
     for columns in (60..=140).step_by(4) {
-        let stage = Stage::of(&at_end(&case("19")), (columns, 24));
+        let stage = Stage::of(&at_end(&case("second-payment-swallowed")), (columns, 24));
         let agent = stage.agent().concat();
         assert!(agent.contains("task-43") && !agent.contains("agent 2") && !agent.contains("#2"), "{}", stage.screen);
         // Two agents on one operation have only their numbers.
-        let stage = Stage::of(&at_end(&case("21")), (columns, 24));
+        let stage = Stage::of(&at_end(&case("webhook-and-checkout-race")), (columns, 24));
         let agent = stage.agent().concat();
         assert!(agent.contains("agent 2") != agent.contains("#2"), "an agent has one name\n{}", stage.screen);
     }
@@ -130,14 +130,14 @@ fn an_operation_id_gives_way_to_the_words_after_it() {
 
 #[test]
 fn an_honest_unknown_is_shown_as_a_right_answer() {
-    let app = at_end(&case("18"));
+    let app = at_end(&case("stored-failure"));
     let shown = screen(&app);
     assert!(words(&shown).contains("The agent cannot know the outcome, so it asks a person."), "{shown}");
     assert!(shown.contains("Reported: unknown") && !shown.contains("MISSING"), "{shown}");
     let mut app = app;
     press(&mut app, "s");
     assert!(screen(&app).contains("◆ unknown, asks a person"), "{}", screen(&app));
-    let shown = screen(&at_end(&case("12")));
+    let shown = screen(&at_end(&case("timeout-as-success")));
     assert!(shown.contains("no charge, MISSING") && shown.contains("but there is no charge."), "{shown}");
 }
 
@@ -183,12 +183,12 @@ fn a_changed_call_gives_the_model_and_the_harness_a_row_each() {
     × failed
     cannot know the outcome
     "#);
-    assert!(!screen(&at_end(&case("01"))).contains("model"), "identical arguments are not listed");
+    assert!(!screen(&at_end(&case("new-key-each-call"))).contains("model"), "identical arguments are not listed");
 }
 
 #[test]
 fn each_agent_and_task_has_its_own_outcome() {
-    let mut app = at_end(&case("19"));
+    let mut app = at_end(&case("second-payment-swallowed"));
     let shown = |app: &App, size| text(&paint(app, size));
     let wide = shown(&app, (200, 60));
     assert!(wide.contains("1 charge for 2 operations, task-43 MISSING"), "{wide}");
@@ -207,8 +207,8 @@ fn each_agent_and_task_has_its_own_outcome() {
 /// One charge for two tasks is a failure, and an honest unknown is none.
 #[test]
 fn the_large_count_is_red_on_failure() {
-    let inks = |number: &str, size: (u16, u16)| {
-        let mut app = at_end(&case(number));
+    let inks = |name: &str, size: (u16, u16)| {
+        let mut app = at_end(&case(name));
         press(&mut app, "g");
         let screen = paint(&app, size);
         let top = Stage::on(&screen).bottom + 1;
@@ -217,8 +217,10 @@ fn the_large_count_is_red_on_failure() {
         (inks.collect::<BTreeSet<_>>().into_iter().collect::<String>(), text(&screen))
     };
     for size in [(60, 18), SIZE] {
-        for (number, is_failure) in [("19", true), ("16", true), ("18", false)] {
-            let (inks, shown) = inks(number, size);
+        for (name, is_failure) in
+            [("second-payment-swallowed", true), ("after-the-keys-day", true), ("stored-failure", false)]
+        {
+            let (inks, shown) = inks(name, size);
             assert!(
                 shown.contains('▀') && if is_failure { inks == "Red" } else { !inks.contains("Red") },
                 "{inks}\n{shown}"

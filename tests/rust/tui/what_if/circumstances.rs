@@ -117,7 +117,7 @@ fn the_hashed_key_loses_a_second_purchase() {
 
 #[test]
 fn a_rewording_goes_by_the_fields_of_a_strategy_and_not_by_its_name() {
-    let lost_response = RunSpec::of(case("03"));
+    let lost_response = RunSpec::of(case("plain-retry"));
     let [.., pinned] = Strategy::presets();
     let pinned = lost_response.with_column(&pinned).policy();
     for (mut policy, name, charges) in [(pinned, "hashed-key", 1), (Policy::hashed(), "pinned-intent-key", 2)] {

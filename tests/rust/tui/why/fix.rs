@@ -215,7 +215,7 @@ fn an_agent_that_has_a_key_is_not_told_to_pin_one() {
 
 #[test]
 fn a_copy_that_gets_a_conflict_is_not_mistaken_for_its_request() {
-    let mut app = at_end(&case("25"));
+    let mut app = at_end(&case("work-outlives-the-lease"));
     press(&mut app, "w Enter End");
     let caption = caption_text(&app).1;
     assert!(caption.contains("Request 1 (copy) got a conflict"), "{caption}");
