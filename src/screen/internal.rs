@@ -18,6 +18,7 @@ use crate::terminal::runtime::{FileReader, Runtime};
 use crate::terminal::{self, Extensions, Program};
 
 pub use crate::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
+pub use crate::frame::annotations::Announcement;
 pub use crate::lesson::quiz_score::{QuestionScore, question_scores, total_share};
 pub use crate::lesson::voting::quiz_rounds;
 pub use crate::runs::pace::Pace;
@@ -25,7 +26,6 @@ pub use crate::runs::schedule::{FRAME, Position, Schedule, Span, Stop};
 pub use crate::runs::task::{Job, Spawner};
 pub use crate::screens::challenges::audience::{Audience, Standing};
 pub use crate::screens::game::buttons::Button;
-pub use crate::stage::annotations::Announcement;
 pub use crate::terminal::output::contain_panic;
 pub use crate::terminal::{ThemeChoice, inject_test_fault};
 

@@ -9,7 +9,8 @@
 //! | `runs` | The runs on screen, their clock, and background tasks |
 //! | `explain` | Sentences and code about a run |
 //! | `widgets` | Text, lists and geometry |
-//! | `stage` | Draws a run, and the frame of every screen |
+//! | `frame` | The frame around every screen, and the input of every view |
+//! | `stage` | The picture of a run |
 //! | `lesson` | A lesson's state and its pages |
 //! | `screens` | One folder for each screen, with its state, actions and view |
 //! | `app` | Routing, history and Esc |
@@ -20,6 +21,7 @@
 
 mod app;
 mod explain;
+mod frame;
 #[doc(hidden)]
 pub mod internal;
 mod keys;

@@ -22,8 +22,8 @@ pub mod advising {
 /// The program's state. `Save` and `Told` are the former names of `SaveRequest` and `StatusMessage`.
 pub mod app {
     pub use crate::app::{Analysis, App, Overlay, Screen};
+    pub use crate::frame::input::{Medium, StatusMessage, StatusMessage as Told};
     pub use crate::screens::reply::{SaveRequest, SaveRequest as Save};
-    pub use crate::stage::input::{Medium, StatusMessage, StatusMessage as Told};
 }
 
 /// The interface between a lesson and the phone voting server.
@@ -196,7 +196,7 @@ pub mod theme {
 /// Rendering, as a pure function of the state.
 pub mod view {
     pub use crate::app::draw::{caption_text, draw};
-    pub use crate::stage::window::SIZE_MIN;
+    pub use crate::frame::window::SIZE_MIN;
 
     /// The geometry of a horizontal timeline, which no screen uses.
     pub mod ladder {

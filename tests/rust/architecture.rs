@@ -61,6 +61,7 @@ const SCREEN: Layers = Layers {
         &["runs"],
         &["explain"],
         &["widgets"],
+        &["frame"],
         &["stage"],
         &["lesson"],
         &["screens"],
@@ -237,7 +238,8 @@ fn every_way_to_reach_a_forbidden_module_is_found() {
         (LAB, "lab/engine", "pub(in crate::lab::mock) fn f() {}\n// crate::lab::mock", true),
         (LAB, "lab/engine", "use super::{config::scale, mock};", false),
         (LAB, "lab/proxy", "use super::mock::Mock;", false),
-        (SCREEN, "screens", "use crate::{app::App, stage::chrome};", false),
+        (SCREEN, "screens", "use crate::{app::App, frame::chrome};", false),
+        (SCREEN, "frame", "use crate::stage::scene::Scene;", false),
         (SCREEN, "app", "use crate::tui::keys::Action;", false),
         (LAB, "lab/report", "use crate::lab::Lab;", false),
     ] {

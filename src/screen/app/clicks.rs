@@ -3,9 +3,9 @@
 use ratatui::layout::Position;
 
 use super::{App, Layer, Modal, Origin, View, draw};
+use crate::frame::input::Click;
 use crate::keys::Action;
 use crate::screens::game::state::GameState;
-use crate::stage::input::Click;
 
 impl App {
     /// Whether the screen has clickable parts. Elsewhere the mouse is left to the terminal, for selecting text.

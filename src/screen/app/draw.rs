@@ -7,11 +7,11 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 
 use super::{App, Layer};
-use crate::stage::annotations::Annotations;
+use crate::frame::annotations::Annotations;
+use crate::frame::input::ViewInput;
+use crate::frame::window::{SIZE_MIN, replace_non_ascii, too_small};
 use crate::stage::caption;
-use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
-use crate::stage::window::{SIZE_MIN, replace_non_ascii, too_small};
 use crate::theme::StyleRole;
 use crate::widgets::headline::double;
 use crate::widgets::picture::Picture;

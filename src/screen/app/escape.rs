@@ -19,10 +19,10 @@
 use crossterm::event::KeyCode;
 
 use super::{App, Layer, Modal, Opener, Origin, Place, View};
+use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::StepDirection;
 use crate::screens::advice::state::AdviceState;
-use crate::stage::input::StatusMessage;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Escape {

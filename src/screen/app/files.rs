@@ -3,10 +3,10 @@
 use retryscope_core::internal::spec::RunSpec;
 
 use super::{App, View};
+use crate::frame::input::StatusMessage;
 use crate::model::Scenario;
 use crate::runs::grid::Grid;
 use crate::screens::reply::SaveRequest;
-use crate::stage::input::StatusMessage;
 
 impl App {
     /// Whether saving the scenario file reloads it. Lessons and challenges have their own runs.

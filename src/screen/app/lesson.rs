@@ -11,13 +11,13 @@ use std::time::Duration;
 use retryscope_core::lesson::Slide;
 
 use super::{App, Layer, Modal, Origin, Overlay, View};
+use crate::frame::input::{Medium, StatusMessage};
 use crate::keys::step::StepDirection;
 use crate::keys::{Action, Direction};
 use crate::lesson::notes::PresenterNotes;
 use crate::lesson::state::{LessonState, PageKind};
 use crate::model::Text;
 use crate::runs::grid::Cell;
-use crate::stage::input::{Medium, StatusMessage};
 
 pub(super) use playback::Progress;
 pub(super) use unsaved::QuizSave;

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use super::{App, Escape, View};
+use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::model::by_name::Preset;
 use crate::model::{Fault, FaultPlan, SimDuration, Time};
 use crate::runs::live_feed::{Feed, Live};
-use crate::stage::input::StatusMessage;
 
 /// The resolution of a live run's clock, in milliseconds.
 const CLOCK_MS: u64 = 100;

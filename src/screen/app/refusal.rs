@@ -1,6 +1,7 @@
 //! Reasons why a bound key is currently unavailable. The footer and the help omit such keys.
 
 use super::{Analysis, App, View};
+use crate::frame::input::StatusMessage;
 use crate::keys::Action::{
     self, Advise, Big, Cases, Challenges, Chapter, Check, Close, Code, Compare, Count, Details, Edit, Explore,
     ExploreTab, Finer, Hand, Hint, Kiosk, Lesson, Menu, Move, Notes, Nth, Open, PageBack, PageForward, Summary, WhatIf,
@@ -11,7 +12,6 @@ use crate::keys::{Context, Direction};
 use crate::lesson::state::{LessonState, PageKind};
 use crate::screens::challenges::actions as challenges;
 use crate::screens::why::actions as why;
-use crate::stage::input::StatusMessage;
 
 impl App {
     /// Shows the reason if the action is unavailable, and returns whether it is.

@@ -7,6 +7,7 @@ use ratatui::layout::Rect;
 use retryscope_core::internal::spec::RunSpec;
 
 use super::{Analysis, App, Layer, Origin, Overlay, View};
+use crate::frame::input::ViewInput;
 use crate::keys::{Action, Context, Tab};
 use crate::lesson::state::PageKind;
 use crate::runs::message_faults::WhatIf;
@@ -17,7 +18,6 @@ use crate::screens::{
     advice, audience_questions, challenges, compare, details, editor, help, incidents, join, menu, run, search_map,
     summary, what_if, why,
 };
-use crate::stage::input::ViewInput;
 
 /// A list that opens over the current place and takes its keys. An [`Overlay`] can cover it in turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

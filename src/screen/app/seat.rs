@@ -13,15 +13,15 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Talk;
 
 use super::{App, Layer, Role, View, draw};
+use crate::frame::annotations::{Annotations, Announcement};
+use crate::frame::input::{Click, StatusMessage};
+use crate::frame::window::SIZE_MIN;
 use crate::keys::{self, Action};
 use crate::lesson::state::LessonState;
 use crate::model::{Fault, Scenario, Strategy};
 use crate::runs::task::{AnyTask as _, Spawner};
 use crate::screens::challenges::audience::Standing;
 use crate::screens::challenges::state::{Catalogue, Challenges, Progress};
-use crate::stage::annotations::{Annotations, Announcement};
-use crate::stage::input::{Click, StatusMessage};
-use crate::stage::window::SIZE_MIN;
 use crate::theme::{Appearance, Theme};
 use crate::trace::Trace;
 use crate::widgets::picture::Picture;

@@ -2,13 +2,13 @@
 
 use super::{App, Origin, Place, View};
 use crate::explain::wording;
+use crate::frame::input::StatusMessage;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::model::{Contract, Time};
 use crate::runs::grid::{Cell, Grid, Sets};
 use crate::screens::reply::SaveRequest;
 use crate::screens::run::state::{CodeSubject, RunState};
 use crate::sim::TooManyEvents;
-use crate::stage::input::StatusMessage;
 
 impl App {
     /// Switches to a cell's run, keeping the clock.

@@ -3,8 +3,8 @@
 use ratatui::layout::{Position, Rect, Size};
 
 use super::{App, View, draw};
+use crate::frame::input::TypeSize;
 use crate::screens::run;
-use crate::stage::input::TypeSize;
 use crate::widgets::picture::Picture;
 
 /// The smallest terminal in which a banner and the summary are in large type without being asked for.

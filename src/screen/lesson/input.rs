@@ -1,8 +1,8 @@
 //! The input of a screen that can be a lesson page.
 
 use super::state::LessonState;
+use crate::frame::input::ViewInput;
 use crate::model::{Text, Time};
-use crate::stage::input::ViewInput;
 
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(crate) struct PageInput<'a> {

@@ -11,11 +11,11 @@ use retryscope_core::lesson::paragraph as joined;
 
 use super::slide;
 use super::state::{HandoutStatus, LessonState, Link, PageKind};
+use crate::frame::input::Medium;
 use crate::keys::{self, Context};
 use crate::lesson::input::PageInput;
 use crate::model::Text;
 use crate::stage::caption;
-use crate::stage::input::Medium;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::headline;

@@ -12,8 +12,8 @@ use retryscope_core::internal::lesson::{Bar, bars, decisions, steps};
 use retryscope_core::lesson::Slide;
 
 use super::page;
+use crate::frame::{chrome, titles};
 use crate::lesson::input::PageInput;
-use crate::stage::{chrome, titles};
 use crate::trace::Snapshot;
 use crate::widgets::geometry;
 use crate::widgets::lines::{columns_in, cut, extent, lower, paragraph};

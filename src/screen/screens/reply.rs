@@ -3,9 +3,9 @@
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::what_if::RunChange;
 
+use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::runs::grid::{Cell, Sets};
-use crate::stage::input::StatusMessage;
 
 /// What a screen asks of the app after an action.
 pub(crate) enum Reply {

@@ -4,12 +4,12 @@ use ratatui::text::Line;
 use retryscope_core::internal::names;
 use retryscope_core::internal::steps::{self, StepKind};
 
-use super::titles;
 use crate::explain::wording;
+use crate::frame::input::ViewInput;
+use crate::frame::titles;
 use crate::model::FaultPlan;
 use crate::model::text::{capital, width};
 use crate::runs::grid::Cell;
-use crate::stage::input::ViewInput;
 use crate::theme::StyleRole;
 use crate::trace::{Payload, Trace};
 use crate::widgets::lines::{LineBuilder, best_fit};

@@ -4,14 +4,14 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::annotations::Topic;
 use super::scene::Scene;
 use super::{caption, circumstances};
+use crate::frame::annotations::Topic;
+use crate::frame::input::ViewInput;
 use crate::model::Time;
 use crate::model::text::{capital, width};
 use crate::runs::side_by_side::Runs;
 use crate::sim::TooManyEvents;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, StyleRole};
 use crate::trace::Trace;
 use crate::widgets::headline;

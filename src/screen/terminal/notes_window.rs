@@ -20,10 +20,10 @@ use ratatui::text::Line;
 
 use super::Program;
 use super::notes_files::{NotesFolder, Publication};
+use crate::frame::chrome;
+use crate::frame::window::replace_non_ascii;
 use crate::keys::{self, Action, Context, ControlFlow};
 use crate::lesson::notes::PresenterNotes;
-use crate::stage::chrome;
-use crate::stage::window::replace_non_ascii;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{columns_in, lower, paragraph, wrap, write};
 

@@ -2,12 +2,12 @@
 
 use super::Progress;
 use crate::app::{App, Layer, Origin, Place, View};
+use crate::frame::input::StatusMessage;
 use crate::keys::{Action, Direction};
 use crate::lesson::state::LessonState;
 use crate::runs::grid::Cell;
 use crate::screens::reply::Reply;
 use crate::screens::summary;
-use crate::stage::input::StatusMessage;
 
 impl App {
     /// Whether the lesson is on its last summary, in which a run can be selected.

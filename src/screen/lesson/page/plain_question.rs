@@ -4,8 +4,8 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 
 use super::{NOTE_ROWS, notes_below, question};
+use crate::frame::chrome;
 use crate::lesson::input::PageInput;
-use crate::stage::chrome;
 use crate::theme::StyleRole;
 use crate::widgets::geometry;
 use crate::widgets::lines::{columns_in, indented, lower, write_all};

@@ -9,9 +9,9 @@ use retryscope_core::lesson::{Code, Pane, Slide, Staging, View};
 
 use super::{LessonState, Page, PageKind};
 use crate::explain::code::CodeView;
+use crate::frame::input::Medium;
 use crate::model::strategy::KeyPolicy;
 use crate::model::{Contract, Text, Time};
-use crate::stage::input::Medium;
 use crate::trace::{Snapshot, Trace};
 
 /// The presentation of a page that has none of its own.

@@ -10,10 +10,10 @@ use ratatui::text::Line;
 use super::state::{AdviceState, Page};
 use crate::advise::TOO_LONG;
 use crate::explain::wording;
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::model::number::counted;
 use crate::runs::task::AnyTask as _;
-use crate::stage::chrome;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines;
 

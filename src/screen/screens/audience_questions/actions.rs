@@ -1,10 +1,10 @@
 //! Actions in the list of questions from the audience. Its state is the selected row.
 
+use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::wrapping_step;
 use crate::lesson::state::LessonState;
 use crate::screens::reply::{Reply, Target};
-use crate::stage::input::StatusMessage;
 
 pub(crate) fn act(selected: &mut usize, action: Action, lesson: &LessonState) -> Reply {
     let chapters = lesson.advanced_chapters();

@@ -10,10 +10,10 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::keys;
 use crate::lesson::state::LessonState;
-use crate::stage::chrome;
-use crate::stage::input::ViewInput;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{LineBuilder, columns_in, extent, indented, paragraph};
 use crate::widgets::text_block::TextBlock;

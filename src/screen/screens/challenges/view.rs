@@ -23,13 +23,14 @@ use retryscope_core::internal::spec::HasSpec as _;
 
 use super::state::{Challenges, OpenChallenge};
 use crate::challenge::{Challenge, Kind, facts};
+use crate::frame::annotations::Topic;
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::keys::{Action, Direction};
 use crate::model::Text;
 use crate::model::number::{counted, thousands};
 use crate::model::text::width;
-use crate::stage::annotations::Topic;
-use crate::stage::input::ViewInput;
-use crate::stage::{chrome, preview};
+use crate::stage::preview;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{self, LineBuilder, columns_in};
 use crate::widgets::list;

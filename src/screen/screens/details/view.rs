@@ -6,8 +6,9 @@ use ratatui::text::Line;
 use retryscope_core::internal::details::Topic;
 
 use crate::explain::{details, wording};
-use crate::stage::input::ViewInput;
-use crate::stage::{chrome, preview, titles};
+use crate::frame::input::ViewInput;
+use crate::frame::{chrome, titles};
+use crate::stage::preview;
 use crate::theme::StyleRole;
 use crate::trace::Trace;
 use crate::widgets::lines::{LineBuilder, beside, columns_in};

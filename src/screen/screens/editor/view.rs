@@ -8,11 +8,12 @@ use ratatui::text::Line;
 
 use super::state::{Edit, RowKind, shown};
 use crate::explain::wording;
+use crate::frame::input::ViewInput;
+use crate::frame::{chrome, titles};
 use crate::model::number::counted;
 use crate::model::text::Text;
-use crate::stage::input::ViewInput;
+use crate::stage::preview;
 use crate::stage::scene::Scene;
-use crate::stage::{chrome, preview, titles};
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, best_fit, columns_in, extent, lower, paragraph, styled, tail, wrap_to_rows};
 use crate::widgets::list;

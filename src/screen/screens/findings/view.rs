@@ -16,9 +16,9 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
 use super::state::{FindingEntry, ListState, Severity};
+use crate::frame::chrome;
+use crate::frame::window::{SIZE_MIN, replace_non_ascii, too_small};
 use crate::model::text::{fit, width};
-use crate::stage::chrome;
-use crate::stage::window::{SIZE_MIN, replace_non_ascii, too_small};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, beside, columns_in, paragraph, tail, write};
 use crate::widgets::list;

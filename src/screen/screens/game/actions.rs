@@ -4,11 +4,11 @@ use retryscope_core::internal::challenge::{Game, Move, Stop};
 
 use super::buttons;
 use super::state::{GameState, Phase};
+use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection::Forward;
 use crate::keys::{Action, Context};
 use crate::screens::reply::{Reply, SaveRequest, Target};
 use crate::sim::TooManyEvents;
-use crate::stage::input::StatusMessage;
 
 pub(crate) const NOT_SOLVED: &str = "This challenge is not solved yet. Press j for the list.";
 

@@ -9,8 +9,9 @@ use retryscope_core::internal::outcome;
 
 use super::state::Cases;
 use crate::explain::wording;
-use crate::stage::input::ViewInput;
-use crate::stage::{chrome, preview};
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
+use crate::stage::preview;
 use crate::theme::{Appearance, StyleRole};
 use crate::trace::{OutcomeKind, Trace};
 use crate::widgets::lines::{

@@ -4,8 +4,8 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Text};
 
+use crate::frame::chrome;
 use crate::lesson::voting::Phones;
-use crate::stage::chrome;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{extent, lower, wrapped};
 use crate::widgets::qr_code;

@@ -14,11 +14,11 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 
 use super::contents::Contents;
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::keys::menu::Entry;
 use crate::keys::{self, Action, Tab};
 use crate::lesson::state::LessonState;
-use crate::stage::chrome;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{LineBuilder, columns_in, extent, indented, lower, paragraph, wrapped, write};

@@ -18,9 +18,10 @@ use retryscope_core::internal::names;
 
 use super::state::Evidence;
 use crate::explain::wording;
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::keys::Tab;
-use crate::stage::input::ViewInput;
-use crate::stage::{chrome, circumstances, preview};
+use crate::stage::{circumstances, preview};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, lower, write};
 

@@ -4,13 +4,13 @@ use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::what_if::Question;
 
 use super::state::QuestionList;
+use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::model::Time;
 use crate::runs::grid::Grid;
 use crate::runs::message_faults::WhatIf;
 use crate::screens::reply::Reply;
-use crate::stage::input::StatusMessage;
 
 /// `faults` takes the place of the list while Tab has a message open. `asked_at` is the clock before the screen opened.
 pub(crate) fn act(

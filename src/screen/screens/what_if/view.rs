@@ -8,11 +8,12 @@ use ratatui::layout::Rect;
 use retryscope_core::internal::names;
 
 use super::state::QuestionList;
+use crate::frame::input::ViewInput;
+use crate::frame::{chrome, titles};
 use crate::runs::message_faults::WhatIf;
-use crate::stage::input::ViewInput;
+use crate::stage::circumstances;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::narrow;
-use crate::stage::{chrome, circumstances, titles};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::Report;
 use crate::widgets::geometry;

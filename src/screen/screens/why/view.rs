@@ -17,11 +17,12 @@ use retryscope_core::internal::recipe;
 
 use super::state::Why;
 use crate::explain::causes::Explanation;
+use crate::frame::annotations::Topic;
+use crate::frame::input::ViewInput;
+use crate::frame::{chrome, titles};
 use crate::model::Time;
-use crate::stage::annotations::Topic;
-use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
-use crate::stage::{chrome, circumstances, preview, titles};
+use crate::stage::{circumstances, preview};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::{OutcomeKind, Snapshot};
 use crate::widgets::lines::{self, LineBuilder, columns_in, lower, paragraph};

@@ -5,8 +5,8 @@ use std::ops::Range;
 use super::axis::Axis;
 use super::marks::{self, Mark};
 use super::{Piece, columns};
+use crate::frame::input::{Playback, ViewInput};
 use crate::model::Time;
-use crate::stage::input::{Playback, ViewInput};
 use crate::theme::symbols::RIGHT;
 use crate::theme::{Appearance, Glyph, StyleRole};
 

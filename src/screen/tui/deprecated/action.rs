@@ -1,11 +1,11 @@
 //! The released [`Action`] enum and the methods that take it, as adapters to `keys::Action`.
 
 use crate::app::{App, Screen};
+use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection;
 use crate::keys::{self, Context, ControlFlow, Direction};
 use crate::runs::message_faults::WhatIf;
 use crate::screens::search_map::state::search::{Search, Setting};
-use crate::stage::input::StatusMessage;
 use crate::trace::Trace;
 
 /// An action for [`App::update`].

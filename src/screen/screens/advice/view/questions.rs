@@ -16,12 +16,13 @@ use ratatui::text::Line;
 use retryscope_core::internal::advise::{RETENTION, answer_text_in, faultless, given_in};
 
 use crate::advise::Question;
+use crate::frame::annotations::Topic;
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::keys::Action;
 use crate::model::text::width;
 use crate::screens::advice::state::AdviceState;
-use crate::stage::annotations::Topic;
-use crate::stage::input::ViewInput;
-use crate::stage::{chrome, preview};
+use crate::stage::preview;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{self, LineBuilder, columns_in, extent, lower, paragraph};
 use crate::widgets::list;

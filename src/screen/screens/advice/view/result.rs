@@ -22,10 +22,10 @@ use retryscope_core::internal::recipe::fix::FixLine;
 use retryscope_core::lesson::Code;
 
 use crate::explain::code::CodeView;
+use crate::frame::annotations::Topic;
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::screens::advice::state::AdviceState;
-use crate::stage::annotations::Topic;
-use crate::stage::chrome;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::code;
 use crate::widgets::lines::{self, LineBuilder, columns_in, extent, lower, paragraph};

@@ -12,12 +12,12 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::model::number::counted;
 use crate::model::text::width;
 use crate::screens::challenges::audience::{Audience, Counts};
 use crate::screens::challenges::state::Challenges;
-use crate::stage::chrome;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry::{self, split};
 use crate::widgets::lines::{

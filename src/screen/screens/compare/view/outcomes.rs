@@ -3,13 +3,13 @@
 use retryscope_core::internal::judgement::{self, Judgement};
 
 use crate::explain::wording::{self, listed};
+use crate::frame::input::ViewInput;
 use crate::model::Fault;
 use crate::model::text::capital;
 use crate::runs::side_by_side::Row;
 use crate::screens::compare::state::{Compare, CompareBy};
 use crate::search::fix::is_unsafe;
 use crate::stage::comparison;
-use crate::stage::input::ViewInput;
 use crate::trace::OutcomeKind;
 
 /// The most runs that a headline names.

@@ -7,10 +7,10 @@ use retryscope_core::internal::challenge::Game;
 
 use super::GameInput;
 use crate::explain::code::CodeView;
+use crate::frame::chrome;
 use crate::model::Text;
 use crate::model::text::width;
 use crate::screens::game::words;
-use crate::stage::chrome;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{LineBuilder, columns_in, extent, flow, lower, paragraph, wrapped, write_all};

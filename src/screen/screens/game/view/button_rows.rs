@@ -3,11 +3,11 @@
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
+use crate::frame::input::ViewInput;
 use crate::keys::Action;
 use crate::model::text::width;
 use crate::screens::game::buttons::{self, Button};
 use crate::screens::game::state::GameState;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, extent, write};
 

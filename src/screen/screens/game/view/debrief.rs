@@ -5,11 +5,11 @@ use ratatui::layout::Rect;
 use retryscope_core::internal::spec::HasSpec as _;
 
 use super::GameInput;
+use crate::frame::annotations::Topic;
+use crate::frame::chrome;
 use crate::model::number::counted;
 use crate::screens::game::state::Phase;
 use crate::screens::game::words;
-use crate::stage::annotations::Topic;
-use crate::stage::chrome;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, beside, columns_in, lower, paragraph};
 

@@ -18,14 +18,14 @@ use ratatui::text::Line;
 use retryscope_core::internal::caveat;
 
 use crate::explain::wording;
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::model::number::counted;
 use crate::model::text::width;
 use crate::screens::search_map::state::Evidence;
 use crate::screens::search_map::state::heat::{HeatMap, current_cell};
 use crate::screens::search_map::state::heat_layout::MapAreas;
 use crate::search::map::{self, Map};
-use crate::stage::chrome;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::{OutcomeKind, Trace};
 use crate::widgets::lines::{

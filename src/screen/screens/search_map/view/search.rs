@@ -6,6 +6,8 @@ use ratatui::text::Line;
 use retryscope_core::internal::coverage;
 
 use crate::explain::wording;
+use crate::frame::chrome;
+use crate::frame::input::ViewInput;
 use crate::model::number::{counted, thousands};
 use crate::model::text::{capital, width, wrap};
 use crate::runs::task::AnyTask;
@@ -14,8 +16,6 @@ use crate::search::Bounds;
 use crate::search::explore::Findings;
 use crate::search::fix::is_wrong;
 use crate::search::safety::{ExtraRuns, Failure, Trigger};
-use crate::stage::chrome;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::OutcomeKind;
 use crate::widgets::lines::{LineBuilder, columns_in, lower, paragraph, wrapped, write_all};

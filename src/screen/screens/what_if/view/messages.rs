@@ -15,11 +15,11 @@ use retryscope_core::internal::what_if::delay_in;
 
 use super::{draw_beside_list, report_word};
 use crate::explain::wording;
+use crate::frame::input::ViewInput;
 use crate::keys::Action;
 use crate::runs::message_faults::{WhatIf, changes_outcome};
 use crate::sim::alternatives::Alternative;
 use crate::stage::comparison;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::{Report, Tally, Trace};
 use crate::widgets::lines::{LineBuilder, best_fit, extent, join_values, lower, write_all};

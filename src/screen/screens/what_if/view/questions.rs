@@ -14,12 +14,12 @@ use ratatui::text::Line;
 use retryscope_core::internal::what_if::{Obstacle, Question};
 
 use super::{draw_beside_list, report_word};
+use crate::frame::annotations::Topic;
+use crate::frame::input::ViewInput;
 use crate::keys::{self, Action};
 use crate::model::Task;
 use crate::model::text::{capital, width};
 use crate::screens::what_if::state::{QuestionList, Variation};
-use crate::stage::annotations::Topic;
-use crate::stage::input::ViewInput;
 use crate::stage::scene::Scene;
 use crate::stage::{circumstances, comparison};
 use crate::theme::{Appearance, Glyph, StyleRole};

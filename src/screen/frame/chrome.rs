@@ -4,10 +4,10 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
+use super::input::ViewInput;
 use super::input::{Medium, StatusMessage};
 use super::key_bar;
 use crate::model::text::width;
-use crate::stage::input::ViewInput;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{columns_in, cut, extent, lower, paragraph, styled, wrap_to_rows, write};
 use crate::widgets::{headline, pane};

@@ -1,9 +1,9 @@
 //! The words of the title bar.
 
+use super::input::{Playback, ViewInput};
 use crate::explain::wording;
 use crate::model::Contract;
 use crate::model::by_name::Preset as _;
-use crate::stage::input::{Playback, ViewInput};
 use crate::theme::{Appearance, Glyph};
 use crate::trace::Trace;
 use crate::widgets::geometry::NARROW;

@@ -138,7 +138,7 @@ pub(crate) enum Playback {
     Ended,
 }
 
-/// How a lesson page shows its run. [`Scene`](super::scene::Scene) describes the fields.
+/// How a lesson page shows its run. The stage's `Scene` describes the fields.
 #[derive(Clone, Copy)]
 pub(crate) struct Presentation<'a> {
     pub(crate) staging: &'a Staging,
