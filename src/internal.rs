@@ -3,3 +3,4 @@
 pub use crate::room::handout::offer_lesson;
 pub use crate::room::quiz::number_questions;
 pub use crate::room::seats::SeatRoom;
+pub use crate::room::workshop::open_workshop;

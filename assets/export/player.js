@@ -8,9 +8,6 @@ const slider = /** @type {HTMLInputElement} */ (byId("slider"));
 const keysDialog = /** @type {HTMLDialogElement} */ (byId("keys"));
 const fullTitle = document.title;
 const answers = new Answers();
-// The first query is also in player.css.
-const narrow = matchMedia("(max-width: 639px), (max-height: 480px), (max-aspect-ratio: 9/10)");
-const short = matchMedia("(max-height: 780px)");
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 const SPEEDS = [0.25, 0.5, 1, 1.5, 2, 4];
@@ -120,8 +117,7 @@ function setEnabled({ canGoBack, canGoForward }) {
 
 /** @type {(step: Step) => void} */
 function showPicture(step) {
-  const narrowFormat = short.matches ? SHORT : NARROW;
-  const { width, height } = drawStep(byId("picture"), film, step, narrow.matches ? narrowFormat : WIDE);
+  const { width, height } = drawStep(byId("picture"), film, step, formatOfWindow());
   byId("stage").style.setProperty("--aspect", String(height / width));
   byId("picture").setAttribute("aria-label", `Sequence diagram at ${step.clock}. ${step.caption}`);
 }
@@ -453,6 +449,12 @@ function listen() {
   for (const query of [narrow, short]) query.addEventListener("change", showStep);
   listenForSwipes();
   listenForPrinting();
+}
+
+/** @type {() => Promise<Film>} */
+function unpackFilm() {
+  const bytes = Uint8Array.from(atob(byId("film").textContent ?? ""), (character) => character.charCodeAt(0));
+  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate"))).json();
 }
 
 async function main() {

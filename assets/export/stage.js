@@ -15,6 +15,15 @@ const WIDE = 0;
 const NARROW = 1;
 const SHORT = 2;
 
+// The first query is also in the style sheets.
+const narrow = matchMedia("(max-width: 639px), (max-height: 480px), (max-aspect-ratio: 9/10)");
+const short = matchMedia("(max-height: 780px)");
+
+function formatOfWindow() {
+  if (!narrow.matches) return WIDE;
+  return short.matches ? SHORT : NARROW;
+}
+
 /** @type {(id: string) => HTMLElement} */
 const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
@@ -28,12 +37,6 @@ function svgElement(name, attributes) {
     if (value !== undefined && value !== null) element.setAttribute(key, String(value));
   }
   return element;
-}
-
-/** @type {() => Promise<Film>} */
-function unpackFilm() {
-  const bytes = Uint8Array.from(atob(byId("film").textContent ?? ""), (character) => character.charCodeAt(0));
-  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate"))).json();
 }
 
 /** @type {(picture: Element, film: Film, step: Step, format: number) => Format} */

@@ -1,48 +1,39 @@
-"use strict";
+// Polls the room, and shows its question, its result or the projector's page.
 
 /**
  * @typedef {{number: number, of: number}} Position
  * @typedef {{premise: string[], ask: string, options: string[], right: number, mine: ?number, why: string,
  *   quiz: ?Position}} Result
  * @typedef {{title: ?string, text: string[], link: ?string, code: string[], marked: number[]}} Slide
+ * @typedef {{right: number, answered: number, of: number}} Score
  * @typedef {{question: ?number, premise?: string[], ask?: string, options?: string[], second?: boolean, mine?: ?number,
- *   quiz?: ?Position, result?: Result, slide?: Slide, lesson?: "preparing" | "ready"}} State
+ *   quiz?: ?Position, result?: Result, slide?: Slide, lesson?: "preparing" | "ready", room?: Directions, page?: ?string,
+ *   scores?: ?{before: Score, after: Score}}} State
  */
-
-/** @type {(id: string) => HTMLElement} */
-const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
-/** @type {(text: string) => void} */
-const setStatus = (text) => { byId("status").textContent = text; };
-/**
- * Has a timeout, because a request can hang forever if the network drops.
- * @type {(path: string, options?: RequestInit) => Promise<Response>}
- */
-const request = (path, options) => fetch(path, { cache: "no-store", signal: AbortSignal.timeout?.(10000), ...options });
 
 let rendered = "";
-/** @type {?number | undefined} It is undefined until the buttons have been marked. */
-let myVote = null;
-// Incremented whenever the selection changes. Responses to older requests are ignored.
-let generation = 0;
 
 /** @param {State} state */
 function render(state) {
-  const content = JSON.stringify([state.question, state.premise, state.ask, state.options, state.result, state.slide, state.lesson]);
+  if (pendingVote && pendingVote.question !== state.question) setPending(null);
+  // The buttons of a question stay, even if its picture changes under a finger.
+  const content = JSON.stringify(state.question === null ? state : [state.question, state.premise, state.ask, state.options, state.quiz]);
   if (content !== rendered) {
     rendered = content;
-    generation += 1;
-    myVote = undefined;
+    markedVote = undefined;
     byId("count").hidden = !state.second;
+    byId("ask").classList.remove("unseen");
     renderNumber(state);
     byId("slide").replaceChildren();
     byId("premise").replaceChildren(...((state.result ?? state).premise ?? []).map(paragraphOf));
     if (state.result) renderResult(state.result);
     else if (state.question === null) renderPause(state);
     else renderQuestion(state.question, state);
-    if (state.slide) renderSlide(state.slide);
+    if (state.slide && !state.page) renderSlide(state.slide);
+    renderScores(state);
     renderOffer(state);
   }
-  if (state.question !== null && state.mine !== myVote) select(state.mine ?? null);
+  if (state.question !== null && state.mine !== markedVote) markVote(state.mine ?? null);
 }
 
 /** @param {State} state A question of a quiz has a number, and a layout that emphasises its situation. */
@@ -67,14 +58,31 @@ function paragraphOf(sentence) {
 }
 
 /** @param {State} state */
-function renderPause({ lesson }) {
-  byId("ask").textContent = lesson ? "Thank you for taking part" : "Waiting for the next question";
+function renderPause({ lesson, page, room, scores }) {
+  let heading = "Waiting for the next question";
+  if (page) heading = "On the screen";
+  else if (lesson || scores) heading = "Thank you for taking part";
+  else if (room) heading = room.activity === "review" ? "Look at the screen" : "You have joined";
+  byId("ask").textContent = heading;
+  byId("ask").classList.toggle("unseen", Boolean(page));
   byId("options").replaceChildren();
-  setStatus(lesson ? "" : "Keep this page open.");
+  setStatus(lesson || page || scores ? "" : "Keep this page open.");
 }
 
-/** @param {State} state The lesson as a file, once the talk has reached its summary. */
-function renderOffer({ lesson }) {
+/** @param {State} state */
+function renderScores({ question, scores }) {
+  byId("scores").hidden = question !== null || !scores?.after.answered;
+  if (!scores) return;
+  /** @type {(score: Score) => string} */
+  const words = ({ right, answered, of }) => `${right} of ${of} right${answered < of ? `, and skipped ${of - answered}` : ""}`;
+  byId("score-after").textContent = `You got ${words(scores.after)}.`;
+  byId("score-before").textContent = scores.before.answered ? `In the first quiz, you got ${words(scores.before)}.` : "";
+}
+
+/** @param {State} state The seat, once the host has opened the levels, and the lesson as a file, from its summary on. */
+function renderOffer({ lesson, question, room }) {
+  byId("game").hidden = !room?.hasSeats || question !== null;
+  byId("game").textContent = isPlayer() ? "Back to your game" : "Play the levels";
   byId("lesson").hidden = !lesson;
   byId("preparing").hidden = lesson !== "preparing";
   byId("links").hidden = lesson !== "ready";
@@ -82,17 +90,18 @@ function renderOffer({ lesson }) {
 
 /** @type {(question: number, state: State) => void} */
 function renderQuestion(question, { ask = "", options = [] }) {
+  isVoteLost = false;
   byId("ask").textContent = ask;
   byId("options").replaceChildren(...options.map((text, n) => {
     const button = document.createElement("button");
     button.type = "button";
     button.textContent = text;
-    button.addEventListener("click", () => vote(question, n));
+    button.addEventListener("click", () => sendVote(question, n));
     return button;
   }));
 }
 
-/** @param {Slide} slide A text or code page of the lesson. */
+/** @param {Slide} slide A text or code page, from a room that sends no stills. */
 function renderSlide({ title, text, link, code, marked }) {
   /** @type {(tag: string, content: string, into?: Element) => HTMLElement} */
   const add = (tag, content, into = byId("slide")) => into.appendChild(Object.assign(document.createElement(tag), { textContent: content }));
@@ -119,66 +128,45 @@ function renderResult({ ask, options, right, mine, why }) {
     return row;
   }));
   const verdict = mine === right ? "Correct!" : "Not quite.";
-  setStatus(mine === null ? "You did not vote." : verdict);
-}
-
-/** @param {?number} option */
-function select(option) {
-  myVote = option;
-  [...byId("options").children].forEach((button, n) => button.setAttribute("aria-pressed", String(n === option)));
-  const vote = option === null ? "Choose one." : `You voted for \u201c${byId("options").children[option].textContent}\u201d.`;
-  setStatus(`${vote} You can change your vote until the answer is shown.`);
-}
-
-/** @param {string} advice */
-function showOffline(advice) {
-  setStatus(`No connection. ${advice}`);
-  // Render everything again after reconnecting.
-  rendered = "";
+  const absence = isVoteLost ? "Your vote did not arrive in time." : "You did not vote.";
+  setStatus(mine === null ? absence : verdict);
 }
 
 function rejoin() {
-  if (navigator.cookieEnabled) location.reload();
+  if (navigator.cookieEnabled) location.replace(TALK_PAGE);
   else setStatus("Voting needs cookies, which this browser blocks. You can raise your hand instead.");
 }
 
-/** @type {(question: number, option: number, started?: number) => Promise<void>} */
-async function vote(question, option, started = (generation += 1)) {
-  try {
-    const response = await request("/vote", {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ question, option }),
-    });
-    if (started !== generation) return;
-    if (response.ok) {
-      generation += 1;
-      select(option);
-    } else if (response.status === 403) {
-      rejoin();
-    } else if (response.status === 429) {
-      setStatus("One moment. Retrying your vote.");
-      setTimeout(() => started === generation && vote(question, option, started), 1000 + Math.random() * 1000);
-    } else {
-      setStatus((await response.json()).said);
-    }
-  } catch {
-    showOffline("Please vote again.");
-  }
+/** @type {(failures: number) => Promise<boolean>} Returns whether the room still knows this device. */
+async function refresh(failures) {
+  const votes = answeredVotes;
+  const response = await request("/question", failures);
+  if (!response.ok) return response.status !== 403;
+  /** @type {State} */
+  const state = await response.json();
+  if (state.room) await followHost(TALK_PAGE, state.room);
+
+  // A ballot does not wait for its picture. Any other page appears at once with its text.
+  const isAsking = state.question !== null;
+  if (isAsking && state.page !== still?.id) showStill(null);
+  if (isAsking && votes === answeredVotes) render(state);
+  showStill(await fetchStill(state.page, failures));
+  if (!isAsking) render(state);
+  return true;
 }
 
 async function poll() {
-  const started = generation;
-  try {
-    const response = await request("/question");
-    if (response.status === 403) return rejoin();
-    const state = response.ok ? await response.json() : null;
-    if (state && started === generation) render(state);
-  } catch {
-    showOffline("Retrying.");
+  for (let failures = 0; ; await sleep(pollInterval())) {
+    try {
+      if (!(await refresh(failures))) return rejoin();
+      failures = 0;
+    } catch {
+      failures += 1;
+    }
+    // One lost response is not worth a message.
+    byId("offline").hidden = failures < 2;
   }
-  // Jitter spreads the load, and background tabs poll less often.
-  setTimeout(poll, (document.hidden ? 5000 : 1000) + Math.random() * 250);
 }
 
+byId("game").addEventListener("click", () => setPlayer(true));
 poll();

@@ -1,5 +1,3 @@
-"use strict";
-
 // Sends keys and taps to this browser's seat, one turn at a time, and shows the frames that come back.
 // Text is inserted as text, never as markup.
 
@@ -10,7 +8,8 @@
  *   shapes: (Shape | number)[]}} Picture A number is the index of a shape in the previous picture.
  * @typedef {{column: number, row: number, columns: number, rows: number, label: string}} Target
  * @typedef {{caption: string, label: string, input: Input, isMain: boolean, isEnabled: boolean}} Button
- * @typedef {{picture: Picture, targets: Target[], buttons: Button[], announcement: Record<string, string>}} View
+ * @typedef {{picture: Picture, targets: Target[], buttons: Button[], announcement: Record<string, string>, isList: boolean,
+ *   advice: ?string}} View
  * @typedef {{count: number, frame: number, wake: ?number, screen: ?View}} Reply
  */
 
@@ -18,8 +17,9 @@ const INPUTS_PER_TURN = 8;
 const QUEUE_MAX = 64;
 /** How often an idle page checks that the host is still there. */
 const HEARTBEAT_MS = 3000;
-/** A request can hang forever if the network drops. */
-const TIMEOUT_MS = 8000;
+/** The width of a cell in pixels. The type is five thirds of it. seat.css limits the stage to 132 by 48 of the largest. */
+const CELL_WIDTH_MIN = 7.4;
+const CELL_WIDTH_MAX = 10;
 
 /** @type {Record<string, string>} The names that the program has for a browser's keys. */
 const KEY_NAMES = {
@@ -38,6 +38,8 @@ const queue = [];
 let shapes = [];
 let shown = { columns: 0, rows: 0 };
 let isTapUnanswered = false;
+/** The timer that reports an unanswered input, or 0. */
+let slowTimer = 0;
 /** Ends the pause between two turns. */
 let interrupt = () => {};
 
@@ -50,16 +52,28 @@ const pause = (ms) => new Promise((resolve) => {
 /** The columns and rows that fill the stage with legible type, within the limits of a seat. */
 function wantedSize() {
   const { width, height } = byId("stage").getBoundingClientRect();
-  const cellWidth = Math.max(width / 112, Math.min(width / 52, height / 50, 11), 7.4);
+  const cellWidth = Math.max(Math.min(width / 52, height / 50, CELL_WIDTH_MAX), CELL_WIDTH_MIN);
   /** @type {(value: number, least: number, most: number) => number} */
   const clamp = (value, least, most) => Math.min(Math.max(Math.round(value), least), most);
   return [clamp(width / cellWidth, 44, 132), clamp(height / Math.max(2 * cellWidth, 16.25), 16, 48)];
+}
+
+function awaitResponse() {
+  slowTimer ||= setTimeout(() => { byId("slow").hidden = false; }, SLOW_MS);
+}
+
+function endWait() {
+  clearTimeout(slowTimer);
+  slowTimer = 0;
+  byId("slow").hidden = true;
 }
 
 /** @param {Input} input */
 function send(input) {
   if (!byId("notice").hidden || known.count === null || queue.length >= QUEUE_MAX) return;
   queue.push(input);
+  setPlayer(true);
+  awaitResponse();
   byId("seat").setAttribute("aria-busy", "true");
   interrupt();
 }
@@ -80,7 +94,9 @@ async function play() {
     const size = wantedSize();
     const isLight = matchMedia("(prefers-color-scheme: light)").matches;
     const reply = await post(JSON.stringify({ ...known, size, isLight, inputs: queue.splice(0, INPUTS_PER_TURN) }));
+    endWait();
     if (!reply) return;
+    if (queue.length > 0) awaitResponse();
     known = { count: reply.count, frame: reply.frame };
     if (reply.screen) show(reply.screen);
     if (queue.length > 0 || String(size) !== String(wantedSize())) continue;
@@ -100,8 +116,7 @@ async function post(body) {
   for (let failures = 0; ; failures += 1) {
     let reason = "The host has quit, or cannot be reached. Keep this page open, and it reconnects by itself.";
     try {
-      const headers = { "content-type": "application/json" };
-      const response = await fetch("/seat", { method: "POST", headers, body, signal: AbortSignal.timeout?.(TIMEOUT_MS) });
+      const response = await request("/seat", failures, body);
       const reply = await response.json();
       if (response.ok) {
         notify("");
@@ -114,7 +129,7 @@ async function post(body) {
     }
     // One lost response is not worth a message.
     if (failures > 0) notify(reason);
-    await new Promise((resolve) => setTimeout(resolve, Math.min(250 * 2 ** failures, 2000) * (1 + Math.random() / 4)));
+    await sleep(Math.min(250 * 2 ** failures, 2000));
   }
 }
 
@@ -122,7 +137,7 @@ async function post(body) {
 function leave(status, reason) {
   // The host has started another room, such as one for voting.
   if (status === 404 || (status === 403 && known.count !== null)) {
-    location.reload();
+    location.replace(TALK_PAGE);
   } else {
     notify(status === 403 ? "A seat needs cookies. Allow them for this page, and try again." : reason);
     byId("again").hidden = false;
@@ -148,8 +163,10 @@ function setText(element, text) {
 }
 
 /** @param {View} view */
-function show({ picture, targets, buttons, announcement }) {
+function show({ picture, targets, buttons, announcement, isList, advice }) {
   draw(picture);
+  byId("stage").classList.toggle("list", isList);
+  offerAdvice(advice);
   for (const topic of ["goal", "prompt", "result"]) setText(byId(topic), announcement[topic]);
   fill("targets", targets, showTarget);
   fill("main-buttons", buttons.filter(({ isMain }) => isMain), showButton);
@@ -221,7 +238,7 @@ function nameOf(event) {
   const isComposed = isCharacter && event.altKey && !/[a-z\d]/i.test(event.key);
   if ((event.ctrlKey || event.metaKey || event.altKey) && !isComposed) return null;
   // Shift-Tab moves the focus to the buttons. From there, the keyboard can press them or leave the page.
-  const isOnButton = event.target instanceof HTMLButtonElement;
+  const isOnButton = event.target instanceof HTMLButtonElement || event.target instanceof HTMLAnchorElement;
   if ((event.key === "Tab" && event.shiftKey) || (isOnButton && ["Tab", "Enter", " "].includes(event.key))) return null;
   const shift = event.shiftKey && ["ArrowLeft", "ArrowRight"].includes(event.key) ? "Shift-" : "";
   return Object.hasOwn(KEY_NAMES, event.key) ? shift + KEY_NAMES[event.key] : isCharacter ? event.key : null;
@@ -229,7 +246,7 @@ function nameOf(event) {
 
 addEventListener("keydown", (event) => {
   const key = nameOf(event);
-  if (key === null) return;
+  if (key === null || document.querySelector("dialog[open]")) return;
   event.preventDefault();
   send({ key });
 });
@@ -244,6 +261,7 @@ byId("picture").addEventListener("click", ({ clientX, clientY }) => {
   if (known.count !== null) tap({ tap: [cell((clientX - left) / width, shown.columns), cell((clientY - top) / height, shown.rows)] });
 });
 byId("again").addEventListener("click", () => location.reload());
-addEventListener("resize", () => interrupt());
+new ResizeObserver(() => interrupt()).observe(byId("stage"));
 document.addEventListener("visibilitychange", () => interrupt());
 play();
+

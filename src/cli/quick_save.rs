@@ -41,7 +41,7 @@ pub(super) fn advice(advice: &SpecAdvice) -> Result<String, String> {
 }
 
 /// Writes a file under the first unused name, and returns that name.
-fn write_new(stem: &str, extension: &str, content: &str) -> Result<PathBuf, String> {
+pub(super) fn write_new(stem: &str, extension: &str, content: &str) -> Result<PathBuf, String> {
     let name = format!("{stem}.{extension}");
     match save::numbered(Path::new(&name), 1..=NAMES_MAX, content) {
         Ok((path, _)) => Ok(path),
@@ -52,7 +52,7 @@ fn write_new(stem: &str, extension: &str, content: &str) -> Result<PathBuf, Stri
     }
 }
 
-fn with_directory(name: &Path) -> String {
+pub(super) fn with_directory(name: &Path) -> String {
     let directory = std::env::current_dir().unwrap_or_else(|_| PathBuf::from("."));
     format!("{} in {}", name.display(), input::shown(&directory))
 }

@@ -1,14 +1,16 @@
-//! The file that `quiz --out` writes and `quiz compare` reads.
+//! The file that `quiz --out` or a workshop writes, and `quiz compare` reads.
 
-use retryscope_screen::internal::{QuestionScore, question_scores};
+use retryscope_screen::internal::{QuestionScore, WorkshopQuiz, question_scores, quiz_results, unsaved_quizzes};
 use serde::{Deserialize, Serialize};
 
 use super::input;
 use super::out::write_atomically;
+use super::quick_save::{with_directory, write_new};
 use crate::lab::save;
 use crate::model::Text;
 use crate::report::json::pretty;
 use crate::tui::app::App;
+use crate::tui::lesson::LessonState;
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -27,6 +29,13 @@ pub(super) struct QuestionResult {
 }
 
 impl QuizResults {
+    fn of(quiz: &LessonState) -> Self {
+        let items = quiz.items().zip(quiz_results(quiz)).map(|((beat, ..), QuestionScore { right, of })| {
+            QuestionResult { about: beat.title.clone(), answered: of, right }
+        });
+        Self { title: quiz.lesson.title.clone(), items: items.collect() }
+    }
+
     /// The topics in alphabetical order. They identify the set of questions.
     pub(super) fn topics(&self) -> Vec<&str> {
         let mut topics: Vec<&str> = self.items.iter().map(|item| item.about.as_str()).collect();
@@ -40,25 +49,32 @@ impl QuizResults {
     }
 }
 
-/// Saves the results if `--out` was given, and returns a status message.
+/// Saves the results of a workshop, or those of a quiz if `--out` was given. Returns a status message.
 pub(super) fn save(app: &App) -> Result<String, String> {
-    let Some(path) = &app.analysis.quiz_out else { return Ok(String::new()) };
-    let lesson = app.lesson_state();
-    let items = lesson.items().map(|(beat, question, poll)| {
-        let about = beat.title.clone();
-        if lesson.room {
-            let first_round: Vec<u32> = poll.counted().map(|votes| votes[0].into()).collect();
-            QuestionResult { about, answered: first_round.iter().sum(), right: first_round[question.right] }
-        } else {
-            let answered = poll.picked.is_some().into();
-            QuestionResult { about, answered, right: (poll.picked == Some(question.right)).into() }
-        }
-    });
-    let results = QuizResults { title: lesson.lesson.title.clone(), items: items.collect() };
+    let Some(path) = &app.analysis.quiz_out else { return save_workshop(app) };
+    let results = QuizResults::of(app.lesson_state());
     // Starting the quiz again and paging through it must not erase what the room answered.
     if results.items.iter().all(|item| item.answered == 0) && path.exists() {
         return Ok(format!("There are no new answers, so {} is unchanged.", input::shown(path)));
     }
     write_atomically(path, &pretty(&results)).map_err(|error| save::problem(path, &error))?;
     Ok(format!("Saved to {}.", input::shown(path)))
+}
+
+/// Writes each quiz that has unsaved answers to a new file. The message is empty if there is none.
+fn save_workshop(app: &App) -> Result<String, String> {
+    let mut files = Vec::new();
+    for (which, quiz) in unsaved_quizzes(app) {
+        let stem = match which {
+            WorkshopQuiz::Before => "quiz-before",
+            WorkshopQuiz::After => "quiz-after",
+        };
+        let file = write_new(stem, "json", &pretty(&QuizResults::of(quiz)));
+        files.push(file.map_err(|reason| format!("The results were not saved: {reason}."))?);
+    }
+    Ok(match &files[..] {
+        [] => String::new(),
+        [only] => format!("Saved {}.", with_directory(only)),
+        [first, .., last] => format!("Saved {} and {}.", first.display(), with_directory(last)),
+    })
 }

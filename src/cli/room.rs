@@ -1,16 +1,17 @@
-//! `--room`: phone voting for a lesson or quiz, and seats for the challenges.
+//! `--room`: a whole workshop around a lesson, voting for a quiz, or seats for the challenges.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use clap::Args;
-use retryscope_screen::internal::{Audience, host};
+use retryscope_screen::internal::host;
 
 use super::terminal::on_a_terminal;
 use crate::model::text::cause;
 use crate::room::handout::offer_lesson;
 use crate::room::quiz::number_questions;
 use crate::room::seats::SeatRoom;
+use crate::room::workshop::open_workshop;
 use crate::room::{Room, address_here};
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
@@ -46,11 +47,15 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
         "Anyone on this network can join. Voting is anonymous."
     };
     let mut phones = Phones::new(room.clone(), address, reach);
-    offer_lesson(&room, &mut phones, app.lesson_state())
-        .map_err(|error| format!("--room: cannot prepare the lesson for download ({})", cause(&error)))?;
-    number_questions(&room, app.lesson_state());
-    app.open_room(phones);
-    Ok(())
+    if app.lesson_state().is_quiz() {
+        number_questions(&room, app.lesson_state());
+        app.open_room(phones);
+        return Ok(());
+    }
+
+    let not_prepared = |error| format!("--room: cannot prepare the lesson for the phones ({})", cause(&error));
+    offer_lesson(&room, &mut phones, app.lesson_state()).map_err(not_prepared)?;
+    open_workshop(&room, phones, app).map_err(not_prepared)
 }
 
 /// Starts the server for seats, which get the app's challenges.
@@ -59,7 +64,7 @@ pub(super) fn open_seats(options: &RoomOptions, app: &mut App) -> Result<(), Str
     let address = address_to_show(room.address());
     let reach =
         if room.address().ip().is_loopback() { ONLY_LOOPBACK } else { "Join the same network as this computer." };
-    host(app, Audience::new(address, reach, move || room.standings()));
+    host(app, room.audience(address, reach));
     Ok(())
 }
 

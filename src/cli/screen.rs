@@ -25,6 +25,7 @@ use crate::tui::presenter::{NotesFolder, Presenter};
 /// The options that the program takes without a subcommand.
 #[derive(Debug, Args)]
 #[command(mut_arg("file", |file| file.help("Scenario, recorded run, log, lesson or challenge")))]
+#[command(mut_arg("room", |room| room.help("Let phones follow the talk, vote and play")))]
 pub(super) struct WalkthroughArgs {
     #[command(flatten)]
     pub(super) which: Which,

@@ -9,7 +9,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::drawing::{Format, Palette, Shape};
 use super::playback::{Frame, caption_at};
@@ -63,7 +63,7 @@ pub(super) struct Step {
     #[serde(skip_serializing_if = "Not::not")]
     pub(super) is_event: bool,
     #[serde(skip_serializing_if = "Not::not")]
-    is_stop: bool,
+    pub(super) is_stop: bool,
     #[serde(skip_serializing_if = "Not::not")]
     is_hurried: bool,
     #[serde(skip_serializing_if = "Not::not")]
@@ -148,6 +148,10 @@ impl Film {
 
     /// JSON, deflated and in Base64. Consecutive frames are nearly identical, and browsers inflate them natively.
     pub(super) fn packed(&self) -> String {
+        STANDARD.encode(compress_to_vec_zlib(self.json().to_string().as_bytes(), 6))
+    }
+
+    pub(super) fn json(&self) -> Value {
         let mut shapes: Vec<(&Shape, &usize)> = self.shapes.iter().collect();
         shapes.sort_by_key(|(_, index)| **index);
         let shapes = shapes.into_iter().map(|(shape, _)| {
@@ -162,7 +166,6 @@ impl Film {
         let formats = self.formats.map(
             |format| json!({ "width": format.width(), "height": format.height(), "fontSize": format.font_size() }),
         );
-        let film = json!({ "formats": formats, "shapes": shapes.collect::<Vec<_>>(), "clips": self.clips });
-        STANDARD.encode(compress_to_vec_zlib(film.to_string().as_bytes(), 6))
+        json!({ "formats": formats, "shapes": shapes.collect::<Vec<_>>(), "clips": self.clips })
     }
 }

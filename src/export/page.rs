@@ -12,6 +12,7 @@ mod outcomes;
 mod progress;
 mod question;
 mod runs;
+mod stills;
 mod summary;
 
 use base64::Engine as _;
@@ -24,11 +25,14 @@ use super::markup::{Element, element, escape, fill};
 
 pub use lesson::lesson;
 pub use runs::{matrix, run};
+pub(crate) use stills::stills;
 
 const TEMPLATE: &str = include_str!("../../assets/export/page.html");
 const STYLE: &str = include_str!("../../assets/export/player.css");
+/// Draws a step of a film.
+pub(crate) const STAGE_SCRIPT: &str = include_str!("../../assets/export/stage.js");
 const SCRIPTS: [&str; 4] = [
-    include_str!("../../assets/export/stage.js"),
+    STAGE_SCRIPT,
     include_str!("../../assets/export/questions.js"),
     include_str!("../../assets/export/narration.js"),
     include_str!("../../assets/export/player.js"),
@@ -53,8 +57,7 @@ impl Page<'_> {
     fn html(self, film: &Film) -> String {
         // Browsers convert CRLF to LF before they check a hash, and a Windows checkout may embed CRLF.
         let [template, script, style] = [TEMPLATE, &SCRIPTS.concat(), STYLE].map(|asset| asset.replace("\r\n", "\n"));
-        let style =
-            drawing::css_variables() + &style + drawing::STYLE + &film.palette.styles("[data-theme=light] ").concat();
+        let style = section_style() + &style + &film.palette.styles("[data-theme=light] ").concat();
         let keys = self.keys.concat().into_iter().flat_map(|(keys, action)| {
             [element("dt").children(keys.split(' ').map(|key| element("kbd").text(key))), element("dd").text(action)]
         });
@@ -75,6 +78,11 @@ impl Page<'_> {
             ],
         )
     }
+}
+
+/// The style of sections and their pictures, without that of the player around them.
+pub(crate) fn section_style() -> String {
+    drawing::css_variables() + &include_str!("../../assets/export/section.css").replace("\r\n", "\n") + drawing::STYLE
 }
 
 fn lines(elements: impl IntoIterator<Item = Element>) -> String {

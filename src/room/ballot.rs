@@ -1,7 +1,9 @@
 //! Vote storage, and the limits on voters.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
+use std::ops::Range;
+use std::sync::Arc;
 use std::time::Instant;
 
 use hyper::StatusCode;
@@ -9,7 +11,9 @@ use hyper::StatusCode;
 use super::gate::{Device, Rate, TokenBucket};
 use super::handout::Handout;
 use super::quiz::Numbering;
+use super::seats::SeatSite;
 use super::server::{RATE_LIMITED, Rejection};
+use super::workshop::WorkshopState;
 use crate::tui::ballot::{Question, Reveal, Slide};
 
 /// The most devices that may vote.
@@ -39,6 +43,9 @@ pub(super) struct Ballot {
     pub(super) slide: Option<Slide>,
     pub(super) handout: Handout,
     pub(super) numbering: Numbering,
+    pub(super) workshop: Option<WorkshopState>,
+    /// The votes of each round, by its number.
+    rounds: BTreeMap<u32, Round>,
     voters: HashMap<Device, Voter>,
     /// The rate limit for first-time voters, by address.
     new_voters: HashMap<IpAddr, TokenBucket>,
@@ -51,38 +58,54 @@ pub(super) struct Ballot {
 struct Voter {
     from: IpAddr,
     limiter: TokenBucket,
-    /// The chosen option, by question number.
-    votes: HashMap<u32, usize>,
+}
+
+/// The host reads the totals at every key press, so they are kept up to date instead of being counted.
+#[derive(Debug, Default)]
+struct Round {
+    choices: HashMap<Device, usize>,
+    by_option: BTreeMap<usize, u16>,
+    by_address: HashMap<IpAddr, usize>,
+}
+
+impl Round {
+    fn record(&mut self, device: Device, from: IpAddr, option: usize) {
+        match self.choices.insert(device, option) {
+            Some(earlier) => *self.by_option.entry(earlier).or_default() -= 1,
+            None => *self.by_address.entry(from).or_default() += 1,
+        }
+        *self.by_option.entry(option).or_default() += 1;
+    }
 }
 
 impl Ballot {
     /// The largest number of votes on a question from a single address.
     pub(super) fn most_of_one_address(&self, question: u32) -> usize {
-        let mut each: HashMap<IpAddr, usize> = HashMap::new();
-        for voter in self.voters.values().filter(|voter| voter.votes.contains_key(&question)) {
-            *each.entry(voter.from).or_default() += 1;
-        }
-        each.into_values().max().unwrap_or(0)
+        self.rounds.get(&question).and_then(|round| round.by_address.values().copied().max()).unwrap_or(0)
     }
 
     pub(super) fn vote_of(&self, question: u32, device: Device) -> Option<usize> {
-        self.voters.get(&device)?.votes.get(&question).copied()
+        self.rounds.get(&question)?.choices.get(&device).copied()
     }
 
     pub(super) fn votes(&self, question: u32, options: usize) -> Vec<u16> {
-        let mut counts = vec![0_u16; options];
-        for option in self.voters.values().filter_map(|voter| voter.votes.get(&question)) {
-            if let Some(count) = counts.get_mut(*option) {
-                *count = count.saturating_add(1);
-            }
-        }
-        counts
+        let count = |option| self.rounds.get(&question)?.by_option.get(&option).copied();
+        (0..options).map(|option| count(option).unwrap_or(0)).collect()
     }
 
     /// Starts the talk again: clears all votes and withdraws the handout, but keeps the voters registered.
     pub(super) fn forget(&mut self) {
-        self.voters.values_mut().for_each(|voter| voter.votes.clear());
+        self.rounds.clear();
         self.handout.withdraw();
+    }
+
+    pub(super) fn forget_rounds(&mut self, rounds: &Range<u32>) {
+        self.rounds.retain(|number, _| !rounds.contains(number));
+    }
+
+    /// `None` until the host of a workshop has opened the levels.
+    pub(super) fn seats(&self) -> Option<Arc<SeatSite>> {
+        self.workshop.as_ref()?.seats.clone()
     }
 
     /// Notes that a device has the page open.
@@ -110,11 +133,11 @@ impl Ballot {
             self.admit_voter(from, now)?;
         }
         let limiter = TokenBucket::full(VOTE_RATE, now);
-        let voter = self.voters.entry(device).or_insert(Voter { from, limiter, votes: HashMap::new() });
+        let voter = self.voters.entry(device).or_insert(Voter { from, limiter });
         if !voter.limiter.take(VOTE_RATE, now) {
             return Err(RATE_LIMITED);
         }
-        voter.votes.insert(question, option);
+        self.rounds.entry(question).or_default().record(device, voter.from, option);
         Ok(())
     }
 

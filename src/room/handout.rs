@@ -9,6 +9,7 @@ use std::{io, thread};
 
 use hyper::body::Bytes;
 use hyper::{Response, StatusCode};
+use retryscope_platform::process::lower_thread_priority;
 use retryscope_screen::internal::{announce_handout, summary_signal};
 use serde::Serialize;
 
@@ -31,10 +32,12 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
         return Ok(());
     }
     let file = Arc::new(OnceLock::new());
-    room.ballot.lock().handout = Handout { is_due: summary_signal(phones), file: Arc::clone(&file) };
+    room.ballot.lock().handout =
+        Handout { is_due: summary_signal(phones), is_withheld: false, file: Arc::clone(&file) };
     let lesson = lesson.clone();
     let is_ready = announce_handout(phones);
     let export = move || {
+        lower_thread_priority();
         // The file comes first, so that the projector never announces it before the phones can get it.
         let file = file.get_or_init(|| page::lesson(&lesson, false).ok().map(Bytes::from));
         _ = is_ready.set(file.is_some());
@@ -46,6 +49,8 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
 #[derive(Debug, Default)]
 pub(super) struct Handout {
     is_due: Arc<AtomicBool>,
+    /// Whether a quiz is under way.
+    pub(super) is_withheld: bool,
     /// Set when the export ends, to `None` if it failed.
     file: Arc<OnceLock<Option<Bytes>>>,
 }
@@ -82,7 +87,7 @@ impl Handout {
     }
 
     fn file(&self) -> Result<Bytes, Rejection> {
-        if !self.is_due.load(Ordering::Relaxed) {
+        if self.is_withheld || !self.is_due.load(Ordering::Relaxed) {
             return Err(NOT_OFFERED);
         }
         self.file.get().ok_or(PREPARING)?.clone().ok_or(NOT_OFFERED)

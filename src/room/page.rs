@@ -8,6 +8,9 @@ use sha2::{Digest, Sha256};
 
 use crate::lab::api::{BufferedResponse, set_header};
 
+/// Moves a phone between the voting page and its seat. Both pages start with it.
+pub(super) const FOLLOW_SCRIPT: &str = include_str!("../../assets/room/follow.js");
+
 pub(super) struct Page {
     document: Bytes,
     /// The Content Security Policy, which allows only that script and style, and same-origin requests.

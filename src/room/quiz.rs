@@ -15,7 +15,7 @@ pub fn number_questions(room: &Room, lesson: &LessonState) {
 #[derive(Debug, Default)]
 pub(super) struct Numbering {
     /// The IDs of the two voting rounds of each question, in the order of the quiz.
-    rounds: Vec<[u32; 2]>,
+    pub(super) rounds: Vec<[u32; 2]>,
 }
 
 /// The field `quiz` of a question or a result in `GET /question`.

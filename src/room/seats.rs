@@ -19,13 +19,16 @@ use hyper::body::Incoming as Body;
 use hyper::{Method, Request};
 use parking_lot::Mutex;
 use rayon::ThreadPoolBuilder;
-use retryscope_screen::internal::{SeatTemplate, Standing};
+use retryscope_screen::internal::{Activity, Audience, SeatTemplate, Standing};
+use serde_json::json;
 
 use super::gate::Device;
-use super::page::Page;
-use super::server::{self, NOT_FOUND, Rejection, Site, UNKNOWN, is_json, message_response, method_not_allowed};
+use super::page::{FOLLOW_SCRIPT, Page};
+use super::server::{
+    self, NOT_FOUND, Rejection, Site, UNKNOWN, is_json, json_response, message_response, method_not_allowed,
+};
 use crate::export::live;
-use crate::lab::api::{BufferedResponse, read_body, set_header};
+use crate::lab::api::{BufferedResponse, read_body};
 use crate::tui::challenges::Challenges;
 use protocol::{INVALID, TURN_BYTES_MAX, Turn};
 use registry::Registry;
@@ -37,26 +40,26 @@ const WORKERS_MAX: usize = 8;
 
 static PAGE: LazyLock<Page> = LazyLock::new(|| {
     let style = [include_str!("../../assets/seat/seat.css"), live::STYLE].concat();
-    Page::new(include_str!("../../assets/seat/seat.html"), &style, include_str!("../../assets/seat/seat.js"))
+    let scripts = [
+        FOLLOW_SCRIPT,
+        include_str!("../../assets/seat/seat.js"),
+        include_str!("../../assets/seat/scroll.js"),
+        include_str!("../../assets/seat/links.js"),
+    ];
+    Page::new(include_str!("../../assets/seat/seat.html"), &style, &scripts.concat())
 });
 
 /// A running server for seats. It stops when the program exits.
 pub struct SeatRoom {
-    registry: Arc<Mutex<Registry>>,
+    site: Arc<SeatSite>,
     address: SocketAddr,
 }
 
 impl SeatRoom {
     /// Starts the server and its threads. Port 0 picks a free port.
     pub fn open(address: SocketAddr, challenges: &Challenges) -> io::Result<Self> {
-        let threads = thread::available_parallelism().map_or(1, NonZero::get).min(WORKERS_MAX);
-        let registry = Arc::new(Mutex::new(Registry::default()));
-        let searches = Searches::start(threads.div_ceil(2))?;
-        let template = SeatTemplate::new(challenges);
-        let workers =
-            (0..threads).map(|_| Worker::start(template.clone(), Arc::clone(&registry), Arc::clone(&searches)));
-        let site = SeatSite { workers: workers.collect::<io::Result<_>>()?, registry: Arc::clone(&registry) };
-        Ok(Self { address: server::start(address, Arc::new(site))?, registry })
+        let site = SeatSite::start(challenges)?;
+        Ok(Self { address: server::start(address, Arc::clone(&site))?, site })
     }
 
     pub const fn address(&self) -> SocketAddr {
@@ -64,29 +67,33 @@ impl SeatRoom {
     }
 
     pub fn standings(&self) -> Vec<Standing> {
-        self.registry.lock().standings(Instant::now())
+        self.site.registry.lock().standings(Instant::now())
+    }
+
+    pub(crate) fn audience(&self, address: String, reach: &'static str) -> Audience {
+        self.site.audience(address, reach)
     }
 }
 
-struct SeatSite {
+#[derive(Debug)]
+pub(super) struct SeatSite {
     registry: Arc<Mutex<Registry>>,
     workers: Vec<Worker>,
 }
 
 impl Site for SeatSite {
-    fn page(&self) -> &'static Page {
+    fn page(&self, _path: &str) -> &'static Page {
         &PAGE
-    }
-
-    /// Another room on the same computer must not replace the cookie, because that would lose the seat.
-    fn cookie_name(&self, port: u16) -> String {
-        format!("seat-{port}")
     }
 
     async fn respond(&self, request: Request<Body>, device: Option<Device>, from: IpAddr) -> BufferedResponse {
         match (request.method(), request.uri().path()) {
             (&Method::POST, "/seat") => self.take_turn(request, device, from).await.unwrap_or_else(message_response),
             (_, "/seat") => method_not_allowed("POST"),
+            (&Method::GET | &Method::HEAD, "/room") => {
+                json_response(json!({ "activity": Activity::Levels, "hasSeats": true }).to_string().into())
+            }
+            (_, "/room") => method_not_allowed("GET, HEAD"),
             // A voting page that is still open reloads, and becomes a seat.
             (_, "/question" | "/vote") => message_response(UNKNOWN),
             _ => message_response(NOT_FOUND),
@@ -95,6 +102,24 @@ impl Site for SeatSite {
 }
 
 impl SeatSite {
+    pub(super) fn start(challenges: &Challenges) -> io::Result<Arc<Self>> {
+        let threads = thread::available_parallelism().map_or(1, NonZero::get).min(WORKERS_MAX);
+        let registry = Arc::new(Mutex::new(Registry::default()));
+        let searches = Searches::start(threads.div_ceil(2))?;
+        let template = SeatTemplate::new(challenges);
+        let workers =
+            (0..threads).map(|_| Worker::start(template.clone(), Arc::clone(&registry), Arc::clone(&searches)));
+        Ok(Arc::new(Self { workers: workers.collect::<io::Result<_>>()?, registry }))
+    }
+
+    /// The host's view of the seats.
+    pub(super) fn audience(&self, address: String, reach: &'static str) -> Audience {
+        let counted = Arc::clone(&self.registry);
+        let watched = Arc::clone(&self.registry);
+        Audience::new(address, reach, move || counted.lock().standings(Instant::now()))
+            .with_errors(move || watched.lock().take_error())
+    }
+
     async fn take_turn(
         &self,
         request: Request<Body>,
@@ -114,9 +139,7 @@ impl SeatSite {
 
         let ticket = self.registry.lock().admit(device, from, turn.purpose(), Instant::now())?;
         let worker = &self.workers[ticket.number % self.workers.len()];
-        let mut response = BufferedResponse::new(worker.play(ticket, turn).await?.into());
-        set_header(&mut response, "content-type", "application/json");
-        Ok(response)
+        Ok(json_response(worker.play(ticket, turn).await?.into()))
     }
 }
 

@@ -1,4 +1,4 @@
-//! The web server of a room. It serves one page, identifies each device by a cookie, and passes other requests to a [`Site`].
+//! The web server of a room. It serves a page, identifies each device by a cookie, and passes other requests to a [`Site`].
 
 use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Instant;
 use std::{io, thread};
 
-use hyper::body::Incoming as Body;
+use hyper::body::{Bytes, Incoming as Body};
 use hyper::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderValue, SET_COOKIE};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -25,6 +25,9 @@ use crate::lab::server::{HEAD_TIMEOUT, accept, defer_eof, listen};
 /// The size limit for request headers.
 const HEAD_BYTES_MAX: usize = 16 * 1024;
 
+/// The path at which a workshop has its seats.
+pub(super) const SEAT_PAGE: &str = "/play";
+
 /// The status and message of an error response.
 pub(super) type Rejection = (StatusCode, &'static str);
 
@@ -34,11 +37,8 @@ pub(super) const NOT_FOUND: Rejection = (StatusCode::NOT_FOUND, "not found");
 pub(super) const RATE_LIMITED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "too many requests: wait a moment");
 
 pub(super) trait Site: Send + Sync + 'static {
-    /// The page at `/`.
-    fn page(&self) -> &'static Page;
-
-    /// The name of the cookie. A browser sends it to every port of the host's computer.
-    fn cookie_name(&self, port: u16) -> String;
+    /// The page at `/` or at [`SEAT_PAGE`].
+    fn page(&self, path: &str) -> &'static Page;
 
     /// Answers a request for any other path. `device` is `None` unless the request has a valid cookie.
     fn respond(
@@ -61,7 +61,8 @@ pub(super) fn start(address: SocketAddr, site: Arc<impl Site>) -> io::Result<Soc
     let listener = listen(address)?;
     let address = listener.local_addr()?;
     let runtime = Builder::new_current_thread().enable_all().build()?;
-    let cookie_name = site.cookie_name(address.port());
+    // A browser shares its cookies between ports, and another room on this computer must not take anyone's seat away.
+    let cookie_name = format!("device-{}", address.port());
     let server = Arc::new(Server { site, cookie_name, signer: Signer::default(), requests: Mutex::default() });
     thread::Builder::new().name("room".to_owned()).spawn(move || {
         // At the connection limit the oldest is dropped, so that stalled downloads cannot keep a vote out.
@@ -93,8 +94,10 @@ impl<S: Site> Server<S> {
 
         let device = device(request.headers(), &self.cookie_name).filter(|device| self.signer.is_authentic(*device));
         let mut response = match (request.method(), request.uri().path()) {
-            (&Method::GET | &Method::HEAD, "/") => self.page(device.unwrap_or_else(|| self.signer.new_device())),
-            (_, "/") => method_not_allowed("GET, HEAD"),
+            (&Method::GET | &Method::HEAD, path @ ("/" | SEAT_PAGE)) => {
+                self.page(path, device.unwrap_or_else(|| self.signer.new_device()))
+            }
+            (_, "/" | SEAT_PAGE) => method_not_allowed("GET, HEAD"),
             _ => self.site.respond(request, device, from).await,
         };
         set_header(&mut response, "cache-control", "no-store");
@@ -103,9 +106,11 @@ impl<S: Site> Server<S> {
         response
     }
 
-    fn page(&self, device: Device) -> BufferedResponse {
-        let mut response = self.site.page().response();
-        let cookie = format!("{}={device:032x}; Path=/; HttpOnly; SameSite=Strict", self.cookie_name);
+    fn page(&self, path: &str, device: Device) -> BufferedResponse {
+        let mut response = self.site.page(path).response();
+        // With `Strict`, a link from another site would arrive without the cookie, and get a new device. `Lax` still keeps it
+        // out of that site's POST requests.
+        let cookie = format!("{}={device:032x}; Path=/; HttpOnly; SameSite=Lax", self.cookie_name);
         if let Ok(cookie) = HeaderValue::from_str(&cookie) {
             response.headers_mut().insert(SET_COOKIE, cookie);
         }
@@ -123,6 +128,12 @@ fn device(headers: &HeaderMap, name: &str) -> Option<Device> {
 /// Requiring JSON prevents CSRF: forms cannot send it, and cross-origin scripts need a preflight.
 pub(super) fn is_json(headers: &HeaderMap) -> bool {
     headers.get(CONTENT_TYPE).is_some_and(|found| found == "application/json")
+}
+
+pub(super) fn json_response(json: Bytes) -> BufferedResponse {
+    let mut response = BufferedResponse::new(json.into());
+    set_header(&mut response, "content-type", "application/json");
+    response
 }
 
 pub(super) fn message_response((status, message): (StatusCode, &str)) -> BufferedResponse {

@@ -8,6 +8,7 @@ use retryscope_core::internal::challenge::{ChallengeSpec, Game};
 use retryscope_core::internal::spec::RunSpec;
 
 use crate::app::App;
+use crate::lesson::state::LessonState;
 use crate::lesson::voting::Phones;
 use crate::model::Fault;
 use crate::screens::challenges::state::{Challenges, Progress};
@@ -18,20 +19,42 @@ use crate::terminal::runtime::{FileReader, Runtime};
 use crate::terminal::{self, Extensions, Program};
 
 pub use crate::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
+pub use crate::app::workshop::WorkshopServer;
 pub use crate::frame::annotations::Announcement;
-pub use crate::lesson::quiz_score::{QuestionScore, question_scores, total_share};
+pub use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores, total_share};
 pub use crate::lesson::voting::quiz_rounds;
+pub use crate::lesson::workshop::{Activity, Broadcast, Moment, RightVote, Still, WorkshopQuiz};
 pub use crate::runs::pace::Pace;
 pub use crate::runs::schedule::{FRAME, Position, Schedule, Span, Stop};
 pub use crate::runs::task::{Job, Spawner};
 pub use crate::screens::challenges::audience::{Audience, Standing};
 pub use crate::screens::game::buttons::Button;
+pub use crate::terminal::ThemeChoice;
 pub use crate::terminal::output::contain_panic;
-pub use crate::terminal::{ThemeChoice, inject_test_fault};
 
 /// Makes the list of challenges show how to join a room, and count its seats.
 pub fn host(app: &mut App, audience: Audience) {
     app.host(audience);
+}
+
+/// Adds the quizzes and the levels to a lesson whose room is open.
+pub fn host_workshop(app: &mut App, server: impl WorkshopServer + 'static) {
+    app.host_workshop(Box::new(server));
+}
+
+/// The quizzes of a workshop that have answers which no file holds.
+pub fn unsaved_quizzes(app: &App) -> Vec<(WorkshopQuiz, &LessonState)> {
+    app.unsaved_quizzes()
+}
+
+/// The answers to each question that a file of results counts.
+pub fn quiz_results(quiz: &LessonState) -> Vec<QuestionScore> {
+    quiz.results()
+}
+
+/// The open page of a lesson, at the latest moment that it has reached.
+pub fn still(app: &App) -> Still {
+    app.still()
 }
 
 /// Like [`terminal::run`], with a choice of what a light terminal does to the theme.
@@ -57,12 +80,12 @@ pub fn announce_handout(phones: &mut Phones) -> Arc<OnceLock<bool>> {
 }
 
 /// Whether the open page of a lesson leads to the recipe and the tools.
-pub fn offers_next_steps(lesson: &crate::lesson::state::LessonState) -> bool {
+pub fn offers_next_steps(lesson: &LessonState) -> bool {
     lesson.offers_next_steps()
 }
 
 /// What a lesson's advanced chapters are called together, such as `Questions from the audience`.
-pub fn advanced_heading(lesson: &crate::lesson::state::LessonState) -> &'static str {
+pub fn advanced_heading(lesson: &LessonState) -> &'static str {
     lesson.advanced_heading()
 }
 
@@ -123,7 +146,7 @@ pub fn advice_to_save(app: &App) -> Option<retryscope_core::internal::advise::Sp
 }
 
 /// The playback of a lesson's open page, which shows these runs.
-pub fn page_schedule(lesson: &crate::lesson::state::LessonState, runs: &[&crate::trace::Trace]) -> Schedule {
+pub fn page_schedule(lesson: &LessonState, runs: &[&crate::trace::Trace]) -> Schedule {
     lesson.schedule(runs, lesson.page_start())
 }
 

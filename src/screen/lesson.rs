@@ -9,3 +9,4 @@ pub(crate) mod slide;
 pub(crate) mod state;
 pub(crate) mod versus;
 pub(crate) mod voting;
+pub(crate) mod workshop;

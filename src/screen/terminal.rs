@@ -268,13 +268,14 @@ fn apply(flow: ControlFlow) -> Result<Option<u8>, Error> {
 }
 
 /// With debug assertions, panics or hangs if `RETRYSCOPE_FAULT` says so. It is called for the key `!`, so that tests can
-/// check that the terminal is still restored, and that a seat's panic ends only that seat.
-pub fn inject_test_fault() {
+/// check that the terminal is still restored, and that a contained panic leaves it alone.
+fn inject_test_fault() {
     if !cfg!(debug_assertions) {
         return;
     }
     match std::env::var("RETRYSCOPE_FAULT").as_deref() {
         Ok("panic") => panic!("RETRYSCOPE_FAULT asks for a panic"),
+        Ok("contained") => _ = output::contain_panic(|| panic!("RETRYSCOPE_FAULT asks for a panic")),
         Ok("hang") => loop {
             std::hint::spin_loop();
         },

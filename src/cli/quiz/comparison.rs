@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use retryscope_screen::internal::{QuestionScore, total_share};
+use retryscope_screen::internal::{QuestionScore, compared_totals, percent, total_share};
 
 use crate::cli::quiz_results::QuizResults;
 use crate::model::text::width;
@@ -34,10 +34,6 @@ fn rows(results: &QuizResults) -> Vec<Row<'_>> {
     scored.map(|(item, score)| Row { topic: item.about.as_str(), answered: item.answered, score }).collect()
 }
 
-fn percent(share: Option<f64>) -> String {
-    share.map_or("-".to_owned(), |share| format!("{:.0} %", share * 100.0))
-}
-
 /// The results of two different sets of questions, each in its own table.
 fn separately(before: &[Row<'_>], after: &[Row<'_>], columns: usize) -> String {
     let mut text = "These results come from different sets of questions, so they cannot be compared.\n".to_owned();
@@ -55,21 +51,18 @@ fn separately(before: &[Row<'_>], after: &[Row<'_>], columns: usize) -> String {
 /// The share of right answers before and after, and how many people answered.
 fn side_by_side(before: &[Row<'_>], after: &[Row<'_>], columns: usize) -> String {
     let mut text = format!("{:columns$}  before   after  answered before  answered after\n", "");
-    let mut compared = Vec::new();
+    let mut topics = Vec::new();
     for first in before {
         let Some(second) = after.iter().find(|row| row.topic == first.topic) else { continue };
         let [was, is] = [first, second].map(|row| percent(row.score.share()));
         let topic = first.topic;
         _ = writeln!(text, "{topic:columns$}  {was:>6}  {is:>6}  {:>15}  {:>14}", first.answered, second.answered);
-        // Totals over different questions would differ even if nobody had learnt anything.
-        if first.score.of > 0 && second.score.of > 0 {
-            compared.push([first.score, second.score]);
-        }
+        topics.push([first.score, second.score]);
     }
 
-    let [was, is] = [0, 1].map(|quiz| total_share(compared.iter().map(|scores| scores[quiz])));
+    let [was, is] = compared_totals(&topics);
     _ = writeln!(text, "{:columns$}  {:>6}  {:>6}\n\n{}", "Total", percent(was), percent(is), conclusion(was, is));
-    if (1..before.len()).contains(&compared.len()) {
+    if was.is_some() && topics.iter().flatten().any(|score| score.of == 0) {
         text.push_str("The totals include only the questions that were answered both times.\n");
     }
     text

@@ -69,6 +69,11 @@ impl Palette {
         format!("c{}", self.index(colour).expect("a colour of this palette"))
     }
 
+    /// The colour of each class, in each theme.
+    pub(in crate::export) fn table(&self) -> Vec<Vec<String>> {
+        self.colours.iter().map(|colour| colour.iter().map(Rgb::to_string).collect()).collect()
+    }
+
     /// The CSS rules of each theme, with `scope` before every selector of the second.
     pub(in crate::export) fn styles(&self, scope: &str) -> Vec<String> {
         let rules = |theme: usize| {

@@ -55,7 +55,7 @@ impl Clips {
     }
 }
 
-fn step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
+pub(super) fn step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
     let mut step = film.step(app, frame);
     step.line = discussed_code(app).and_then(|code| code.lines.iter().position(|line| line.is_current));
     let lesson = app.lesson_state();

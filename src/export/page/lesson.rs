@@ -37,16 +37,10 @@ const KEYS: Keys = &[
 
 /// Renders a lesson as one HTML page. The advanced chapters, if any, are linked from its last page.
 pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
-    let mut app = App::with_lesson(lesson.clone(), Appearance { ascii, ..Appearance::default() })
-        .map_err(|error| error.to_string())?;
-    app.medium = Medium::Page;
     let mut recording =
         Recording { film: Film::new(Rows::SHARED), clips: Clips::default(), summaries: Summaries::new(ascii) };
-    let mut sections = part(&mut app, &mut recording);
-    app.update(Some(Action::Chapter(StepDirection::Forward)));
-    if app.lesson_state().is_advanced() {
-        sections.extend(part(&mut app, &mut recording));
-    }
+    let mut sections = Vec::new();
+    visit_pages(lesson, ascii, |app| sections.push(section(app, &mut recording)))?;
     sections.extend(recording.summaries.into_sections());
     let title = &lesson.lesson.title;
     Ok(Page { kind: "lesson", title, keys: &[KEYS], sections, aside: None, transcript: None }.html(&recording.film))
@@ -59,34 +53,54 @@ struct Recording {
     summaries: Summaries,
 }
 
-/// The pages from the current one to the end of the main lesson, or of the advanced chapters.
-fn part(app: &mut App, recording: &mut Recording) -> Vec<Element> {
-    let mut sections = vec![section(app, recording)];
-    while !app.lesson_state().is_at_end() && turn_page(app) {
-        sections.push(section(app, recording));
+/// Opens each page in turn: those of the main lesson, and then those of the advanced chapters.
+pub(super) fn visit_pages(lesson: &LessonState, ascii: bool, mut visit: impl FnMut(&mut App)) -> Result<(), String> {
+    let mut app = App::with_lesson(lesson.clone(), Appearance { ascii, ..Appearance::default() })
+        .map_err(|error| error.to_string())?;
+    app.medium = Medium::Page;
+    let mut visit_part = |app: &mut App| {
+        visit(app);
+        while !app.lesson_state().is_at_end() && turn_page(app) {
+            visit(app);
+        }
+    };
+
+    visit_part(&mut app);
+    app.update(Some(Action::Chapter(StepDirection::Forward)));
+    if app.lesson_state().is_advanced() {
+        visit_part(&mut app);
     }
-    sections
+    Ok(())
 }
 
-/// The current page. Its ID is its number: `7`, or `advanced-7`.
-fn section(app: &mut App, recording: &mut Recording) -> Element {
-    let Recording { film, clips, summaries } = recording;
-    let is_summary = app.screen == Screen::Summary && app.slide().is_none();
-    let clip = (app.slide().is_none() && !is_summary).then(|| clips.record(app, film));
+pub(super) fn is_summary(app: &App) -> bool {
+    app.screen == Screen::Summary && app.slide().is_none()
+}
+
+/// The classes of the page's section.
+pub(super) fn kind(app: &App) -> &'static str {
     let lesson = app.lesson_state();
-    let (number, _) = lesson.progress();
-    let id = if lesson.is_advanced() { format!("advanced-{number}") } else { number.to_string() };
-    let figure = if is_summary { Some(summaries.table(film, app, &id)) } else { figure(app) };
-    let kind = match (lesson.page().kind, app.slide()) {
+    match (lesson.page().kind, app.slide()) {
         (PageKind::Question, _) => "question",
         (PageKind::Answer, _) => "answer",
         (_, Some(Slide::Text { .. })) if bars(lesson.staging()).is_empty() => "title",
         _ if lesson.is_title_page() && lesson.staging().chat.is_some() => "plain opening",
         _ => "plain",
-    };
+    }
+}
+
+/// The current page. Its ID is its number: `7`, or `advanced-7`.
+fn section(app: &mut App, recording: &mut Recording) -> Element {
+    let Recording { film, clips, summaries } = recording;
+    let is_summary = is_summary(app);
+    let clip = (app.slide().is_none() && !is_summary).then(|| clips.record(app, film));
+    let lesson = app.lesson_state();
+    let (number, _) = lesson.progress();
+    let id = if lesson.is_advanced() { format!("advanced-{number}") } else { number.to_string() };
+    let figure = if is_summary { Some(summaries.table(film, app, &id)) } else { figure(app) };
     let section = element("section")
         .attribute("id", id)
-        .class(kind)
+        .class(kind(app))
         .attribute("data-chapter", lesson.beat().chapter)
         .optional_attribute("data-clip", clip)
         .optional_attribute("data-summary", is_summary.then(|| film.add(progress::steps(app))));
@@ -94,27 +108,34 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
         PageKind::Question => question::options(asked),
         _ => question::answers(asked, lesson.staging().headline.is_some()),
     });
-    let facts = if is_summary { summary_sentences(app) } else { Vec::new() };
-    let facts = facts.into_iter().map(|sentence| element("p").text(sentence));
     let hint = is_summary.then(|| element("p").class("hint").text("Select a cell to step through its run."));
-    let text = text(app).children(facts).children(hint).children(cues(app, is_summary));
+    let text = text(app).children(summary_facts(app)).children(hint).children(cues(app, is_summary));
     section.child(text).children(figure).children(options).children(ending(lesson))
+}
+
+/// The sentences that a summary adds from its runs.
+pub(super) fn summary_facts(app: &App) -> impl Iterator<Item = Element> {
+    let facts = if is_summary(app) { summary_sentences(app) } else { Vec::new() };
+    facts.into_iter().map(|sentence| element("p").text(sentence))
+}
+
+pub(super) fn setup_sentence(app: &App) -> Option<&str> {
+    setup(app.lesson_state().staging()).map(Text::as_str).or(is_summary(app).then_some("All runs play on one clock."))
 }
 
 /// The sentences that take the text's place while the page plays. The script shows one of them at a time.
 fn cues(app: &App, is_summary: bool) -> Option<Element> {
     let staging = app.lesson_state().staging();
     let cue = |class: &str, words: &str| element("p").class(format!("cue {class}")).prose(words);
-    let setup = setup(staging).map(Text::as_str).or(is_summary.then_some("All runs play on one clock."));
 
-    let mut parts = Vec::from_iter(setup.map(|words| cue("setup", words)));
+    let mut parts = Vec::from_iter(setup_sentence(app).map(|words| cue("setup", words)));
     parts.extend(stop(staging).map(|stop| cue("stop", &stop.say)));
     parts.extend(is_summary.then(|| element("p").class("totals").attribute("aria-live", "off")));
     (!parts.is_empty()).then(|| element("div").class("cues").children(parts))
 }
 
 /// The chapter, the headline, the sentences and the source.
-fn text(app: &App) -> Element {
+pub(super) fn text(app: &App) -> Element {
     let lesson = app.lesson_state();
     let staging = lesson.staging();
     let headline = |words: &Text| element("h2").prose(words);
@@ -136,7 +157,7 @@ fn text(app: &App) -> Element {
 }
 
 /// What the user and the model say on the stage. A narrow stage shortens it, and a screen reader does not see it.
-fn speech(app: &App) -> Option<Element> {
+pub(super) fn speech(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
     if let Some(Chat { user, agent, .. }) = &staging.chat {
         return Some(element("p").class("unseen").text(format!("User: {user} Agent: {agent}")));
@@ -173,7 +194,7 @@ fn written_words(app: &App) -> Vec<String> {
 }
 
 /// The chapter's title. A question has its number instead, because a title can give the answer away.
-fn place(lesson: &LessonState) -> String {
+pub(super) fn place(lesson: &LessonState) -> String {
     let part = if lesson.is_advanced() { format!("{}: ", advanced_heading(lesson)) } else { String::new() };
     if lesson.page().kind == PageKind::Question {
         let earlier = lesson.lesson.beats[..lesson.page().beat].iter().filter(|beat| beat.question.is_some());
@@ -184,7 +205,7 @@ fn place(lesson: &LessonState) -> String {
 }
 
 /// What a page other than a summary shows besides its text and its stage.
-fn figure(app: &App) -> Option<Element> {
+pub(super) fn figure(app: &App) -> Option<Element> {
     let lesson = app.lesson_state();
     match app.slide() {
         Some(Slide::Text { title, link }) if !bars(lesson.staging()).is_empty() => {
@@ -239,13 +260,20 @@ fn checklist(roles: &Roles) -> Element {
     element("dl").class("checklist").children(entries)
 }
 
-/// The recipe and the next step on the last summary. The score and the link to the advanced chapters on a last page.
-fn ending(lesson: &LessonState) -> Option<Element> {
-    let mut parts = Vec::new();
-    if offers_next_steps(lesson) {
-        parts.push(element("div").class("recipe").text(recipe::SUMMARY));
-        parts.push(element("div").class("next-step").prose(recipe::NEXT_STEP));
+/// The recipe and the next step, on the last summary.
+pub(super) fn next_steps(lesson: &LessonState) -> Vec<Element> {
+    if !offers_next_steps(lesson) {
+        return Vec::new();
     }
+    vec![
+        element("div").class("recipe").text(recipe::SUMMARY),
+        element("div").class("next-step").prose(recipe::NEXT_STEP),
+    ]
+}
+
+/// The next steps and, on a last page, the score and the link to the advanced chapters.
+fn ending(lesson: &LessonState) -> Option<Element> {
+    let mut parts = next_steps(lesson);
     if lesson.is_at_end() {
         let mut next = lesson.clone();
         next.chapter_forward();

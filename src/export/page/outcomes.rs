@@ -4,6 +4,7 @@ use retryscope_core::internal::caveat;
 use retryscope_core::internal::names;
 use retryscope_screen::internal::fault_description;
 
+use crate::export::film::CellProgress;
 use crate::export::markup::{Element, element};
 use crate::trace::{OutcomeKind, Report};
 use crate::tui::grid::{Cell, Grid};
@@ -15,18 +16,35 @@ pub(super) fn table(
     is_marked: impl Fn(Cell) -> bool,
     link: impl Fn(Cell) -> Option<String>,
 ) -> Element {
+    layout(grid, needs_reports, |cell| {
+        let content = match link(cell) {
+            Some(section) => element("a").attribute("href", format!("#{section}")),
+            None => element("div"),
+        };
+        element("td")
+            .optional_attribute("class", is_marked(cell).then_some("marked"))
+            .child(outcome(content, grid, cell))
+    })
+}
+
+/// The table while its runs play. It holds no outcome of a run that has not ended. `cells` are listed row by row.
+pub(super) fn table_so_far(grid: &Grid, cells: &[Option<CellProgress>]) -> Element {
+    layout(grid, false, |cell| {
+        element("td").child(match &cells[cell.fault * grid.strategies.len() + cell.strategy] {
+            Some(progress) => element("div")
+                .class(progress.tone)
+                .child(element("b").text(format!("{} ", progress.count)))
+                .child(element("span").text(&progress.noun)),
+            None => outcome(element("div"), grid, cell),
+        })
+    })
+}
+
+fn layout(grid: &Grid, needs_reports: bool, cell: impl Fn(Cell) -> Element) -> Element {
     let heading = |scope, name: &str| element("th").attribute("scope", scope).text(name);
     let strategies = grid.strategies.iter().map(|strategy| heading("col", &names::of_strategy(strategy)));
     let rows = grid.faults.iter().enumerate().map(|(fault, row)| {
-        let cells = (0..grid.strategies.len()).map(|strategy| Cell { strategy, fault }).map(|cell| {
-            let content = match link(cell) {
-                Some(section) => element("a").attribute("href", format!("#{section}")),
-                None => element("div"),
-            };
-            element("td")
-                .optional_attribute("class", is_marked(cell).then_some("marked"))
-                .child(outcome(content, grid, cell))
-        });
+        let cells = (0..grid.strategies.len()).map(|strategy| cell(Cell { strategy, fault }));
         let description = fault_description(row).map(|words| element("small").text(words));
         element("tr").child(heading("row", &row.name).children(description)).children(cells)
     });

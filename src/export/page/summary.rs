@@ -26,17 +26,10 @@ impl Summaries {
     /// Records the runs of a summary, and returns its table. `page` is the ID of the summary's section.
     pub(super) fn table(&mut self, film: &mut Film, app: &App, page: &str) -> Element {
         let grid = app.grid();
-        let marked = &app.lesson_state().beat().mark;
         for cell in grid.cells() {
             self.record(film, grid, cell, page);
         }
-        let is_marked = |Cell { strategy, fault }| {
-            let strategy = grid.strategies[strategy].name.clone();
-            marked.contains(&MarkedRun { strategy, fault: grid.faults[fault].name.clone() })
-        };
-        outcomes::table(grid, !states_common_report(app), is_marked, |cell| {
-            self.index(grid.run(cell)?.spec()).map(section_id)
-        })
+        table(app, |cell| self.index(grid.run(cell)?.spec()).map(section_id))
     }
 
     pub(super) fn into_sections(self) -> Vec<Element> {
@@ -56,6 +49,16 @@ impl Summaries {
         self.sections.push(section.attribute("id", section_id(self.sections.len())).class("cell-run").child(back));
         self.specs.push(run.spec().clone());
     }
+}
+
+/// The table of the open page. `link` gives the section that a cell leads to.
+pub(super) fn table(app: &App, link: impl Fn(Cell) -> Option<String>) -> Element {
+    let grid = app.grid();
+    let is_marked = |Cell { strategy, fault }| {
+        let strategy = grid.strategies[strategy].name.clone();
+        app.lesson_state().beat().mark.contains(&MarkedRun { strategy, fault: grid.faults[fault].name.clone() })
+    };
+    outcomes::table(grid, !states_common_report(app), is_marked, link)
 }
 
 /// Runs are numbered, because a speaker's own strategies and faults may share a name or have none.

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use ratatui::layout::Rect;
-use retryscope_screen::internal::{Announcement, SeatButton, SeatFrame, SeatInput};
+use retryscope_screen::internal::{Announcement, Seat, SeatButton, SeatFrame, SeatInput};
 use serde::{Deserialize, Serialize};
 
 use crate::export::live::{Drawing, Stream};
@@ -85,11 +85,16 @@ pub(super) struct Reply {
 }
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct Screen {
     picture: Drawing,
     targets: Vec<Target>,
     buttons: Vec<SeatButton>,
     announcement: Announcement,
+    /// Whether a swipe or a wheel stands for the arrow keys.
+    is_list: bool,
+    /// The advice on screen, as text to copy.
+    advice: Option<String>,
 }
 
 /// An item of a list, which the page covers with an invisible button.
@@ -103,8 +108,8 @@ struct Target {
 }
 
 impl Screen {
-    pub(super) fn new(frame: SeatFrame, stream: &mut Stream, rows_of_page: u16) -> Self {
-        let SeatFrame { picture, targets, buttons, announcement } = frame;
+    pub(super) fn new(seat: &mut Seat, stream: &mut Stream, (columns, rows): (u16, u16)) -> Self {
+        let SeatFrame { picture, targets, buttons, announcement } = seat.frame(columns, rows);
         let target = |area: &Rect| Target {
             column: area.x,
             row: area.y,
@@ -114,9 +119,11 @@ impl Screen {
         };
         Self {
             targets: targets.iter().map(target).collect(),
-            picture: stream.next(&picture, rows_of_page),
+            picture: stream.next(&picture, rows),
             buttons,
             announcement,
+            is_list: seat.shows_list(),
+            advice: None,
         }
     }
 }

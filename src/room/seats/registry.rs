@@ -21,8 +21,8 @@ const NEW_SEAT_RATE: Rate = (60, 2);
 const TURN_RATE: Rate = (100, 40);
 /// Milliseconds of a worker's time per seat.
 const WORK_RATE: Rate = (5_000, 250);
-/// A seat closes after this long without input.
-const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
+/// After this long without input, a seat may be closed to make room for another.
+const IDLE_AFTER: Duration = Duration::from_secs(30 * 60);
 /// An open page sends a turn every few seconds. After this long without one, nobody is playing its challenge.
 const SILENCE_MAX: Duration = Duration::from_secs(120);
 
@@ -33,7 +33,8 @@ const CROWDED: Rejection =
 const BUSY: Rejection = (StatusCode::TOO_MANY_REQUESTS, "This seat is still working on its previous request.");
 const TOO_FAST: Rejection = (StatusCode::TOO_MANY_REQUESTS, "This seat has sent too many requests.");
 const OVERWORKED: Rejection = (StatusCode::TOO_MANY_REQUESTS, "This seat has used its share of the host's computer.");
-const CLOSED: Rejection = (StatusCode::GONE, "This seat is closed. A seat closes after 30 minutes without a move.");
+const CLOSED: Rejection =
+    (StatusCode::GONE, "This seat is closed. A full room gives a seat away after 30 minutes without a move.");
 
 #[derive(Debug, Default)]
 pub(super) struct Registry {
@@ -41,6 +42,8 @@ pub(super) struct Registry {
     new_seats: AddressLimiter,
     /// The number of seats that have ever been opened.
     opened: usize,
+    /// The latest panic of a seat, until the host has been shown it.
+    error: Option<String>,
 }
 
 #[derive(Debug)]
@@ -80,7 +83,6 @@ impl Registry {
         purpose: Purpose,
         now: Instant,
     ) -> Result<Ticket, Rejection> {
-        self.close_idle_seats(now);
         if purpose == Purpose::Open && !self.seats.contains_key(&device) {
             self.open(device, from.to_canonical(), now)?;
         }
@@ -105,16 +107,21 @@ impl Registry {
     }
 
     fn open(&mut self, device: Device, from: IpAddr, now: Instant) -> Result<(), Rejection> {
-        if self.seats.len() >= SEATS_MAX {
-            return Err(FULL);
-        }
-        if !from.is_loopback() && self.seats.values().filter(|seat| seat.from == from).count() >= SEATS_OF_ADDRESS_MAX {
-            return Err(ADDRESS_FULL);
-        }
+        let from_there = self.seats.values().filter(|seat| seat.from == from).count();
+        let replaced = if !from.is_loopback() && from_there >= SEATS_OF_ADDRESS_MAX {
+            Some(self.longest_idle(Some(from), now).ok_or(ADDRESS_FULL)?)
+        } else if self.seats.len() >= SEATS_MAX {
+            Some(self.longest_idle(None, now).ok_or(FULL)?)
+        } else {
+            None
+        };
         if !self.new_seats.admit(from, NEW_SEAT_RATE, now) {
             return Err(CROWDED);
         }
 
+        if let Some(idle) = replaced {
+            self.seats.remove(&idle);
+        }
         self.opened += 1;
         let entry = Entry {
             number: self.opened,
@@ -140,8 +147,14 @@ impl Registry {
         }
     }
 
-    pub(super) fn close(&mut self, ticket: &Ticket) {
+    /// Ends a seat that has panicked with this message.
+    pub(super) fn close(&mut self, ticket: &Ticket, error: String) {
         self.seats.retain(|_, seat| seat.number != ticket.number);
+        self.error = Some(error);
+    }
+
+    pub(super) const fn take_error(&mut self) -> Option<String> {
+        self.error.take()
     }
 
     /// The number of turns that the workers have not finished.
@@ -149,8 +162,7 @@ impl Registry {
         self.seats.values().filter(|seat| seat.is_busy).count()
     }
 
-    pub(super) fn standings(&mut self, now: Instant) -> Vec<Standing> {
-        self.close_idle_seats(now);
+    pub(super) fn standings(&self, now: Instant) -> Vec<Standing> {
         let standing = |seat: &Entry| {
             let is_present = now.saturating_duration_since(seat.last_turn) < SILENCE_MAX;
             Standing { open: if is_present { seat.standing.open } else { None }, marks: seat.standing.marks.clone() }
@@ -158,8 +170,11 @@ impl Registry {
         self.seats.values().map(standing).collect()
     }
 
-    fn close_idle_seats(&mut self, now: Instant) {
-        self.seats.retain(|_, seat| now.saturating_duration_since(seat.last_input) < IDLE_MAX);
+    /// The seat that has been idle longest, among those of an address or else of the whole room.
+    fn longest_idle(&self, address: Option<IpAddr>, now: Instant) -> Option<Device> {
+        let seats = self.seats.iter().filter(|(_, seat)| address.is_none_or(|address| seat.from == address));
+        let (device, seat) = seats.min_by_key(|(_, seat)| seat.last_input)?;
+        (now.saturating_duration_since(seat.last_input) >= IDLE_AFTER).then_some(*device)
     }
 }
 
@@ -242,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_seat_is_on_no_challenge_and_one_without_input_closes() {
+    fn a_silent_seat_is_on_no_challenge_but_stays_open() {
         let mut room = Room::new();
         let ticket = room.turn(1, HALL, Purpose::Open, Duration::ZERO).unwrap();
         room.now += SILENCE_MAX;
@@ -250,8 +265,29 @@ mod tests {
 
         room.turn(1, HALL, Purpose::Watch, Duration::ZERO).unwrap();
         assert_eq!(room.registry.standings(room.now)[0].open, Some(0));
-        room.now += IDLE_MAX.checked_sub(SILENCE_MAX).unwrap();
-        assert_eq!(room.turn(1, HALL, Purpose::Watch, Duration::ZERO).err(), Some(CLOSED));
-        assert!(!ticket.is_seat_open());
+        room.now += 10 * IDLE_AFTER;
+        assert!(room.turn(1, HALL, Purpose::Watch, Duration::ZERO).is_ok() && ticket.is_seat_open());
+    }
+
+    #[test]
+    fn the_longest_idle_seat_closes_only_to_make_room() {
+        let mut room = Room::new();
+        let [oldest, second] = [(0, OTHER), (1, HALL)].map(|(device, from)| {
+            let ticket = room.turn(device, from, Purpose::Open, Duration::ZERO).unwrap();
+            room.now += IDLE_AFTER;
+            ticket
+        });
+        assert_eq!(room.fill(HALL), (60, CROWDED));
+        assert!(second.is_seat_open());
+
+        // A full address gives up only its own seats.
+        room.now += Duration::from_secs(60);
+        assert_eq!(room.fill(HALL), (40, ADDRESS_FULL));
+        assert!(oldest.is_seat_open() && !second.is_seat_open());
+
+        assert_eq!(room.fill(LOOPBACK), (60, CROWDED));
+        room.now += Duration::from_secs(60);
+        assert_eq!(room.fill(LOOPBACK), (40, FULL));
+        assert_eq!(room.turn(0, OTHER, Purpose::Watch, Duration::ZERO).err(), Some(CLOSED));
     }
 }

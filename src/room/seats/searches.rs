@@ -22,7 +22,8 @@ pub(super) struct Account {
     running_since: Option<Instant>,
     /// The [`Job::subject`] of that search.
     subject: Option<usize>,
-    pub(super) has_panicked: bool,
+    /// The message of a search that has panicked.
+    pub(super) panic: Option<String>,
 }
 
 impl Account {
@@ -86,12 +87,12 @@ impl Searches {
 
     fn run_next(&self) {
         let Waiting { job, account } = self.take_next();
-        let has_panicked = contain_panic(|| job.run()).is_none();
+        let panic = contain_panic(|| job.run()).err();
 
         let mut account = account.lock();
         let time = account.running_since.take().map(|since| since.elapsed()).unwrap_or_default();
         account.used += time;
-        account.has_panicked |= has_panicked;
+        account.panic = account.panic.take().or(panic);
     }
 
     fn take_next(&self) -> Waiting {

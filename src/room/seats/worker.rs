@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 use parking_lot::Mutex;
-use retryscope_screen::internal::{Seat, SeatInput, SeatTemplate, Standing, contain_panic, inject_test_fault};
+use retryscope_screen::internal::{Seat, SeatTemplate, Standing, contain_panic};
 use tokio::sync::oneshot;
 
 use super::protocol::{Reply, Screen, Turn};
@@ -35,6 +35,7 @@ struct Request {
 }
 
 /// The registry admits one turn of a seat at a time, so the queue is no longer than the room has seats.
+#[derive(Debug)]
 pub(super) struct Worker(Sender<Request>);
 
 impl Worker {
@@ -82,9 +83,9 @@ impl Seats {
 
     fn answer(&mut self, Request { ticket, turn, reply }: Request) {
         let began = Instant::now();
-        let Some((mut answer, standing)) = contain_panic(|| self.play(&ticket, &turn)).flatten() else {
-            self.registry.lock().close(&ticket);
-            return;
+        let (mut answer, standing) = match contain_panic(|| self.play(&ticket, &turn)) {
+            Ok(Ok(played)) => played,
+            Ok(Err(panic)) | Err(panic) => return self.registry.lock().close(&ticket, panic),
         };
 
         let mut registry = self.registry.lock();
@@ -96,15 +97,15 @@ impl Seats {
         _ = serde_json::to_string(&answer).map(|json| reply.send(json));
     }
 
-    /// Returns `None` if one of the seat's searches has panicked. The seat is out of the map meanwhile, so a panic drops it.
-    fn play(&mut self, ticket: &Ticket, turn: &Turn) -> Option<(Reply, Standing)> {
+    /// Fails if one of the seat's searches has panicked. The seat is out of the map meanwhile, so a panic drops it.
+    fn play(&mut self, ticket: &Ticket, turn: &Turn) -> Result<(Reply, Standing), String> {
         let mut open = self.open.remove(&ticket.number).unwrap_or_else(|| self.new_seat(ticket, turn));
-        if open.account.lock().has_panicked {
-            return None;
+        if let Some(panic) = open.account.lock().panic.take() {
+            return Err(panic);
         }
         let played = (open.play(turn), open.seat.standing());
         self.open.insert(ticket.number, open);
-        Some(played)
+        Ok(played)
     }
 
     fn new_seat(&self, ticket: &Ticket, turn: &Turn) -> OpenSeat {
@@ -157,9 +158,6 @@ impl OpenSeat {
         let elapsed = std::mem::replace(&mut self.advanced, Instant::now()).elapsed();
         self.seat.advance(elapsed.min(ELAPSED_MAX));
         for input in inputs {
-            if matches!(input, SeatInput::Key(key) if key == "!") {
-                inject_test_fault();
-            }
             self.seat.input(input);
         }
         self.count += u64::from(!inputs.is_empty());
@@ -169,8 +167,38 @@ impl OpenSeat {
         }
         self.frame += 1;
         self.size = turn.size;
-        let (columns, rows) = turn.size;
-        let screen = Screen::new(self.seat.frame(columns, rows), &mut self.stream, rows);
+        let screen = Screen::new(&mut self.seat, &mut self.stream, turn.size);
         Reply { count: self.count, frame: self.frame, wake: self.seat.wake(), screen: Some(screen) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::Ipv4Addr;
+
+    use super::*;
+    use crate::tui::challenges::Challenges;
+
+    /// Opens or reloads the page of a device, and returns whether it got a frame.
+    fn load(seats: &mut Seats, device: u128) -> bool {
+        let turn = Turn::parse(br#"{"size": [80, 24]}"#).unwrap();
+        let ticket = seats.registry.lock().admit(device, Ipv4Addr::LOCALHOST.into(), turn.purpose(), Instant::now());
+        let (reply, mut replied) = oneshot::channel();
+        seats.answer(Request { ticket: ticket.unwrap(), turn, reply });
+        replied.try_recv().is_ok()
+    }
+
+    #[test]
+    fn a_panic_ends_only_its_seat_and_is_kept_for_the_host() {
+        let template = SeatTemplate::new(&Challenges::default());
+        let mut seats = Seats { template, registry: Arc::default(), searches: Arc::default(), open: HashMap::new() };
+        assert!(load(&mut seats, 1) && load(&mut seats, 2));
+
+        // The number of the next frame overflows.
+        seats.open.get_mut(&1).unwrap().frame = u64::MAX;
+        assert!(!load(&mut seats, 1) && load(&mut seats, 2));
+        assert_eq!(seats.registry.lock().standings(Instant::now()).len(), 1);
+        assert!(seats.registry.lock().take_error().unwrap().contains("overflow"));
+        assert!(load(&mut seats, 1), "its owner can take a new seat");
     }
 }

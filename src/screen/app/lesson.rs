@@ -65,7 +65,7 @@ impl App {
 
     /// Whether the talk timer runs. It starts when the first page is left.
     pub fn is_talk_timer_running(&self) -> bool {
-        !self.talk.lesson.is_first_page() || !self.talk.time.is_zero()
+        !self.main_lesson().is_first_page() || !self.talk.time.is_zero()
     }
 
     pub fn presenter_notes(&self) -> PresenterNotes {
@@ -194,9 +194,9 @@ impl App {
         }
         if is_confirmed {
             self.talk.lesson.restart();
-            self.talk.time = Duration::ZERO;
-            if let Some(phones) = &mut self.analysis.phones {
-                phones.ballot.forget();
+            self.forget_votes();
+            if !self.is_in_menu_quiz() {
+                self.talk.time = Duration::ZERO;
             }
         } else {
             self.talk.lesson.first_page();

@@ -90,7 +90,7 @@ impl App {
             View::Compare => self.compare(CompareBy::Strategies),
             View::Editor => self.prepare_editor(),
             View::Advice => self.prepare_advice(),
-            // Everyone in a room plays the same challenges.
+            // Once a room has seats, everyone plays the same challenges.
             View::Levels if matches!(self.role, Role::Alone) => {
                 let task = self.own_task();
                 self.analysis.challenges.adopt_task(&task);

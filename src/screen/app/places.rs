@@ -198,7 +198,10 @@ impl App {
         self.place.grid.seen = closed.grid.seen;
         match closed.origin {
             Origin::Answer { page } => self.talk.lesson.open_page(page),
-            Origin::Quiz { lesson } => self.talk.lesson = *lesson,
+            Origin::Quiz { lesson } => {
+                let quiz = mem::replace(&mut self.talk.lesson, *lesson);
+                self.keep_quiz(quiz);
+            }
             Origin::Ordinary | Origin::LeftPage | Origin::Question | Origin::Edit | Origin::EndOfRun => {}
         }
         if matches!(closed.view, View::Game | View::Fix) {

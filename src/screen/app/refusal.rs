@@ -43,8 +43,14 @@ impl App {
             _ if matches!(action, Move(_)) && self.context() == Context::Details => None,
             _ if action == Code && !self.has_code() => Some("This screen has no code to show."),
             _ if action == Action::Quiz && self.analysis.phones.is_some() => {
-                Some("The room votes on the lesson. Run retryscope quiz --room for the quiz.")
+                Some("This room has no other quiz. retryscope --room has both quizzes.")
             }
+            _ if action == Action::SaveResults => {
+                self.unsaved_quizzes().is_empty().then_some("There are no new quiz results to save.")
+            }
+            // The quiz keeps its place and its votes.
+            _ if matches!(action, Menu | Challenges) && self.is_on_workshop_quiz() => None,
+            _ if action == Action::Export && self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
             _ if action == WhatIf && self.picture() != View::WhatIf && self.would_reveal_answer() => {
                 Some("What if would give the answer away. It opens after the answer.")
             }

@@ -1,7 +1,9 @@
 //! The app's part in a room of seats.
 
 use super::{App, Layer, View};
+use crate::frame::input::StatusMessage;
 use crate::keys::Action;
+use crate::model::Text;
 use crate::screens::challenges::audience::Audience;
 use crate::screens::menu::contents::Contents;
 
@@ -23,8 +25,12 @@ impl App {
     }
 
     pub(super) fn refresh_audience(&mut self) {
-        if let Role::Host(audience) = &mut self.role {
-            audience.refresh();
+        let is_on_levels = self.layer() == Layer::Place(View::Levels);
+        let Role::Host(audience) = &mut self.role else { return };
+        audience.refresh();
+        // The message waits until it interrupts no talk.
+        if is_on_levels && let Some(error) = audience.take_error() {
+            self.told = Some(StatusMessage::Problem(format!("A seat has ended with an error: {}", Text::new(&error))));
         }
     }
 
@@ -42,6 +48,12 @@ impl App {
     }
 
     pub(super) fn menu_contents(&self) -> Contents<'_> {
-        if self.is_seat() { Contents::of_seat() } else { Contents::with_lesson(self.main_lesson()) }
+        if self.is_seat() {
+            Contents::of_seat()
+        } else if self.workshop.is_some() {
+            Contents::of_workshop(self.main_lesson())
+        } else {
+            Contents::with_lesson(self.main_lesson())
+        }
     }
 }

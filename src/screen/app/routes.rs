@@ -10,8 +10,10 @@ use super::{Analysis, App, Layer, Origin, Overlay, View};
 use crate::frame::input::ViewInput;
 use crate::keys::{Action, Context, Tab};
 use crate::lesson::state::PageKind;
+use crate::lesson::workshop::WorkshopQuiz;
 use crate::runs::message_faults::WhatIf;
 use crate::screens::challenges::view::open::{self, ChallengeInput};
+use crate::screens::join::view::JoinInput;
 use crate::screens::menu::view::MenuInput;
 use crate::screens::reply::Reply;
 use crate::screens::{
@@ -71,6 +73,12 @@ impl App {
             Action::Lesson => self.return_to_lesson(),
             Action::PickRun if self.view() == View::Page => self.explore_page(),
             Action::Quiz => self.open_quiz(),
+            Action::QuizBefore => self.open_workshop_quiz(WorkshopQuiz::Before),
+            Action::QuizAfter => self.open_workshop_quiz(WorkshopQuiz::After),
+            Action::Challenges if self.talk.lesson.workshop_quiz.is_some() => {
+                self.close_quiz();
+                self.open(View::Levels);
+            }
             Action::Details => self.open_overlay(Overlay::Details(0)),
             Action::Blank => self.open_overlay(Overlay::Blank),
             Action::Join if self.analysis.phones.is_some() => self.open_overlay(Overlay::Join),
@@ -217,7 +225,10 @@ impl App {
     ) -> Option<()> {
         match layer {
             Layer::Blank => {}
-            Layer::Join => join::view::draw(frame, area, self.analysis.phones.as_ref()?, view.appearance),
+            Layer::Join => {
+                let room = JoinInput { phones: self.analysis.phones.as_ref()?, is_workshop: self.workshop.is_some() };
+                join::view::draw(frame, area, room, view.appearance);
+            }
             Layer::Help { page } => help::view::draw(frame, area, page, &self.help_input()),
             Layer::Details { first_paragraph } => {
                 details::view::draw(frame, area, &self.details_input(), first_paragraph, view);

@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use super::{App, Modal, View};
 use crate::explain::code::CodeView;
 use crate::keys::Context;
-use crate::keys::menu::ENTRIES;
 use crate::lesson::voting::Phones;
 use crate::model::Scenario;
 use crate::runs::message_faults::WhatIf;
@@ -64,7 +63,7 @@ impl App {
 
     /// Whether the menu's selection is a chapter of the lesson.
     pub(crate) fn is_on_chapters(&self) -> bool {
-        matches!(self.modal, Some(Modal::Menu { selected }) if selected >= ENTRIES.len())
+        matches!(self.modal, Some(Modal::Menu { selected }) if selected >= self.menu_contents().screens())
     }
 
     /// The run selected on the current tab. `None` if there is none or it exceeds the event limit.

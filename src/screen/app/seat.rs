@@ -138,6 +138,15 @@ impl Seat {
         }
     }
 
+    /// Whether `↑` and `↓` move through a list or a text, and change nothing else.
+    pub fn shows_list(&self) -> bool {
+        match self.app.layer() {
+            Layer::Place(View::Advice) => !self.app.shows_advice(),
+            Layer::Place(view) => matches!(view, View::Levels | View::WhatIf | View::Fix),
+            layer => matches!(layer, Layer::Modal(_) | Layer::Details { .. }),
+        }
+    }
+
     /// Plays animations, and collects the results of searches.
     pub fn advance(&mut self, elapsed: Duration) {
         self.app.advance(elapsed);

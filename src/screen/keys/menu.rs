@@ -16,6 +16,7 @@ const fn entry(group: &'static str, name: &'static str, description: &'static st
     Entry { group, name, description, action }
 }
 
+const WORKSHOP: &str = "Workshop";
 const LEARN: &str = "Learn";
 const THIS_RUN: &str = "This run";
 const APPLY: &str = "Apply it";
@@ -36,4 +37,12 @@ pub(crate) const ENTRIES: &[Entry] = &[
     entry(ADVANCED, "Editor", "change any setting of this run", Action::Edit),
     entry(ADVANCED, "Search", "try thousands of fault combinations", Action::ExploreTab(Tab::Search)),
     entry(ADVANCED, "Map", "see how two settings decide the outcome", Action::ExploreTab(Tab::Map)),
+];
+
+/// The parts of a workshop in their order. They take the place of the lesson, the quiz and the challenges.
+pub(crate) const WORKSHOP_ENTRIES: &[Entry] = &[
+    entry(WORKSHOP, "Quiz before", "see what the room knows", Action::QuizBefore),
+    entry(WORKSHOP, "Lesson", "continue where you left it", Action::Lesson),
+    entry(WORKSHOP, "Levels", "everyone plays in their browser", Action::Challenges),
+    entry(WORKSHOP, "Quiz after", "compare with the first quiz", Action::QuizAfter),
 ];

@@ -24,6 +24,8 @@ pub(crate) struct PageInput<'a> {
     pub(crate) most_of_one_address: usize,
     /// The confirmation or the error of the latest attempt to save the quiz.
     pub(crate) quiz_save: Option<&'a Result<String, String>>,
+    /// The first quiz of a workshop, with which the second is compared.
+    pub(crate) quiz_before: Option<&'a LessonState>,
 }
 
 impl<'a> PageInput<'a> {

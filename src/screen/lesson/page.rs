@@ -1,5 +1,6 @@
 //! The text of a lesson page: headline, sentences, links and presenter notes.
 
+mod comparison;
 pub(crate) mod plain_question;
 mod question;
 mod score;

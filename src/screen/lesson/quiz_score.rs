@@ -37,3 +37,15 @@ pub fn total_share(scores: impl IntoIterator<Item = QuestionScore>) -> Option<f6
     let (sum, count) = shares.fold((0.0, 0.0), |(sum, count), share| (sum + share, count + 1.0));
     (count > 0.0).then(|| sum / count)
 }
+
+/// The totals of two quizzes, from the scores before and after for each topic. Only topics that were answered both times
+/// count, because totals over different questions would differ even if nobody had learnt anything.
+pub fn compared_totals(topics: &[[QuestionScore; 2]]) -> [Option<f64>; 2] {
+    let compared = || topics.iter().filter(|scores| scores.iter().all(|score| score.of > 0));
+    [0, 1].map(|quiz| total_share(compared().map(|scores| scores[quiz])))
+}
+
+/// `75 %`, or a dash without a share.
+pub fn percent(share: Option<f64>) -> String {
+    share.map_or("-".to_owned(), |share| format!("{:.0} %", share * 100.0))
+}

@@ -5,10 +5,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use retryscope_core::internal::lesson::steps;
+use retryscope_core::internal::lesson::{bars, steps};
 use retryscope_core::lesson::{self, Choice, Code};
 
 use super::state::{HandoutStatus, LessonState, PageKind};
+use super::workshop::{RightVote, WorkshopQuiz, rounds_of};
 
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -55,14 +56,14 @@ impl Slide {
         match (staging.slide.as_ref()?, &staging.code) {
             (lesson::Slide::Text { title, link }, _) => Some(Self {
                 title: title.as_ref().map(ToString::to_string),
-                text: text().collect(),
+                text: bars(staging).iter().map(|bar| format!("{}: {}", bar.label, bar.value())).chain(text()).collect(),
                 link: link.as_ref().map(ToString::to_string),
                 ..Self::default()
             }),
             (lesson::Slide::Code, Some(code @ Code::Own(listing))) => Some(Self {
                 title: listing.title.as_ref().map(ToString::to_string),
                 text: text()
-                    .chain(steps(code).iter().zip(1..).map(|(step, n)| format!("{n}. {}", step.text)))
+                    .chain(steps(code).iter().zip(1..).map(|(step, n)| format!("{n}. {}", step.sentence())))
                     .collect(),
                 link: None,
                 code: listing.lines.iter().map(ToString::to_string).collect(),
@@ -133,7 +134,7 @@ impl Phones {
     pub(crate) fn show_answer(&mut self, lesson: &LessonState, is_visible: bool) {
         let question = if is_visible { lesson.beat().question.as_ref() } else { None };
         self.ballot.reveal(question.map(|question| Reveal {
-            rounds: [0, 1].map(|round| round_number(lesson.page().beat, round)),
+            rounds: [0, 1].map(|round| round_number(lesson.workshop_quiz, lesson.page().beat, round)),
             premise: premise(lesson),
             ask: question.ask.to_string(),
             options: question.options.clone(),
@@ -145,10 +146,11 @@ impl Phones {
     pub fn sync(&mut self, lesson: &mut LessonState, is_shown: bool) {
         // Turning back to a question reopens it, in case the speaker advanced too early.
         let page = lesson.page();
+        let quiz = lesson.workshop_quiz;
         let count = lesson.poll().count;
         let question = if page.kind == PageKind::Question && is_shown { lesson.beat().question.as_ref() } else { None };
         let asked = question.map(|question| Question {
-            number: round_number(page.beat, count),
+            number: round_number(quiz, page.beat, count),
             ask: question.ask.to_string(),
             options: question.options.iter().map(|option| option.text.to_string()).collect(),
             is_second: count == 1,
@@ -160,16 +162,17 @@ impl Phones {
         }
         self.ballot.show(if is_shown { Slide::of(lesson) } else { None });
         // A lesson without a summary ends on its last page.
-        if !lesson.is_advanced() && (lesson.offers_next_steps() || lesson.is_at_end()) {
+        if quiz.is_none() && !lesson.is_advanced() && (lesson.offers_next_steps() || lesson.is_at_end()) {
             self.has_reached_summary.store(true, Ordering::Relaxed);
         }
-        lesson.handout = self.export.as_ref().and_then(|export| match export.get() {
+        let export = if quiz.is_none() { self.export.as_ref() } else { None };
+        lesson.handout = export.and_then(|export| match export.get() {
             None => Some(HandoutStatus::Preparing),
             Some(true) => Some(HandoutStatus::Ready),
             Some(false) => None,
         });
-        lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(beat, count), options));
-        self.most_of_one_address = self.ballot.most_of_one_address(round_number(page.beat, count));
+        lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(quiz, beat, count), options));
+        self.most_of_one_address = self.ballot.most_of_one_address(round_number(quiz, page.beat, count));
     }
 }
 
@@ -179,13 +182,19 @@ fn premise(lesson: &LessonState) -> Vec<String> {
 
 /// The [`Question::number`] of both rounds of each question of a quiz. Empty for any other lesson.
 pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
-    if !lesson.is_quiz() {
+    if !lesson.has_results_page() {
         return Vec::new();
     }
     let asked = lesson.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
-    asked.map(|(beat, _)| [0, 1].map(|round| round_number(beat, round))).collect()
+    asked.map(|(beat, _)| [0, 1].map(|round| round_number(lesson.workshop_quiz, beat, round))).collect()
 }
 
-fn round_number(beat: usize, round: usize) -> u32 {
-    u32::try_from(beat * 2 + round).unwrap_or(u32::MAX)
+/// The first-round vote that is right for each question of a quiz.
+pub(crate) fn right_votes(quiz: &LessonState) -> Vec<RightVote> {
+    let questions = quiz_rounds(quiz).into_iter().zip(quiz.items());
+    questions.map(|([round, _], (_, question, _))| RightVote { round, option: question.right }).collect()
+}
+
+fn round_number(quiz: Option<WorkshopQuiz>, beat: usize, round: usize) -> u32 {
+    rounds_of(quiz).start.saturating_add(u32::try_from(beat * 2 + round).unwrap_or(u32::MAX))
 }

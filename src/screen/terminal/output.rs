@@ -91,14 +91,17 @@ thread_local! {
     static CONTAINS_PANICS: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Runs `work`, and returns `None` if it panics. Such a panic leaves the terminal and the process alone.
+/// Runs `work`, and returns the message if it panics. Such a panic leaves the terminal and the process alone.
 ///
 /// The caller must discard whatever `work` was changing.
-pub fn contain_panic<T>(work: impl FnOnce() -> T) -> Option<T> {
+pub fn contain_panic<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     let before = CONTAINS_PANICS.replace(true);
     let result = panic::catch_unwind(panic::AssertUnwindSafe(work));
     CONTAINS_PANICS.set(before);
-    result.ok()
+    result.map_err(|payload| {
+        let formatted = payload.downcast_ref::<String>().map(String::as_str);
+        formatted.or(payload.downcast_ref::<&str>().copied()).unwrap_or("a panic without a message").to_owned()
+    })
 }
 
 /// Installs a panic hook that restores the terminal before the message is printed.

@@ -44,17 +44,21 @@ impl App {
         }
     }
 
-    fn close_quiz(&mut self) {
+    pub(in crate::app) fn close_quiz(&mut self) {
         self.close_pages(|origin| matches!(origin, Origin::Quiz { .. }));
     }
 
     /// Returns to the page that was left, or opens the lesson.
     pub(in crate::app) fn return_to_lesson(&mut self) {
+        let follows_quiz = self.is_on_workshop_quiz();
         self.close_quiz();
         match self.depth_of(View::Page) {
             Some(depth) if depth == self.depth() => self.show_page(),
             Some(depth) => self.unwind_to(depth),
             None => self.push_page(Origin::Ordinary),
+        }
+        if follows_quiz && self.is_on_opening_page() {
+            self.play_page();
         }
     }
 
@@ -92,7 +96,10 @@ impl App {
 
     pub(in crate::app) fn open_quiz(&mut self) {
         self.close_quiz();
-        let quiz = LessonState::quiz_of_talk(quiz_about(&self.own_task()));
+        self.push_quiz(LessonState::quiz_of_talk(quiz_about(&self.own_task())));
+    }
+
+    pub(in crate::app) fn push_quiz(&mut self, quiz: LessonState) {
         let lesson = Box::new(std::mem::replace(&mut self.talk.lesson, quiz));
         self.push_page(Origin::Quiz { lesson });
     }

@@ -1,8 +1,11 @@
 //! Keeps the phones of a room in step with the lesson.
 
+use std::sync::atomic::Ordering;
+
 use crate::app::{App, Overlay};
 use crate::lesson::state::PageKind;
 use crate::lesson::voting::Phones;
+use crate::lesson::workshop::rounds_of;
 
 impl App {
     /// Lets a room vote on the lesson's questions, and shows how to join.
@@ -24,6 +27,18 @@ impl App {
             phones.sync(&mut self.talk.lesson, in_lesson && has_appeared && (!is_covered || phones.asked.is_some()));
         }
         self.sync_phone_results();
+        self.sync_workshop();
+    }
+
+    /// Clears the votes on the open lesson or quiz. The other parts of a workshop keep theirs.
+    pub(super) fn forget_votes(&mut self) {
+        let Some(phones) = &mut self.analysis.phones else { return };
+        let Some(workshop) = &mut self.workshop else { return phones.ballot.forget() };
+        let quiz = self.talk.lesson.workshop_quiz;
+        workshop.server.forget_rounds(rounds_of(quiz));
+        if quiz.is_none() {
+            phones.has_reached_summary.store(false, Ordering::Relaxed);
+        }
     }
 
     /// Phones show the result only once the answer has finished playing.

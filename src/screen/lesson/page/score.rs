@@ -2,9 +2,11 @@
 
 use ratatui::text::Line;
 
+use super::comparison::Comparison;
 use crate::lesson::input::PageInput;
 use crate::lesson::quiz_score::{QuestionScore, question_scores, total_share};
 use crate::lesson::state::{LessonState, Score};
+use crate::lesson::workshop::WorkshopQuiz;
 use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
@@ -27,10 +29,37 @@ pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns:
     let appearance = input.view.appearance;
     let lesson = input.lesson;
     text.add(Priority::Required, [Line::default()]);
+    let before = if lesson.workshop_quiz == Some(WorkshopQuiz::After) { input.quiz_before } else { None };
+    match before.and_then(|before| Comparison::of(before, lesson)) {
+        Some(comparison) => comparison.add_to(text, appearance, columns),
+        None => add_topics(text, appearance, lesson, columns),
+    }
+    text.add(Priority::Required, [Line::default()]);
+
+    let mut add = |role, sentence: &str| text.add(Priority::Required, wrapped(appearance, role, sentence, columns));
+    if lesson.workshop_quiz == Some(WorkshopQuiz::After) {
+        add(StyleRole::Text, "Your phone shows your own score.");
+    }
+    match input.quiz_save {
+        Some(Ok(saved)) => add(StyleRole::Good, saved),
+        Some(Err(problem)) => add(StyleRole::Bad, problem),
+        None if lesson.workshop_quiz.is_some() && lesson.participants() > 0 => {
+            add(StyleRole::Text, "Ctrl-S saves the results.")
+        }
+        None => {}
+    }
+    if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
+        add(StyleRole::Text, "The lesson follows on the next page.");
+    } else if lesson.is_quiz() || !lesson.is_at_end() {
+        add(StyleRole::Text, "The next page shows each answer.");
+    }
+}
+
+fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState, columns: usize) {
     headline::add(text, appearance, &quiz_score(lesson), columns);
     text.add(Priority::Required, [Line::default()]);
     let topic_columns = lesson.items().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
-    let scores = room_scores(lesson);
+    let scores = question_scores(lesson.results());
     let votes_max = lesson.participants();
     for ((beat, question, poll), score) in lesson.items().zip(scores) {
         let topic = LineBuilder::new(appearance).cut(StyleRole::Text, &beat.title, topic_columns);
@@ -47,14 +76,6 @@ pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns:
         };
         text.add(Priority::Required, [row.line()]);
     }
-
-    text.add(Priority::Required, [Line::default()]);
-    match input.quiz_save {
-        Some(Ok(saved)) => text.add(Priority::Required, wrapped(appearance, StyleRole::Good, saved, columns)),
-        Some(Err(problem)) => text.add(Priority::Required, wrapped(appearance, StyleRole::Bad, problem, columns)),
-        None => {}
-    }
-    text.add(Priority::Required, wrapped(appearance, StyleRole::Text, "The next page shows each answer.", columns));
 }
 
 fn quiz_score(lesson: &LessonState) -> String {
@@ -62,18 +83,10 @@ fn quiz_score(lesson: &LessonState) -> String {
         let score = sentences(&lesson.score());
         return score.into_iter().next().unwrap_or_else(|| "No question was answered.".to_owned());
     }
-    match total_share(room_scores(lesson)) {
+    match total_share(question_scores(lesson.results())) {
         Some(share) => format!("The room got {:.0} % right.", share * 100.0),
         None => "Nobody voted.".to_owned(),
     }
-}
-
-/// As in a results file, only the first round counts.
-fn room_scores(lesson: &LessonState) -> Vec<QuestionScore> {
-    question_scores(lesson.items().map(|(_, question, poll)| {
-        let first_round: Vec<u32> = poll.counted().map(|votes| votes[0].into()).collect();
-        QuestionScore { right: first_round[question.right], of: first_round.iter().sum() }
-    }))
 }
 
 /// Appends a bar, if there is room, and the count. All counts are as wide as `votes_max`, so that the bars line up.

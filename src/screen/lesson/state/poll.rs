@@ -4,6 +4,7 @@ use retryscope_core::lesson::{Choice, Pane, ResolvedQuestion};
 
 use super::{LessonState, PageKind};
 use crate::keys::step::{StepDirection, clamped_step};
+use crate::lesson::quiz_score::QuestionScore;
 
 /// The answers to one question.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -44,6 +45,19 @@ impl LessonState {
     pub fn participants(&self) -> u32 {
         let votes = |poll: &Poll| poll.counted().map(|votes| u32::from(votes[0])).sum();
         if self.room { self.polls.iter().map(votes).max().unwrap_or(0) } else { 1 }
+    }
+
+    /// The answers to each question that a quiz counts. In a room, those are the votes of the first round.
+    pub(crate) fn results(&self) -> Vec<QuestionScore> {
+        let result = |(_, question, poll): (_, &ResolvedQuestion, &Poll)| {
+            if self.room {
+                let first_round: Vec<u32> = poll.counted().map(|votes| votes[0].into()).collect();
+                QuestionScore { right: first_round[question.right], of: first_round.iter().sum() }
+            } else {
+                QuestionScore { right: (poll.picked == Some(question.right)).into(), of: poll.picked.is_some().into() }
+            }
+        };
+        self.items().map(result).collect()
     }
 
     /// The pane to highlight on an answer page.

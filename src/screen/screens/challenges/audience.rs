@@ -24,13 +24,24 @@ pub struct Audience {
     /// Who can join, in a sentence.
     pub(crate) reach: &'static str,
     source: Box<dyn Fn() -> Vec<Standing>>,
+    errors: Box<dyn Fn() -> Option<String>>,
     /// The seats at the latest [`Self::refresh`].
     standings: Vec<Standing>,
 }
 
 impl Audience {
     pub fn new(address: String, reach: &'static str, source: impl Fn() -> Vec<Standing> + 'static) -> Self {
-        Self { address, reach, standings: source(), source: Box::new(source) }
+        Self { address, reach, standings: source(), source: Box::new(source), errors: Box::new(|| None) }
+    }
+
+    /// `errors` returns the message of the latest panic that has ended a seat, once.
+    #[must_use]
+    pub fn with_errors(self, errors: impl Fn() -> Option<String> + 'static) -> Self {
+        Self { errors: Box::new(errors), ..self }
+    }
+
+    pub(crate) fn take_error(&self) -> Option<String> {
+        (self.errors)()
     }
 
     pub(crate) fn refresh(&mut self) {

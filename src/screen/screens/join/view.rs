@@ -10,11 +10,18 @@ use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{extent, lower, wrapped};
 use crate::widgets::qr_code;
 
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, phones: &Phones, appearance: Appearance) {
+#[derive(Clone, Copy)]
+pub(crate) struct JoinInput<'a> {
+    pub(crate) phones: &'a Phones,
+    pub(crate) is_workshop: bool,
+}
+
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appearance: Appearance) {
+    let phones = input.phones;
     let joined = format!("{} joined", phones.ballot.joined());
     let [top, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     chrome::bar(frame, top, appearance, "Vote with your phone", &joined);
-    let text_below = instructions(appearance, phones, body.width);
+    let text_below = instructions(appearance, input, body.width);
     // Use the largest code that fits, with the text below it or, on a short screen, beside it.
     for code in qr_code::sizes(appearance, &phones.address) {
         let width = extent(code[0].width());
@@ -24,7 +31,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, phones: &Phones, appearanc
         if width.saturating_add(extent(phones.address.len())) <= body.width && extent(code.len()) <= body.height {
             let [left, right] = Layout::horizontal([Constraint::Length(width), Constraint::Fill(1)]).areas(body);
             draw_centered(frame, left, code);
-            return draw_centered(frame, right, instructions(appearance, phones, right.width));
+            return draw_centered(frame, right, instructions(appearance, input, right.width));
         }
     }
     let hint = wrapped(appearance, StyleRole::Dim, "Enlarge the window to show a QR code.", body.width.into());
@@ -32,11 +39,17 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, phones: &Phones, appearanc
 }
 
 /// The address is plain text on one line, so that it can be copied or clicked.
-fn instructions(appearance: Appearance, phones: &Phones, columns: u16) -> Vec<Line<'static>> {
+fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> Vec<Line<'static>> {
+    let JoinInput { phones, is_workshop } = input;
+    let keys = if is_workshop {
+        "Press any key to continue, or m for the quizzes and levels."
+    } else {
+        "Press any key to continue."
+    };
     let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::Key))];
     let columns = usize::from(columns.saturating_sub(2));
     lines.extend(wrapped(appearance, StyleRole::Text, phones.reach, columns));
-    lines.extend(wrapped(appearance, StyleRole::Dim, "Press any key to continue.", columns));
+    lines.extend(wrapped(appearance, StyleRole::Dim, keys, columns));
     lines
 }
 

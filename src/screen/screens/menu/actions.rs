@@ -5,7 +5,7 @@ use crate::keys::{Action, Direction};
 use crate::screens::reply::{Reply, Target};
 
 pub(crate) fn act(selected: &mut usize, action: Action, contents: &Contents<'_>) -> Reply {
-    let screens = contents.entries.len();
+    let screens = contents.screens();
     match action {
         Action::Move(Direction::Left) => *selected = 0,
         Action::Move(Direction::Right) => {

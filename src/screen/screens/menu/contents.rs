@@ -1,9 +1,11 @@
 //! What the menu lists.
 
-use crate::keys::menu::{ENTRIES, Entry};
+use crate::keys::Action;
+use crate::keys::menu::{ENTRIES, Entry, WORKSHOP_ENTRIES};
 use crate::lesson::state::LessonState;
 
 pub(crate) struct Contents<'a> {
+    pub(super) headline: &'static str,
     pub(super) entries: Vec<&'static Entry>,
     /// The lesson whose chapters follow the entries. A seat has none.
     pub(super) lesson: Option<&'a LessonState>,
@@ -11,10 +13,30 @@ pub(crate) struct Contents<'a> {
 
 impl<'a> Contents<'a> {
     pub(crate) fn with_lesson(lesson: &'a LessonState) -> Self {
-        Self { entries: ENTRIES.iter().collect(), lesson: Some(lesson) }
+        Self {
+            headline: "Follow the lesson, or explore on your own.",
+            entries: ENTRIES.iter().collect(),
+            lesson: Some(lesson),
+        }
+    }
+
+    pub(crate) fn of_workshop(lesson: &'a LessonState) -> Self {
+        let others =
+            ENTRIES.iter().filter(|entry| !matches!(entry.action, Action::Lesson | Action::Quiz | Action::Challenges));
+        let entries = WORKSHOP_ENTRIES.iter().chain(others).collect();
+        Self { headline: "Open a part of the workshop. Phones follow you.", entries, lesson: Some(lesson) }
+    }
+
+    /// The number of entries before the chapters.
+    pub(crate) const fn screens(&self) -> usize {
+        self.entries.len()
     }
 
     pub(crate) fn of_seat() -> Self {
-        Self { entries: ENTRIES.iter().filter(|entry| entry.action.works_in_seat()).collect(), lesson: None }
+        Self {
+            headline: "Play, or explore the runs.",
+            entries: ENTRIES.iter().filter(|entry| entry.action.works_in_seat()).collect(),
+            lesson: None,
+        }
     }
 }

@@ -53,19 +53,15 @@ enum Row {
 /// `selected` counts the screens first, and then the chapters.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &MenuInput<'_>) {
     let body = chrome::page(frame, area, input.view, "Menu", "");
-    let screens = input.contents.entries.len();
+    let screens = input.contents.screens();
     let Some(lesson) = input.contents.lesson else {
-        let body = chrome::headline(frame, body, input.view.appearance, "Play, or explore the runs.", screens);
+        let body = chrome::headline(frame, body, input.view.appearance, input.contents.headline, screens);
         return draw_screens(frame, body, input, selected, &[]);
     };
 
     let chapter = selected.checked_sub(screens);
     let shows_both = body.width >= SCREEN_COLUMNS + CHAPTER_COLUMNS;
-    let headline = if chapter.is_some() {
-        "Jump to a chapter of the lesson."
-    } else {
-        "Follow the lesson, or explore on your own."
-    };
+    let headline = if chapter.is_some() { "Jump to a chapter of the lesson." } else { input.contents.headline };
     let appearance = input.view.appearance;
     let body = chrome::headline(frame, body, appearance, headline, screens + 1);
     if shows_both {

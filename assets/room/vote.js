@@ -1,0 +1,54 @@
+// Sends this phone's vote until it is counted, or its question closes. That is safe, because a vote replaces the previous one.
+
+/** @type {?{question: number, option: number}} The latest vote, until the host's computer has answered it. */
+let pendingVote = null;
+/** Whether the latest vote missed its question. */
+let isVoteLost = false;
+/** The number of votes that were answered. A poll that began before one of them is out of date. */
+let answeredVotes = 0;
+/** @type {?number | undefined} It is undefined until the buttons have been marked. */
+let markedVote;
+
+/** @type {(text: string) => void} */
+const setStatus = (text) => { byId("status").textContent = text; };
+
+/** @param {?number} option */
+function markVote(option) {
+  markedVote = option;
+  const buttons = [...byId("options").children];
+  buttons.forEach((button, n) => button.setAttribute("aria-pressed", String(n === option)));
+  const vote = option === null ? "Choose one." : `You voted for \u201c${buttons[option].textContent}\u201d.`;
+  setStatus(`${vote} You can change your vote until the answer is shown.`);
+}
+
+/** @param {?{question: number, option: number}} vote */
+function setPending(vote) {
+  pendingVote = vote;
+  byId("slow").hidden = true;
+  [...byId("options").children].forEach((button, n) => button.classList.toggle("sending", n === vote?.option));
+}
+
+/** @type {(question: number, option: number) => Promise<void>} */
+async function sendVote(question, option) {
+  const vote = { question, option };
+  setPending(vote);
+  isVoteLost = true;
+  setTimeout(() => { if (pendingVote === vote) byId("slow").hidden = false; }, SLOW_MS);
+
+  for (let failures = 0; pendingVote === vote; failures += 1) {
+    const response = await request("/vote", failures, JSON.stringify(vote)).catch(() => null);
+    // A proxy's error page is not an answer.
+    const reply = await response?.json().catch(() => null);
+    if (pendingVote !== vote) return;
+    if (!response || !reply || response.status === 429) {
+      await sleep(500);
+      continue;
+    }
+    setPending(null);
+    answeredVotes += 1;
+    isVoteLost = !response.ok;
+    if (response.ok) markVote(option);
+    else setStatus(`Your vote was not counted: ${reply.said}.`);
+  }
+}
+

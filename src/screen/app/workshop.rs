@@ -1,0 +1,179 @@
+//! The host's side of a workshop. Its quizzes keep their page and their votes while the host is elsewhere.
+
+use std::fmt::Debug;
+use std::ops::Range;
+
+use crossterm::event::KeyEvent;
+use retryscope_core::lesson::{Talk, quizzes};
+
+use super::{App, View};
+use crate::frame::input::StatusMessage;
+use crate::keys::{self, Action, Context};
+use crate::lesson::quiz_score::QuestionScore;
+use crate::lesson::state::{LessonState, PageKind};
+use crate::lesson::voting::{quiz_rounds, right_votes};
+use crate::lesson::workshop::{Activity, Broadcast, Moment, Still, WorkshopQuiz};
+use crate::screens::challenges::audience::Audience;
+use crate::screens::challenges::state::Challenges;
+
+/// The server of a workshop.
+pub trait WorkshopServer: Debug {
+    fn publish(&mut self, broadcast: Broadcast);
+
+    /// Clears the votes of these rounds.
+    fn forget_rounds(&mut self, rounds: Range<u32>);
+
+    /// Starts to give out seats, or returns an error message. It is not called again after a success.
+    fn open_seats(&mut self, challenges: &Challenges) -> Result<Audience, String>;
+}
+
+#[derive(Debug)]
+pub(super) struct Workshop {
+    pub(super) server: Box<dyn WorkshopServer>,
+    /// The quizzes that have been opened, and are not open now.
+    closed_quizzes: [Option<LessonState>; 2],
+    /// The results of each quiz when they were last saved.
+    saved: [Vec<QuestionScore>; 2],
+    published: Broadcast,
+}
+
+impl App {
+    /// Adds the quizzes and the levels to a lesson whose room is open.
+    pub(crate) fn host_workshop(&mut self, server: Box<dyn WorkshopServer>) {
+        self.workshop = Some(Box::new(Workshop {
+            server,
+            closed_quizzes: [None, None],
+            saved: Default::default(),
+            published: Broadcast::default(),
+        }));
+        self.sync_phones();
+    }
+
+    /// Opens a quiz where the host left it.
+    pub(super) fn open_workshop_quiz(&mut self, which: WorkshopQuiz) {
+        self.close_quiz();
+        let Some(workshop) = &mut self.workshop else { return };
+        let quiz = workshop.closed_quizzes[which as usize].take().unwrap_or_else(|| {
+            let form = Talk::from_json(quizzes()[which as usize]).expect("the built-in quiz is valid");
+            LessonState::of_workshop(form, which)
+        });
+        self.push_quiz(quiz);
+    }
+
+    /// Keeps a quiz whose place has been closed, if it belongs to the workshop.
+    pub(super) fn keep_quiz(&mut self, mut quiz: LessonState) {
+        let (Some(workshop), Some(which)) = (&mut self.workshop, quiz.workshop_quiz) else { return };
+        if let Some(phones) = &mut self.analysis.phones {
+            // This closes its question, and counts the last votes.
+            phones.sync(&mut quiz, false);
+        }
+        workshop.closed_quizzes[which as usize] = Some(quiz);
+    }
+
+    /// A quiz of the workshop, if it has ever been opened.
+    pub(super) fn workshop_quiz(&self, which: WorkshopQuiz) -> Option<&LessonState> {
+        if self.talk.lesson.workshop_quiz == Some(which) {
+            return Some(&self.talk.lesson);
+        }
+        self.workshop.as_ref()?.closed_quizzes[which as usize].as_ref()
+    }
+
+    pub(super) fn is_on_workshop_quiz(&self) -> bool {
+        self.lesson().is_some_and(|lesson| lesson.workshop_quiz.is_some())
+    }
+
+    /// The quizzes that have answers which no file holds.
+    pub(crate) fn unsaved_quizzes(&self) -> Vec<(WorkshopQuiz, &LessonState)> {
+        let Some(workshop) = &self.workshop else { return Vec::new() };
+        let if_unsaved = |which: WorkshopQuiz| {
+            let quiz = self.workshop_quiz(which)?;
+            (quiz.participants() > 0 && quiz.results() != workshop.saved[which as usize]).then_some((which, quiz))
+        };
+        WorkshopQuiz::BOTH.into_iter().filter_map(if_unsaved).collect()
+    }
+
+    pub(super) fn record_workshop_save(&mut self, outcome: &Result<String, String>) {
+        let results = WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(LessonState::results));
+        if let (Some(workshop), Ok(_)) = (&mut self.workshop, outcome) {
+            workshop.saved = results.map(Option::unwrap_or_default);
+        }
+        // A page of results shows the outcome itself.
+        if self.lesson().is_none_or(|lesson| lesson.page().kind != PageKind::Results) {
+            self.show_save_result(outcome.clone());
+        }
+    }
+
+    /// The menu's key for saving the results also works in a quiz, and while the program asks whether to quit.
+    pub(super) fn workshop_action(&self, key: &KeyEvent) -> Option<Action> {
+        let is_asking = self.pending_confirmation == Some(Action::Quit) && self.workshop.is_some();
+        let saves = keys::action(Context::Menu, key) == Some(Action::SaveResults);
+        (saves && (is_asking || self.is_on_workshop_quiz())).then_some(Action::SaveResults)
+    }
+
+    /// Tells the server what the projector shows. The first time that this is the levels, it opens the seats.
+    pub(super) fn sync_workshop(&mut self) {
+        let Some(workshop) = &self.workshop else { return };
+        let broadcast = self.broadcast(workshop.published.still);
+        let needs_seats = broadcast.activity == Activity::Levels && self.audience().is_none();
+        let Some(workshop) = self.workshop.as_mut().filter(|workshop| workshop.published != broadcast) else { return };
+
+        let seats = needs_seats.then(|| workshop.server.open_seats(&self.analysis.challenges));
+        workshop.published.clone_from(&broadcast);
+        workshop.server.publish(broadcast);
+        match seats {
+            Some(Ok(audience)) => self.host(audience),
+            Some(Err(problem)) => self.told = Some(StatusMessage::Problem(problem)),
+            None => {}
+        }
+    }
+
+    fn broadcast(&self, previous: Option<Still>) -> Broadcast {
+        let lesson = &self.talk.lesson;
+        let still = match lesson.workshop_quiz {
+            Some(_) => None,
+            None if self.lesson().is_none() || self.is_covered() => previous,
+            None => Some(self.still()),
+        };
+        let is_asking = |quiz: &LessonState| quiz.page().kind == PageKind::Question;
+        let withholds_lesson = match lesson.workshop_quiz {
+            Some(WorkshopQuiz::Before) => true,
+            Some(WorkshopQuiz::After) => is_asking(lesson),
+            None => false,
+        };
+        let has_scores =
+            !withholds_lesson && self.workshop_quiz(WorkshopQuiz::After).is_some_and(|quiz| !is_asking(quiz));
+        let right_votes_of = |which| self.workshop_quiz(which).map(right_votes).unwrap_or_default();
+
+        Broadcast {
+            activity: self.activity(),
+            still,
+            withholds_lesson,
+            quiz_rounds: quiz_rounds(lesson),
+            right_votes: has_scores.then(|| WorkshopQuiz::BOTH.map(right_votes_of)),
+        }
+    }
+
+    fn activity(&self) -> Activity {
+        if self.depth_of(View::Levels) > self.depth_of(View::Page) {
+            Activity::Levels
+        } else if self.analysis.phones.as_ref().is_some_and(|phones| phones.asked.is_some()) {
+            Activity::Vote
+        } else if self.talk.lesson.page().kind == PageKind::Text {
+            Activity::Talk
+        } else {
+            Activity::Review
+        }
+    }
+
+    /// The latest moment of the open page that has been reached.
+    pub(crate) fn still(&self) -> Still {
+        let moment = if !self.is_page_unfinished() {
+            Moment::End
+        } else if self.has_reached_stop() {
+            Moment::Stop
+        } else {
+            Moment::Start
+        };
+        Still { page: self.talk.lesson.index(), moment }
+    }
+}

@@ -1,0 +1,76 @@
+//! The two quizzes of a workshop, topic by topic.
+//!
+//! ```text
+//!  The room got 42 % right before, and 83 % now.
+//!
+//!                    Before            After
+//! A rejected retry    25 % ███········   75 % ████████···
+//! ```
+
+use ratatui::text::Line;
+
+use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores};
+use crate::lesson::state::LessonState;
+use crate::model::text::width;
+use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::widgets::headline;
+use crate::widgets::lines::LineBuilder;
+use crate::widgets::text_block::{Priority, TextBlock};
+
+/// The width of `  100 % `, which stands before each bar.
+const SHARE_COLUMNS: usize = 8;
+const BAR_COLUMNS_MAX: usize = 40;
+
+pub(super) struct Comparison<'a> {
+    topics: Vec<&'a str>,
+    /// The scores of each topic, before and after.
+    scores: Vec<[QuestionScore; 2]>,
+}
+
+impl<'a> Comparison<'a> {
+    /// `None` if no topic has answers in both quizzes.
+    pub(super) fn of(before: &'a LessonState, after: &'a LessonState) -> Option<Self> {
+        let by_topic = |quiz: &'a LessonState| {
+            quiz.items().map(|(beat, ..)| beat.title.as_str()).zip(question_scores(quiz.results()))
+        };
+        let with_earlier_score = |(topic, score)| {
+            let (_, earlier) = by_topic(before).find(|(other, _)| *other == topic)?;
+            Some((topic, [earlier, score]))
+        };
+        let (topics, scores): (Vec<_>, Vec<_>) = by_topic(after).filter_map(with_earlier_score).unzip();
+        compared_totals(&scores).iter().all(Option::is_some).then_some(Self { topics, scores })
+    }
+
+    pub(super) fn add_to(&self, text: &mut TextBlock, appearance: Appearance, columns: usize) {
+        let [before, after] = compared_totals(&self.scores).map(percent);
+        headline::add(text, appearance, &format!("The room got {before} right before, and {after} now."), columns);
+        text.add(Priority::High, [Line::default()]);
+
+        let topic_columns = self.topics.iter().map(|topic| width(topic)).max().unwrap_or(0).min(columns / 2);
+        let bar_columns = ((columns - topic_columns) / 2).saturating_sub(SHARE_COLUMNS).min(BAR_COLUMNS_MAX);
+        let headings = LineBuilder::new(appearance)
+            .pad_to(topic_columns)
+            .text(StyleRole::Title, " Before")
+            .pad_to(topic_columns + SHARE_COLUMNS + bar_columns)
+            .text(StyleRole::Title, "  After");
+        text.add(Priority::Required, [headings.line()]);
+
+        for (topic, scores) in self.topics.iter().zip(&self.scores) {
+            let mut row = LineBuilder::new(appearance).cut(StyleRole::Text, topic, topic_columns).pad_to(topic_columns);
+            for (score, role) in scores.iter().zip([StyleRole::Dim, StyleRole::Good]) {
+                let permille = u64::from(score.right) * 1_000 / u64::from(score.of.max(1));
+                row = row.text(StyleRole::Text, format!("{:>7} ", percent(score.share()))).bar(
+                    role,
+                    bar_columns,
+                    permille,
+                    Glyph::Bar,
+                    Glyph::Dot,
+                );
+            }
+            if text.is_tall {
+                text.add(Priority::Required, [Line::default()]);
+            }
+            text.add(Priority::Required, [row.line()]);
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! A workshop: two quizzes, the lesson and the levels in one room, and what its server is told about them.
+//!
+//! Questions and votes go through the released [`Ballot`](super::voting::Ballot). Everything else is a [`Broadcast`].
+
+use std::fmt;
+use std::ops::Range;
+
+use serde::Serialize;
+
+/// The two quizzes of a workshop.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WorkshopQuiz {
+    Before,
+    After,
+}
+
+impl WorkshopQuiz {
+    pub(crate) const BOTH: [Self; 2] = [Self::Before, Self::After];
+}
+
+/// The numbers of the voting rounds of a quiz, or with `None` of the lesson. They do not overlap, so one room can keep the
+/// votes of all three.
+pub(crate) const fn rounds_of(quiz: Option<WorkshopQuiz>) -> Range<u32> {
+    match quiz {
+        None => 0..1_000_000,
+        Some(WorkshopQuiz::Before) => 1_000_000..2_000_000,
+        Some(WorkshopQuiz::After) => 2_000_000..3_000_000,
+    }
+}
+
+/// The state of the projector, as far as phones follow it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Broadcast {
+    pub activity: Activity,
+    /// The latest page of the lesson that the projector has shown. There is none during a quiz.
+    pub still: Option<Still>,
+    /// Whether a quiz is being answered, so that nobody may look anything up in the lesson's file.
+    pub withholds_lesson: bool,
+    /// The two voting rounds of each question of the open quiz.
+    pub quiz_rounds: Vec<[u32; 2]>,
+    /// The right votes of the quiz before and the quiz after, once the second has shown its results.
+    pub right_votes: Option<[Vec<RightVote>; 2]>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Activity {
+    /// A phone shows the projector's page, unless its owner is playing.
+    #[default]
+    Talk,
+    /// Every phone shows the open question.
+    Vote,
+    /// The room looks at an answer or at results. Every phone stays where it is.
+    Review,
+    /// Every phone shows its seat.
+    Levels,
+}
+
+/// A page of the lesson at one of the moments of which phones get a picture.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Still {
+    /// The index of the page.
+    pub page: usize,
+    pub moment: Moment,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Moment {
+    Start,
+    Stop,
+    End,
+}
+
+impl fmt::Display for Still {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let moment = match self.moment {
+            Moment::Start => "start",
+            Moment::Stop => "stop",
+            Moment::End => "end",
+        };
+        write!(f, "{}-{moment}", self.page + 1)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RightVote {
+    pub round: u32,
+    pub option: usize,
+}
