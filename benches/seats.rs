@@ -1,7 +1,8 @@
 //! A room of seats on loopback, with the real program in a pseudo-terminal as its host.
 //!
 //! Run it with `--profile dev`, for the build that `cargo run` gives. With 30 seats, the targets are 100 ms for 95 % of the
-//! moves, 2 MB for each seat, and a host whose keys take at most twice as long as in an empty room.
+//! moves, 2 MB for each seat, and a host whose keys take at most twice as long as in an empty room. The last target
+//! also holds for a talk that 200 phones follow.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -18,11 +19,37 @@ const MOVES: [&str; 4] = ["Enter", "1", "Enter", "Home"];
 const SECONDS: u32 = 20;
 const HOST_KEY_INTERVAL: Duration = Duration::from_millis(23);
 
+/// Keys that redraw the whole screen, each with a word of the screen that it opens.
+type Keys = [(&'static str, &'static str); 2];
+const MENU_KEYS: Keys = [("m", "Learn"), ("m", "Playing")];
+/// They go to the lesson's last and first page.
+const PAGE_KEYS: Keys = [("\u{1b}[F", "redelivery"), ("\u{1b}[H", "start")];
+const LEVELS: &[&str] = &["challenge", "--no-save"];
+
 fn main() {
-    let mut host = Host::start();
+    println!("Times are the median and the 95th percentile.");
+    talk();
+    levels();
+}
+
+fn talk() {
+    let mut host = Host::start(&[], PAGE_KEYS);
+    host.keyboard.write_all(b" \x1b[F").expect("keys");
+    // The exports of the lesson would slow the empty room down.
+    host.read_frame_with("offers");
+    host.press(PAGE_KEYS[1]);
+    let empty = host.time_keys_during(|| thread::sleep(Duration::from_secs(10))).1;
+
+    let mut phones: Vec<Seat> = (0..200).map(|_| Seat::join(&host.address)).collect();
+    let (pages, keys) = host.time_keys_during(|| in_parallel(&mut phones, Seat::follow));
+    println!("empty talk: host keys {empty}\n200 phones: pages {pages}, host keys {keys} ({})", keys.ratio_to(&empty));
+}
+
+fn levels() {
+    let mut host = Host::start(LEVELS, MENU_KEYS);
     let empty = host.time_keys_during(|| thread::sleep(Duration::from_secs(5))).1;
     let empty_kb = host.memory_kb();
-    println!("Times are the median and the 95th percentile.\nempty room: host keys {empty}");
+    println!("empty room: host keys {empty}");
 
     let mut seats: Vec<Seat> = (0..30).map(|_| Seat::take(&host.address)).collect();
     let (moves, keys) = host.time_keys_during(|| in_parallel(&mut seats, Seat::play));
@@ -37,7 +64,7 @@ fn main() {
     println!("30 different fixes at once: grades {grades}, host keys {keys} ({})", keys.ratio_to(&empty));
     drop(host);
 
-    let mut host = Host::start();
+    let mut host = Host::start(LEVELS, MENU_KEYS);
     let mut seats: Vec<Seat> = (0..200).map(|_| Seat::take(&host.address)).collect();
     let (moves, keys) = host.time_keys_during(|| in_parallel(&mut seats, Seat::play));
     println!(
@@ -87,14 +114,16 @@ struct Host {
     screen: Box<dyn Read + Send>,
     keyboard: Box<dyn Write + Send>,
     address: String,
+    keys: Keys,
 }
 
 impl Host {
-    fn start() -> Self {
+    fn start(subcommand: &[&str], keys: Keys) -> Self {
         let size = PtySize { rows: 40, cols: 120, pixel_width: 0, pixel_height: 0 };
         let pty = native_pty_system().openpty(size).expect("a pseudo-terminal");
         let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_retryscope"));
-        command.args(["challenge", "--no-save", "--room", "--port", "0"]);
+        command.args(subcommand);
+        command.args(["--room", "--port", "0"]);
         command.env("TERM", "xterm-256color");
         let mut host = Self {
             program: pty.slave.spawn_command(command).expect("the program"),
@@ -102,10 +131,11 @@ impl Host {
             keyboard: pty.master.take_writer().expect("its keyboard"),
             _terminal: pty.master,
             address: String::new(),
+            keys,
         };
 
         let frame = host.read_frame_with("http://");
-        let address = frame.split("http://").nth(1).and_then(|rest| rest.split(' ').next());
+        let address = frame.split("http://").nth(1).and_then(|rest| rest.split([' ', '\u{1b}']).next());
         address.expect("an address").clone_into(&mut host.address);
         host
     }
@@ -122,7 +152,12 @@ impl Host {
         seen
     }
 
-    /// Opens and closes the menu while `work` runs. Each time is that of both keys, which redraw the whole screen.
+    fn press(&mut self, (key, word): (&str, &str)) {
+        self.keyboard.write_all(key.as_bytes()).expect("a key");
+        self.read_frame_with(word);
+    }
+
+    /// Presses the two keys again and again while `work` runs. Each time is the mean of both.
     fn time_keys_during<T: Send>(&mut self, work: impl FnOnce() -> T + Send) -> (T, Times) {
         let is_done = AtomicBool::new(false);
         thread::scope(|scope| {
@@ -130,9 +165,8 @@ impl Host {
             let mut times = Vec::new();
             while !is_done.load(Ordering::Relaxed) {
                 let began = Instant::now();
-                for text in ["Learn", "Playing"] {
-                    self.keyboard.write_all(b"m").expect("a key");
-                    self.read_frame_with(text);
+                for key in self.keys {
+                    self.press(key);
                 }
                 times.push(began.elapsed() / 2);
                 thread::sleep(HOST_KEY_INTERVAL);
@@ -163,10 +197,14 @@ struct Seat {
 }
 
 impl Seat {
-    fn take(address: &str) -> Self {
+    fn join(address: &str) -> Self {
         let page = request(address, "GET /", "", "");
         let cookie = page.split("set-cookie: ").nth(1).and_then(|rest| rest.split(';').next()).expect("a cookie");
-        let mut seat = Self { address: address.to_owned(), cookie: cookie.to_owned(), reply: Value::Null };
+        Self { address: address.to_owned(), cookie: cookie.to_owned(), reply: Value::Null }
+    }
+
+    fn take(address: &str) -> Self {
+        let mut seat = Self::join(address);
         seat.turn(&[]);
         seat
     }
@@ -188,14 +226,15 @@ impl Seat {
     }
 
     fn play(&mut self, index: u32, seats: u32) -> Vec<Duration> {
-        let first = Instant::now() + Duration::from_secs(1) * index / seats;
-        let time_move = |(second, key): (u32, &&str)| {
-            thread::sleep((first + Duration::from_secs(second.into())).saturating_duration_since(Instant::now()));
-            let began = Instant::now();
-            self.turn(&[json!({ "key": key })]);
-            began.elapsed()
-        };
-        (0..SECONDS).zip(MOVES.iter().cycle()).map(time_move).collect()
+        time_each_second(index, seats, |second| self.turn(&[json!({ "key": MOVES[second as usize % MOVES.len()] })]))
+    }
+
+    /// Fetches the page at every poll, as if the speaker turned one each second.
+    fn follow(&mut self, index: u32, phones: u32) -> Vec<Duration> {
+        time_each_second(index, phones, |_| {
+            request(&self.address, "GET /question", &self.cookie, "");
+            assert!(request(&self.address, "GET /page", &self.cookie, "").contains("<section"));
+        })
     }
 
     /// Opens the fourth challenge, and chooses settings that no other seat has.
@@ -217,6 +256,18 @@ impl Seat {
         assert_ne!(self.reply["screen"]["announcement"]["result"], "", "{}", self.reply);
         vec![began.elapsed()]
     }
+}
+
+/// Does some work once a second. The browser with this index among `count` has its own part of that second.
+fn time_each_second(index: u32, count: u32, mut work: impl FnMut(u32)) -> Vec<Duration> {
+    let first = Instant::now() + Duration::from_secs(1) * index / count;
+    let time = |second: u32| {
+        thread::sleep((first + Duration::from_secs(second.into())).saturating_duration_since(Instant::now()));
+        let began = Instant::now();
+        work(second);
+        began.elapsed()
+    };
+    (0..SECONDS).map(time).collect()
 }
 
 fn request(address: &str, line: &str, cookie: &str, body: &str) -> String {

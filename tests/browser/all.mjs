@@ -7,8 +7,9 @@ import { pictures, diagrams } from './still.mjs';
 import { room } from './room.mjs';
 import { seats } from './seats.mjs';
 import { handout } from './handout.mjs';
+import { workshop } from './workshop.mjs';
 
-const CHECKS = [runPages, matrixPage, lessonPage, pictures, diagrams, room, seats, handout];
+const CHECKS = [runPages, matrixPage, lessonPage, pictures, diagrams, room, seats, handout, workshop];
 const names = process.argv.slice(2);
 
 await launch();

@@ -107,16 +107,16 @@ export const isPlaying = async (page) => (await page.getAttribute('#play', 'aria
  * Opens a page with its own cookies, by default on an emulated phone. Same-origin requests are allowed.
  * @type {(address: string, options?: object) => Promise<import('playwright-core').Page>}
  */
-export async function phone(address, { width = PHONE.width, height = PHONE.height, theme = 'dark', losesHost = false } = {}) {
+export async function phone(address, { width = PHONE.width, height = PHONE.height, theme = 'dark', losesHost = false, start = address } = {}) {
   const own = await context.browser().newContext({ viewport: { width, height }, hasTouch: true, isMobile: width < DESKTOP.width, colorScheme: theme });
   own.setDefaultTimeout(TIMEOUT_MS);
   const page = await own.newPage();
   // The browser logs 429 responses and lost connections, which the page handles.
   const isWait = (message) => /status of 429|ERR_INTERNET_DISCONNECTED/.test(message.text())
-    || (losesHost && /status of 40[34]|net::ERR_/.test(message.text()));
+    || (losesHost && /status of 4(0[34]|10)|net::ERR_/.test(message.text()));
   page.on('console', (message) => { if (['error', 'warning'].includes(message.type()) && !isWait(message)) results.fail('console', message.text()); });
   page.on('pageerror', (error) => results.fail('script', error.message));
-  page.on('request', (request) => { if (!request.url().startsWith(address)) results.fail('network', request.url()); });
+  page.on('request', (request) => { if (![address, start].some((own) => request.url().startsWith(own))) results.fail('network', request.url()); });
   await page.addInitScript(() => {
     const parts = (color) => color.match(/[\d.]+/g).map(Number);
     const light = (color) => {
@@ -132,7 +132,7 @@ export async function phone(address, { width = PHONE.width, height = PHONE.heigh
       }));
     };
   });
-  await page.goto(address);
+  await page.goto(start);
   return page;
 }
 

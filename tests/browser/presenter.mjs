@@ -8,6 +8,7 @@ import { TIMEOUT_MS } from './browser.mjs';
 export const RIGHT = '\u001b[C';
 /** Turns the page, and shows it finished by F5. The key in between also keeps a room from taking two presses for skimming. */
 export const NEXT_PAGE = `${RIGHT}\u001b[15~`;
+export const DOWN = '\u001b[B';
 export const LEFT = '\u001b[D';
 export const HOME = '\u001b[H';
 export const END = '\u001b[F';
@@ -27,7 +28,9 @@ const freePort = () => new Promise((resolve) => {
 export async function present(what = '', givenPort = '') {
   const port = givenPort || await freePort();
   const command = `stty rows 34 cols 100; exec "${process.env.PROGRAM}" ${what} --room --port ${port}`;
-  const terminal = spawn('script', ['-qfec', command, '/dev/null'], { stdio: ['pipe', 'ignore', 'inherit'] });
+  const terminal = spawn('script', ['-qfec', command, '/dev/null'], {
+    stdio: ['pipe', 'ignore', 'inherit'], cwd: process.env.ROOM, env: { ...process.env, XDG_STATE_HOME: process.env.ROOM },
+  });
   const address = `http://127.0.0.1:${port}/`;
   for (let tries = 0; tries < TIMEOUT_MS / 100; tries += 1) {
     try {

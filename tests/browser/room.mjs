@@ -82,24 +82,23 @@ async function slides() {
   const page = await phone(address);
   const turnTo = async (heading) => {
     press(NEXT_PAGE);
-    await page.waitForFunction((text) => document.getElementById('ask').textContent === text, heading);
+    await page.locator('#page', { hasText: heading }).waitFor();
   };
   try {
     await turnTo(TITLE); // closes the join screen
-    same('a sentence stays text', await page.textContent('#slide'), 'Not <b>bold</b>, but code.');
-    await turnTo('Waiting for the next question');
-    same('a run is not sent', await page.textContent('#slide'), '');
+    same('a sentence stays text', await page.textContent('#page .slide p'), 'Not <b>bold</b>, but code.');
+    press(NEXT_PAGE);
+    await page.waitForSelector('#picture text');
     await turnTo('retry.ts');
-    const lines = await page.$$eval('#slide pre div', (all) => all.map((line) => line.textContent.trimEnd()));
+    const lines = await page.$$eval('#page pre > *', (all) => all.map((line) => line.textContent.trimEnd()));
     same('code stays text', JSON.stringify(lines), JSON.stringify(CODE));
-    same('the highlighted line', await page.textContent('#slide .marked'), CODE[2]);
+    same('the highlighted line', await page.textContent('#page .marked'), CODE[2]);
     check('the code fits a phone', await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
     await audit('code on a phone', page);
-    await turnTo('On the screen');
-    same('a path is shown', await page.textContent('#slide'), NOT_A_WEB_LINK);
-    same('a path is not a link', await page.locator('#slide a').count(), 0);
+    await turnTo(NOT_A_WEB_LINK);
+    same('a path is not a link', await page.locator('#page a').count(), 0);
     await turnTo('Thank you');
-    same('a web address is a link', await page.getAttribute('#slide a', 'href'), LINK);
+    same('a web address is a link', await page.getAttribute('#page a', 'href'), LINK);
     await audit('a closing page on a phone', page);
   } catch (error) {
     results.fail('slides', error.stack ?? String(error));
@@ -116,7 +115,7 @@ export async function room() {
   const { address, press, end } = await present();
   const [one, other] = [await phone(address, { theme: 'dark' }), await phone(address, { theme: 'light' })];
   try {
-    same('nothing is asked at first', await ask(one), 'Waiting for the next question');
+    await one.getByText('You have joined').waitFor();
     await turnToQuestion({ address, press });
     await one.waitForSelector('#options button');
     await other.waitForSelector('#options button');
@@ -147,9 +146,9 @@ export async function room() {
     const status = () => one.textContent('#status');
     const voted = await status();
     await one.context().setOffline(true);
-    await one.waitForFunction(() => document.getElementById('status').textContent.startsWith('No connection'));
+    await one.waitForSelector('#offline');
     await one.context().setOffline(false);
-    await one.waitForFunction(() => !document.getElementById('status').textContent.startsWith('No connection'));
+    await one.waitForSelector('#offline', { state: 'hidden' });
     same('the vote is shown again after reconnecting', await status(), voted);
     press('\t');
     await one.waitForSelector('#count:not([hidden])');
@@ -174,7 +173,7 @@ export async function room() {
     await one.waitForSelector('#options button[aria-pressed="true"]');
     same('the last choice counts', await pressed(one), 2);
     const cookies = await one.context().cookies();
-    same('one cookie, for the vote', JSON.stringify(cookies.map(({ name, httpOnly, sameSite, expires }) => [name, httpOnly, sameSite, expires])), '[["device",true,"Strict",-1]]');
+    same('one cookie, for the vote', JSON.stringify(cookies.map(({ name, httpOnly, sameSite, expires }) => [name, httpOnly, sameSite, expires])), `[["device-${new URL(address).port}",true,"Lax",-1]]`);
   } catch (error) {
     results.fail('room', error.stack ?? String(error));
   } finally {

@@ -25,8 +25,8 @@ const SOLUTIONS = [
   ['deliver', 'deliver', 'impossible', 'next'],
 ];
 
-const settled = (page) => page.waitForSelector('#seat[aria-busy="false"]');
-const says = (page, id, text) => page.waitForFunction(([id, text]) => document.getElementById(id)?.textContent.includes(text), [id, text]);
+export const settled = (page) => page.waitForSelector('#seat[aria-busy="false"]');
+export const says = (page, id, text) => page.waitForFunction(([id, text]) => document.getElementById(id)?.textContent.includes(text), [id, text]);
 
 /** Opens a page, calls `play` once it has a seat, and closes it. */
 async function withSeat(address, options, play) {
@@ -39,7 +39,7 @@ async function withSeat(address, options, play) {
   }
 }
 
-async function tap(page, text) {
+export async function tap(page, text) {
   await page.locator('#buttons button', { hasText: text }).tap();
   await settled(page);
 }
@@ -67,8 +67,8 @@ async function checkLayout(name, page) {
   check(`${name}: it fits`, found.wrong.length === 0 && found.overflow <= 0 && found.fontPixels >= 12, found);
 }
 
-async function winEveryLevel(page) {
-  for (const [index, buttons] of SOLUTIONS.entries()) {
+export async function winLevels(page, count) {
+  for (const [index, buttons] of SOLUTIONS.slice(0, count).entries()) {
     const name = `level ${index + 1} at ${page.viewportSize().width} px`;
     await says(page, 'goal', `${index + 1} `);
     for (const button of buttons) {
@@ -77,6 +77,10 @@ async function winEveryLevel(page) {
       await tap(page, button);
     }
   }
+}
+
+async function winEveryLevel(page) {
+  await winLevels(page, SOLUTIONS.length);
   await says(page, 'goal', '13 of 13 solved');
 }
 

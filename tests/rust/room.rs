@@ -2,6 +2,7 @@
 
 mod handout;
 pub(crate) mod seats;
+mod workshop;
 
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
@@ -123,7 +124,7 @@ fn only_the_question_is_served_and_invalid_requests_are_rejected() {
     let page = stranger.ask("GET", "/", "", "");
     let header = |name: &str| page.headers.iter().find(|header| header.starts_with(name)).cloned().unwrap_or_default();
     assert!(header("content-security-policy").contains("default-src 'none'"));
-    assert!(header("set-cookie").contains("HttpOnly") && header("set-cookie").contains("SameSite=Strict"));
+    assert!(header("set-cookie").contains("HttpOnly") && header("set-cookie").contains("SameSite=Lax"));
     assert!(header("cache-control").contains("no-store"));
     assert!(!page.body.contains("http:") && !page.body.contains("https:"), "no external resources");
     // A missing or made-up device ID is rejected.

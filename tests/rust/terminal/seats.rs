@@ -4,9 +4,9 @@ use crate::room::seats::Browser;
 use crate::terminal::session::{Session, wait_for};
 
 #[test]
-fn the_projector_counts_seats_and_a_panic_ends_only_its_seat() {
+fn the_projector_counts_seats_and_survives_a_contained_panic() {
     let session = ["challenge", "--no-save", "--room", "--port", "0"].into_iter().fold(Session::new(), Session::arg);
-    let mut session = session.start_with_fault("panic");
+    let mut session = session.start_with_fault("contained");
     let screen = session.screen();
     let address = screen.split("http://").nth(1).and_then(|rest| rest.split_whitespace().next()).unwrap();
     assert!(address.starts_with("127.0.0.1:"), "{screen}");
@@ -15,14 +15,13 @@ fn the_projector_counts_seats_and_a_panic_ends_only_its_seat() {
     };
 
     let mut winner = Browser::seated(address.parse().unwrap());
-    let mut unlucky = Browser::seated(address.parse().unwrap());
+    Browser::seated(address.parse().unwrap());
     winner.keys("Enter 1 Enter");
     shows(&session, "naive retry 2 1 1");
-    assert_eq!((unlucky.keys("!"), unlucky.keys("Enter")), (410, 410));
-    shows(&session, "naive retry 1 1 1");
+    session.send(b"!");
     assert_eq!(winner.keys("→"), 200);
     assert!(winner.spoken("goal").starts_with("2 Break the lookup"));
-    unlucky.reload();
+    shows(&session, "naive retry 1 1 1");
     shows(&session, "2 seats");
     assert!(!session.written().contains("panic"));
 
