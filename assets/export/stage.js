@@ -32,7 +32,7 @@ const all = (parent, selector) => /** @type {HTMLElement[]} */ ([...parent.query
 
 /** @type {(name: string, attributes: Record<string, unknown>) => SVGElement} */
 function svgElement(name, attributes) {
-  const element = document.createElementNS("http://www.w3.org/2000/svg", name);
+  const element = /** @type {SVGElement} */ (document.createElementNS(byId("picture").namespaceURI, name));
   for (const [key, value] of Object.entries(attributes)) {
     if (value !== undefined && value !== null) element.setAttribute(key, String(value));
   }

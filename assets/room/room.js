@@ -23,6 +23,7 @@ function render(state) {
     markedVote = undefined;
     byId("count").hidden = !state.second;
     byId("ask").classList.remove("unseen");
+    document.body.classList.toggle("answer-page", Boolean(state.result && state.page));
     renderNumber(state);
     byId("slide").replaceChildren();
     byId("premise").replaceChildren(...((state.result ?? state).premise ?? []).map(paragraphOf));
@@ -61,8 +62,9 @@ function paragraphOf(sentence) {
 function renderPause({ lesson, page, room, scores }) {
   let heading = "Waiting for the next question";
   if (page) heading = "On the screen";
-  else if (lesson || scores) heading = "Thank you for taking part";
+  else if (scores?.after.answered) heading = "Your score";
   else if (room) heading = room.activity === "review" ? "Look at the screen" : "You have joined";
+  else if (lesson) heading = "Thank you for taking part";
   byId("ask").textContent = heading;
   byId("ask").classList.toggle("unseen", Boolean(page));
   byId("options").replaceChildren();
@@ -70,8 +72,8 @@ function renderPause({ lesson, page, room, scores }) {
 }
 
 /** @param {State} state */
-function renderScores({ question, scores }) {
-  byId("scores").hidden = question !== null || !scores?.after.answered;
+function renderScores({ question, result, scores }) {
+  byId("scores").hidden = question !== null || Boolean(result) || !scores?.after.answered;
   if (!scores) return;
   /** @type {(score: Score) => string} */
   const words = ({ right, answered, of }) => `${right} of ${of} right${answered < of ? `, and skipped ${of - answered}` : ""}`;
@@ -122,6 +124,7 @@ function renderResult({ ask, options, right, mine, why }) {
   byId("options").replaceChildren(...options.map((text, n) => {
     const row = document.createElement("p");
     row.classList.toggle("right", n === right);
+    row.classList.toggle("mine", n === mine);
     row.textContent = `${n === right ? "\u2713" : "\u00d7"} ${text}${n === mine ? " (your answer)" : ""}`;
     // The feedback stands under the option that it is about.
     if (n === (mine ?? right)) row.append(Object.assign(document.createElement("span"), { textContent: why }));

@@ -129,7 +129,7 @@ fn only_the_question_is_served_and_invalid_requests_are_rejected() {
     assert!(!page.body.contains("http:") && !page.body.contains("https:"), "no external resources");
     // A missing or made-up device ID is rejected.
     assert_eq!((stranger.ask("GET", "/question", "", "").status, stranger.vote(0, 0)), (403, 403));
-    stranger.cookie = "Cookie: device=00000000000000000000000000000001\r\n".to_owned();
+    stranger.cookie = format!("Cookie: device-{}={:032x}\r\n", room.address().port(), 1);
     assert_eq!(stranger.vote(0, 0), 403);
     for (method, path, headers, body, status) in [
         ("GET", "/votes", "", "", 404),

@@ -2,7 +2,7 @@
 
 use retryscope_core::internal::spec::RunSpec;
 
-use super::{App, View};
+use super::{App, Origin, View};
 use crate::frame::input::StatusMessage;
 use crate::model::Scenario;
 use crate::runs::grid::Grid;
@@ -47,7 +47,7 @@ impl App {
         self.file_is_wrong = matches!(self.told, Some(StatusMessage::Problem(_)));
         self.step(at.min(self.trace().end()));
         if self.follows_file() {
-            self.keep_current_run(0);
+            self.keep_current_run(0, Origin::Ordinary);
         }
         match (self.view(), by) {
             (View::Editor, _) if self.file_is_wrong => {}

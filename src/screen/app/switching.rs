@@ -107,18 +107,18 @@ impl App {
             let is_about_run_below =
                 |view| matches!(view, View::Editor | View::Why | View::WhatIf | View::Search | View::Advice);
             let depth = self.places().rposition(|place| !is_about_run_below(place.view()));
-            self.keep_current_run(depth.unwrap_or(0));
+            self.keep_current_run(depth.unwrap_or(0), Origin::Edit);
         }
     }
 
     /// Makes Esc lead to the current run, which has been edited or reloaded. The places above `depth` close, and a run
     /// at that depth is its earlier version.
-    pub(super) fn keep_current_run(&mut self, depth: usize) {
+    pub(super) fn keep_current_run(&mut self, depth: usize, origin: Origin) {
         if self.depth() == 0 {
             return;
         }
         let [run, top] = [View::Run, self.view()].map(|view| Place::new(view, self.grid().clone(), self.at()));
-        let run = run.opened_by(Origin::Edit);
+        let run = run.opened_by(origin);
         let edit = self.analysis.edit.take();
         self.unwind_to(depth);
         if self.view() == View::Run {

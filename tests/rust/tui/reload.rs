@@ -136,3 +136,13 @@ fn reloading_removes_a_deleted_strategy_from_the_grid() {
     app.reload(Ok(preset));
     assert_eq!(app.grid().strategies.len(), 4);
 }
+
+#[test]
+fn a_reloaded_file_is_not_an_edit_that_esc_would_discard() {
+    let mut app = open(&case("plain-retry"), Appearance::default());
+    app.show_matrix(retryscope::tui::grid::Sets::default());
+    press(&mut app, "Enter");
+    app.reload(Ok(case("stored-failure")));
+    press(&mut app, "Esc");
+    assert_eq!(app.screen, Screen::Summary, "{}", screen(&app));
+}

@@ -44,7 +44,7 @@ pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns:
         Some(Ok(saved)) => add(StyleRole::Good, saved),
         Some(Err(problem)) => add(StyleRole::Bad, problem),
         None if lesson.workshop_quiz.is_some() && lesson.participants() > 0 => {
-            add(StyleRole::Text, "Ctrl-S saves the results.")
+            add(StyleRole::Text, "Ctrl-S saves the results.");
         }
         None => {}
     }
