@@ -36,7 +36,9 @@ impl App {
         if self.pending_confirmation == Some(Action::Quit) {
             self.told = Some(match &outcome {
                 Ok(_) => StatusMessage::Elsewhere("The answers so far are saved. Press q again to quit.".to_owned()),
-                Err(problem) => StatusMessage::Problem(format!("Press q again to quit and discard all answers. {problem}")),
+                Err(problem) => {
+                    StatusMessage::Problem(format!("Press q again to quit and discard all answers. {problem}"))
+                }
             });
         }
         self.talk.quiz_save.outcome = Some(outcome);
