@@ -9,7 +9,6 @@ use std::{io, thread};
 
 use hyper::body::Bytes;
 use hyper::{Response, StatusCode};
-use retryscope_platform::process::lower_thread_priority;
 use retryscope_screen::internal::{announce_handout, summary_signal};
 use serde::Serialize;
 
@@ -37,7 +36,6 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
     let lesson = lesson.clone();
     let is_ready = announce_handout(phones);
     let export = move || {
-        lower_thread_priority();
         // The file comes first, so that the projector never announces it before the phones can get it.
         let file = file.get_or_init(|| page::lesson(&lesson, false).ok().map(Bytes::from));
         _ = is_ready.set(file.is_some());

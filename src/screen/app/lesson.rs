@@ -38,8 +38,8 @@ impl App {
         self.lesson()?.staging().slide.as_ref()
     }
 
-    pub(super) fn is_on_plain_question(&self) -> bool {
-        self.lesson().is_some_and(|lesson| lesson.is_on_plain_question(self.medium))
+    pub(super) fn is_on_plain_page(&self) -> bool {
+        self.lesson().is_some_and(|lesson| lesson.is_on_plain_page(self.medium))
     }
 
     pub(super) fn is_on_recipe(&self) -> bool {

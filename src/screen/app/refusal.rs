@@ -45,9 +45,7 @@ impl App {
             _ if action == Action::Quiz && self.analysis.phones.is_some() => {
                 Some("This room has no other quiz. retryscope --room has both quizzes.")
             }
-            _ if action == Action::SaveResults => {
-                self.unsaved_quizzes().is_empty().then_some("There are no new quiz results to save.")
-            }
+            _ if action == Action::Export && self.context() == Context::Menu => self.reason_not_to_save(),
             // The quiz keeps its place and its votes.
             _ if matches!(action, Menu | Challenges) && self.is_on_workshop_quiz() => None,
             _ if action == Action::Export && self.is_on_workshop_quiz() => Some("A quiz saves only its results."),

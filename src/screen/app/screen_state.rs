@@ -78,7 +78,7 @@ impl App {
     /// Whether the current screen can show and hide code.
     pub(crate) fn has_code(&self) -> bool {
         let is_covered = (self.slide().is_some() && !self.is_on_recipe())
-            || self.is_on_plain_question()
+            || self.is_on_plain_page()
             || matches!(self.context(), Context::Details | Context::Menu);
         self.picture() == View::Run && !self.is_observed() && !is_covered
     }

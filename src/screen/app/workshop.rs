@@ -15,6 +15,7 @@ use crate::lesson::voting::{quiz_rounds, right_votes};
 use crate::lesson::workshop::{Activity, Broadcast, Moment, Still, WorkshopQuiz};
 use crate::screens::challenges::audience::Audience;
 use crate::screens::challenges::state::Challenges;
+use crate::screens::reply::SaveRequest;
 
 /// The server of a workshop.
 pub trait WorkshopServer: Debug {
@@ -98,16 +99,30 @@ impl App {
             workshop.saved = results.map(Option::unwrap_or_default);
         }
         // A page of results shows the outcome itself.
-        if self.lesson().is_none_or(|lesson| lesson.page().kind != PageKind::Results) {
+        if self.is_covered() || self.lesson().is_none_or(|lesson| lesson.page().kind != PageKind::Results) {
             self.show_save_result(outcome.clone());
         }
     }
 
     /// The menu's key for saving the results also works in a quiz, and while the program asks whether to quit.
-    pub(super) fn workshop_action(&self, key: &KeyEvent) -> Option<Action> {
-        let is_asking = self.pending_confirmation == Some(Action::Quit) && self.workshop.is_some();
-        let saves = keys::action(Context::Menu, key) == Some(Action::SaveResults);
-        (saves && (is_asking || self.is_on_workshop_quiz())).then_some(Action::SaveResults)
+    pub(super) fn saves_results(&self, key: &KeyEvent) -> bool {
+        let is_asking = self.pending_confirmation == Some(Action::Quit);
+        let is_offered = is_asking || self.is_on_workshop_quiz() || self.context() == Context::Menu;
+        self.workshop.is_some() && is_offered && keys::action(Context::Menu, key) == Some(Action::Export)
+    }
+
+    pub(super) fn save_results(&mut self) {
+        self.pending_confirmation = None;
+        self.overlay = None;
+        self.sync_phones();
+        match self.reason_not_to_save() {
+            Some(reason) => self.told = Some(StatusMessage::Elsewhere(reason.to_owned())),
+            None => self.save = Some(SaveRequest::Quiz),
+        }
+    }
+
+    pub(super) fn reason_not_to_save(&self) -> Option<&'static str> {
+        self.unsaved_quizzes().is_empty().then_some("There are no new results of a room's quiz to save.")
     }
 
     /// Tells the server what the projector shows. The first time that this is the levels, it opens the seats.

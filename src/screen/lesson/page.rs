@@ -1,7 +1,7 @@
 //! The text of a lesson page: headline, sentences, links and presenter notes.
 
 mod comparison;
-pub(crate) mod plain_question;
+pub(crate) mod plain;
 mod question;
 mod score;
 
@@ -32,7 +32,6 @@ pub(crate) const NOTE_ROWS: usize = 4;
 pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
     let lesson = input.lesson;
     match (lesson.page().kind, &lesson.beat().question) {
-        (PageKind::Results, _) => score::quiz_results(text, input, columns),
         (PageKind::Answer, Some(question)) if !input.is_playing_answer => {
             question::reveal(text, input, question, columns);
             text.add(Priority::Required, handout_notice(input, columns));

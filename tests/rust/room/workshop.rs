@@ -175,11 +175,14 @@ fn quitting_asks_until_the_results_are_saved() {
     let quit = KeyEvent::from(KeyCode::Char('q'));
     let save = KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL);
 
-    for (export, outcome, prompt) in [(succeeds, "Quiz 1", "are saved"), (fails, "disk is full", "not saved")] {
+    let outcomes = [(succeeds, "Quiz 1", "are saved"), (fails, "disk is full", "not saved")];
+    let parts = [Part::QuizBefore, Part::Lesson, Part::Levels];
+    for (part, (export, outcome, prompt)) in parts.into_iter().flat_map(|part| outcomes.map(|outcome| (part, outcome)))
+    {
         let mut room = Workshop::new(two_slides());
         room.open(Part::QuizBefore);
         room.answer(&[true]);
-        room.open(Part::Levels);
+        room.open(part);
         let mut runtime = Runtime::new(room.app, export);
         for (key, text) in [(quit, "Ctrl-S saves it, and q quits."), (save, outcome), (quit, prompt)] {
             assert_eq!(runtime.key(key), ControlFlow::Continue);

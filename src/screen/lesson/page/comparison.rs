@@ -55,6 +55,7 @@ impl<'a> Comparison<'a> {
             .text(StyleRole::Title, "  After");
         text.add(Priority::Required, [headings.line()]);
 
+        let mut rows = Vec::new();
         for (topic, scores) in self.topics.iter().zip(&self.scores) {
             let mut row = LineBuilder::new(appearance).cut(StyleRole::Text, topic, topic_columns).pad_to(topic_columns);
             for (score, role) in scores.iter().zip([StyleRole::Dim, StyleRole::Good]) {
@@ -67,10 +68,8 @@ impl<'a> Comparison<'a> {
                     Glyph::Dot,
                 );
             }
-            if text.is_tall {
-                text.add(Priority::Required, [Line::default()]);
-            }
-            text.add(Priority::Required, [row.line()]);
+            rows.push(row.line());
         }
+        text.add_spaced(rows);
     }
 }

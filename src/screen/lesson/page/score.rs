@@ -28,13 +28,13 @@ pub(crate) fn lines(appearance: Appearance, lesson: &LessonState, columns: usize
 pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
-    text.add(Priority::Required, [Line::default()]);
+    text.add_space();
     let before = if lesson.workshop_quiz == Some(WorkshopQuiz::After) { input.quiz_before } else { None };
     match before.and_then(|before| Comparison::of(before, lesson)) {
         Some(comparison) => comparison.add_to(text, appearance, columns),
         None => add_topics(text, appearance, lesson, columns),
     }
-    text.add(Priority::Required, [Line::default()]);
+    text.add(Priority::High, [Line::default()]);
 
     let mut add = |role, sentence: &str| text.add(Priority::Required, wrapped(appearance, role, sentence, columns));
     if lesson.workshop_quiz == Some(WorkshopQuiz::After) {
@@ -57,10 +57,11 @@ pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns:
 
 fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState, columns: usize) {
     headline::add(text, appearance, &quiz_score(lesson), columns);
-    text.add(Priority::Required, [Line::default()]);
+    text.add(Priority::High, [Line::default()]);
     let topic_columns = lesson.items().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
     let scores = question_scores(lesson.results());
     let votes_max = lesson.participants();
+    let mut rows = Vec::new();
     for ((beat, question, poll), score) in lesson.items().zip(scores) {
         let topic = LineBuilder::new(appearance).cut(StyleRole::Text, &beat.title, topic_columns);
         let topic = topic.pad_to(topic_columns + 2);
@@ -74,8 +75,9 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
             };
             topic.glyph(role, glyph).text(role, result)
         };
-        text.add(Priority::Required, [row.line()]);
+        rows.push(row.line());
     }
+    text.add_spaced(rows);
 }
 
 fn quiz_score(lesson: &LessonState) -> String {

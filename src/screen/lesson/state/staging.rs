@@ -29,9 +29,13 @@ impl LessonState {
         !decisions(self.staging()).is_empty()
     }
 
-    /// Whether the page is a question without a picture. An exported page has its own text, and keeps its stage.
-    pub(crate) fn is_on_plain_question(&self, medium: Medium) -> bool {
-        medium == Medium::Terminal && self.page().kind == PageKind::Question && self.asks_without_picture()
+    /// Whether the page has only text: a question without a picture, or the results of a quiz.
+    pub(crate) fn is_on_plain_page(&self, medium: Medium) -> bool {
+        match self.page().kind {
+            PageKind::Question => medium == Medium::Terminal && self.asks_without_picture(),
+            PageKind::Results => true,
+            PageKind::Text | PageKind::Answer => false,
+        }
     }
 
     /// How the current page is presented.

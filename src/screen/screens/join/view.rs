@@ -20,7 +20,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
     let phones = input.phones;
     let joined = format!("{} joined", phones.ballot.joined());
     let [top, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
-    chrome::bar(frame, top, appearance, "Vote with your phone", &joined);
+    let title = if input.is_workshop { "Join with your phone" } else { "Vote with your phone" };
+    chrome::bar(frame, top, appearance, title, &joined);
     let text_below = instructions(appearance, input, body.width);
     // Use the largest code that fits, with the text below it or, on a short screen, beside it.
     for code in qr_code::sizes(appearance, &phones.address) {

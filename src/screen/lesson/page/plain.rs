@@ -1,11 +1,12 @@
-//! A question without a picture, as in the quiz. Its last sentence is the situation, and any before it are the premise.
+//! A page without a picture: a question, as in the quiz, or the results of a quiz.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use super::{NOTE_ROWS, notes_below, question};
+use super::{NOTE_ROWS, notes_below, question, score};
 use crate::frame::chrome;
 use crate::lesson::input::PageInput;
+use crate::lesson::state::PageKind;
 use crate::theme::StyleRole;
 use crate::widgets::geometry;
 use crate::widgets::lines::{columns_in, indented, lower, write_all};
@@ -19,16 +20,11 @@ fn compose(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
     let [_, body, _] = chrome::parts(screen, input.view);
     let body = geometry::centered_columns(body, COLUMNS_MAX);
     let columns = columns_in(body);
-    let beat = input.lesson.beat();
     let mut text = TextBlock::for_screen(screen.height);
-    text.add_space();
-    for (index, sentence) in beat.say.iter().enumerate() {
-        let role = if index + 1 == beat.say.len() { StyleRole::Title } else { StyleRole::Text };
-        text.add(Priority::Required, prose(input.view.appearance, role, sentence, columns));
-        text.add_space();
-    }
-    if let Some(asked) = &beat.question {
-        question::ask_alone(&mut text, input, asked, columns);
+    if input.lesson.page().kind == PageKind::Results {
+        score::quiz_results(&mut text, input, columns);
+    } else {
+        add_question(&mut text, input, columns);
     }
 
     text.fit(body.height);
@@ -42,4 +38,18 @@ pub(crate) fn draw(frame: &mut Frame<'_>, screen: Rect, input: &PageInput<'_>) {
     input.view.add_buttons(area, &text);
     let body = chrome::page(frame, screen, input.view, &input.lesson.title(), "");
     notes_below(frame, body, input, NOTE_ROWS);
+}
+
+/// The last sentence is the situation, and any before it are the premise.
+fn add_question(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
+    let beat = input.lesson.beat();
+    text.add_space();
+    for (index, sentence) in beat.say.iter().enumerate() {
+        let role = if index + 1 == beat.say.len() { StyleRole::Title } else { StyleRole::Text };
+        text.add(Priority::Required, prose(input.view.appearance, role, sentence, columns));
+        text.add_space();
+    }
+    if let Some(asked) = &beat.question {
+        question::ask_alone(text, input, asked, columns);
+    }
 }
