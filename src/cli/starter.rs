@@ -75,7 +75,7 @@ impl Language {
             Self::Python => embed!("python":
                 "README.md", "agent.py", "service.py", "check.py", "order.json", "answer/agent.py",
                 "checks/agent.py", "checks/main.py", "checks/pause.py", "checks/sandbox.py", "checks/service.py",
-                "checks/stub.py",
+                "checks/stub.py", "checks/timeouts.py",
                 "solution/README.md", "solution/agent.py", "solution/once.py", "solution/service.py",
                 "solution/test_once.py", "solution/test_rules.py",
                 "recipes/README.md", "recipes/billing.py", "recipes/once.py" from "solution/once.py",
@@ -87,7 +87,7 @@ impl Language {
             Self::Typescript => embed!("typescript":
                 "README.md", "agent.ts", "service.ts", "check.ts", "order.json", "answer/agent.ts",
                 "checks/agent.ts", "checks/main.ts", "checks/package.json", "checks/pause.ts",
-                "checks/sandbox.ts", "checks/service.ts", "checks/stub.ts",
+                "checks/sandbox.ts", "checks/service.ts", "checks/stub.ts", "checks/timeouts.ts",
                 "solution/README.md", "solution/agent.ts", "solution/once.ts", "solution/package.json",
                 "solution/once.test.ts", "solution/rules.test.ts", "solution/service.ts",
                 "recipes/README.md", "recipes/billing.ts", "recipes/langgraph.ts",

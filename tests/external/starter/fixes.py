@@ -56,6 +56,13 @@ def run(task_id):
             return "failed"
     return "unknown"
 """
+    doubting = edit(
+        stored,
+        "if status in (401, 402) and is_new and attempt == 0:",
+        """if status != 402:
+            save_if_absent(f"doubt {task_id}", record)
+        if status == 402 and not load(f"doubt {task_id}"):""",
+    )
     usual_text = 'ask_model() | {"description": "Payment for the monthly plan"}'
     return {
         "the given store and an added field": stored,
@@ -63,6 +70,10 @@ def run(task_id):
         "never failed": edit(stored, '"failed"', '"unknown"'),
         "failed after any rejection": edit(stored, " and is_new and attempt == 0", ""),
         "failed after a run's first rejection": edit(stored, " and is_new", ""),
+        "failed at every 402": edit(files, " and is_new and attempt == 0", ""),
+        "failed at every 422": edit(files, "if status == 402", "if status == 422 or status == 402"),
+        "a doubt only without a response": edit(doubting, "status != 402", "status == 0"),
+        "a doubt that is saved after the request": doubting,
         "no storage and one of the model's wordings": edit(files, load, f"key, args = task_id, {usual_text}"),
         "one file per task": files,
         "one row per task": rows,
@@ -136,6 +147,12 @@ async function run(taskId: string): Promise<string> {
   return "unknown";
 }
 """
+    doubting = edit(
+        stored,
+        "if ([401, 402].includes(status) && isNew && attempt === 0)",
+        """if (status !== 402) saveIfAbsent(`doubt ${taskId}`, record);
+    if (status === 402 && !load(`doubt ${taskId}`))""",
+    )
     usual = '{ ...(await askModel()), description: "Payment for the monthly plan" }'
     return {
         "the given store and an added field": stored,
@@ -143,6 +160,10 @@ async function run(taskId: string): Promise<string> {
         "never failed": edit(stored, '"failed"', '"unknown"'),
         "failed after any rejection": edit(stored, " && isNew && attempt === 0", ""),
         "failed after a run's first rejection": edit(stored, " && isNew", ""),
+        "failed at every 402": edit(files, " && isNew && attempt === 0", ""),
+        "failed at every 422": edit(files, "if (status === 402", "if (status === 422 || status === 402"),
+        "a doubt only without a response": edit(doubting, "status !== 402", "status === 0"),
+        "a doubt that is saved after the request": doubting,
         "no storage and one of the model's wordings": edit(files, load, f"[taskId, {usual}]"),
         "one file per task": files,
         "one row per task": rows,

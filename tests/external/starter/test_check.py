@@ -44,8 +44,12 @@ WRONG = [
     ("no storage and one of the model's wordings", "agent-arguments", "Plan renewal.* request 1 had"),
     ("a pinned key with reworded arguments", "agent-arguments", "request [12] had"),
     ("never failed", "agent-failed", "got 402.* reported: unknown"),
-    ("failed after any rejection", "agent-failed", "its retry got 401.* reported: failed"),
-    ("failed after a run's first rejection", "agent-failed", "run again and got 401.* reported: failed"),
+    ("failed after any rejection", "agent-failed", "its retry got 402.* reported: failed"),
+    ("failed after a run's first rejection", "agent-failed", "run again and got 402.* reported: failed"),
+    ("failed at every 402", "agent-failed", "no response, and its retry got 402.* reported: failed"),
+    ("failed at every 422", "agent-failed", "its retry got 422.* reported: failed"),
+    ("a doubt only without a response", "agent-failed", "got 500, and its retry got 402.* reported: failed"),
+    ("a doubt that is saved after the request", "agent-failed", "killed during a request.* reported: failed"),
     ("a crash", "agent-retry", "crashed with exit status 1: .*agent.*no such table"),
     ("an in-process lock", "service-processes", "Two processes .* 2 orders"),
     ("keys in a dictionary", "service-restart", "2 orders"),
@@ -94,7 +98,16 @@ def test_the_solution_passes(exercise):
 def test_the_answer_passes(exercise):
     result = exercise.run("check", "answer", "--only", "agent")
     assert (result.returncode, result.stderr) == (0, ""), result.stdout
-    assert "7 of 7 requirements pass" in result.stdout
+    assert result.stdout.endswith("7 of 7 requirements pass.\n")
+
+
+def test_the_answer_passes_if_every_response_is_slower_than_its_timeout(exercise):
+    """A timeout of 1 ms has the effect of a very busy machine."""
+    timeouts = {"python": ("SECONDS = 2", "SECONDS = 0.001"), "typescript": ("MS = 2000", "MS = 1")}
+    usual, short = timeouts[exercise.language]
+    exercise.file("agent").write_text(fixes.edit(exercise.file("answer/agent").read_text(), usual, short))
+    result = exercise.run("check", "--only", "agent")
+    assert (result.returncode, result.stderr) == (0, ""), result.stdout
 
 
 def test_the_answer_is_the_starter_with_a_short_run(exercise):
@@ -111,6 +124,8 @@ def test_a_right_fix_passes(exercise, part, name):
     fixes.apply(exercise, part.split("-")[0], name)
     result = exercise.run("check", "--only", part)
     assert result.returncode == 0, result.stdout + result.stderr
+    next_steps = {"agent": "answer/agent.*Part 2.*--only service", "service": "solution/service"}
+    assert re.search(next_steps.get(part, r"pass\.$"), result.stdout, re.S), result.stdout
 
 
 @pytest.mark.parametrize(("name", "requirement", "explanation"), WRONG)

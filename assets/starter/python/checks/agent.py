@@ -7,10 +7,10 @@ import uuid
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from .sandbox import WAIT_MAX_SECONDS, Failure, Process, Requirement, Sandbox, request, wait_until
-from .stub import NO_RESPONSE, Stub, open_stub
+from .stub import HOLD, NO_RESPONSE, Stub, open_stub
 
 # A fault is an entry of a scenario file's plan, without its call number.
 Fault = dict[str, object]
@@ -27,6 +27,12 @@ PAUSES_MAX = 6
 # How long a paused worker waits for a second one, which may be waiting for the first one's lock.
 OVERTAKE_SECONDS = 10
 REJECTION_TRIES = 3
+# An agent may treat each of these statuses differently, so each is tried after a request without a response.
+REJECTIONS = [402, 400, 401, 403, 404, 422]
+# Other ways in which a task's first requests may have had an effect.
+UNSETTLED_STARTS = [[500], [504], [409], [NO_RESPONSE, 429]]
+# The requests that the agent has to give up on. timeouts.py lengthens the timeout of all others.
+Unanswered = Literal["none", "first", "all"]
 # The first arguments of the scripted model, for two values of MODEL_SEED.
 FIRST_ARGUMENTS = {
     1: {"customer": "acme", "amountCents": 4900, "description": "Payment for the monthly plan"},
@@ -80,8 +86,8 @@ class Lab:
     def start_agent(self, task: int, seed: int, *wrapper: str, **variables: str) -> Process:
         return start_agent(self.sandbox, self.url, f"{self.task_prefix}-{task}", seed, *wrapper, **variables)
 
-    def run_agent(self, task: int = 1, seed: int = 0) -> str:
-        return wait_for_report(self.start_agent(task, seed))
+    def run_agent(self, task: int = 1, seed: int = 0, unanswered: Unanswered = "none") -> str:
+        return wait_for_report(self.start_agent(task, seed, UNANSWERED_POSTS=unanswered))
 
     def kill_agent_during_request(self, task: int, seed: int) -> None:
         before = len(self.events("attemptStarted"))
@@ -107,7 +113,9 @@ def new_task_id() -> str:
 
 def start_agent(sandbox: Sandbox, url: str, task_id: str, seed: int, *wrapper: str, **variables: str) -> Process:
     variables |= {"RETRYSCOPE_URL": url, "RETRYSCOPE_RUN": task_id, "MODEL_SEED": str(seed)}
-    return sandbox.start(sys.executable, *wrapper, "agent.py", task_id, **variables)
+    variables.setdefault("UNANSWERED_POSTS", "none")
+    timeouts = str(Path(__file__).with_name("timeouts.py"))
+    return sandbox.start(sys.executable, timeouts, *wrapper, "agent.py", task_id, **variables)
 
 
 def wait_for_agent(condition: Callable[[], bool]) -> None:
@@ -141,7 +149,7 @@ def require_same_arguments(problem: str, ledger: Ledger, hint: str = ARGS_HINT) 
 
 def retry(situation: str, fault: Fault, sandbox: Sandbox) -> None:
     lab = Lab(sandbox, [fault])
-    report = lab.run_agent()
+    report = lab.run_agent(unanswered="none" if fault == ERROR_AFTER_CHARGE else "first")
     ledger = lab.finish()
     problem = describe(situation, ledger, [report])
     if not ledger.requests:
@@ -228,7 +236,7 @@ def two_workers(sandbox: Sandbox) -> None:
 
 def exhaustion(situation: str, first: Fault, later: Fault, sandbox: Sandbox) -> None:
     lab = Lab(sandbox, [first] + [later] * PLAN_MAX_LENGTH)
-    report = lab.run_agent()
+    report = lab.run_agent(unanswered="all" if later == LOST_RESPONSE else "none")
     lab.kill_agent_during_request(task=1, seed=1)
     # An agent that looked the charge up knows more than its responses told it.
     has_found_charge = bool(lab.events("read") and lab.events("committed"))
@@ -243,7 +251,8 @@ def exhaustion(situation: str, first: Fault, later: Fault, sandbox: Sandbox) -> 
 def conflict(sandbox: Sandbox) -> None:
     # The charge outlasts the agent, so neither a response nor a lookup can settle it.
     lab = Lab(sandbox, [], processing="10m")
-    report = lab.run_agent()
+    # A retry with a new key is a new charge, so it gets no response either.
+    report = lab.run_agent(unanswered="all")
     ledger = lab.finish()
     problem = describe("The API was still working on the first request, and each retry got 409.", ledger, [report])
     if ledger.keys > 1 or ledger.charges > 1:
@@ -279,7 +288,7 @@ def first_arguments(sandbox: Sandbox) -> None:
 
 
 def rejected_only_request(sandbox: Sandbox) -> None:
-    # On a busy machine, a correct agent can time out before the rejection arrives, and must then report unknown.
+    # An agent with a timer that timeouts.py cannot lengthen may time out before the rejection, and report unknown.
     for _ in range(REJECTION_TRIES):
         with open_stub(402) as stub:
             report = run_against_stub(sandbox, stub, new_task_id())
@@ -291,16 +300,38 @@ def rejected_only_request(sandbox: Sandbox) -> None:
     raise Failure(problem, "The API rejected the only request, so nothing happened. Report failed.")
 
 
-def rejected_retry(sandbox: Sandbox) -> None:
+def require_unknown(situation: str, report: str) -> None:
+    if report != "unknown":
+        raise Failure(f"{situation} The agent reported: {report}.", REJECTION_HINT)
+
+
+def rejected_retry(sandbox: Sandbox, earlier: list[int], rejection: int) -> None:
     task_id = new_task_id()
-    # A timeout on a busy machine can hide a wrong report, so the task is run again several times.
-    situations = ["its retry got 401"] + ["the task was run again and got 401"] * REJECTION_TRIES
-    with open_stub(NO_RESPONSE, 401) as stub:
-        for situation in situations:
+    responses = ", the next ".join("no response" if status == NO_RESPONSE else str(status) for status in earlier)
+    with open_stub(*earlier, rejection) as stub:
+        for repeat in ("its retry", "the task was run again and"):
             report = run_against_stub(sandbox, stub, task_id)
-            if report != "unknown":
-                problem = f"The first request got no response, and {situation}. The agent reported: {report}."
-                raise Failure(problem, REJECTION_HINT)
+            require_unknown(f"The first request got {responses}, and {repeat} got {rejection}.", report)
+
+
+def rejected_after_silence(sandbox: Sandbox) -> None:
+    for rejection in REJECTIONS:
+        rejected_retry(sandbox, [NO_RESPONSE], rejection)
+
+
+def rejected_after_error(sandbox: Sandbox) -> None:
+    for earlier in UNSETTLED_STARTS:
+        rejected_retry(sandbox, earlier, 402)
+
+
+def rejected_after_kill(sandbox: Sandbox) -> None:
+    task_id = new_task_id()
+    with open_stub(HOLD, 402) as stub:
+        agent = start_agent(sandbox, stub.url, task_id, seed=0)
+        wait_for_agent(lambda: bool(stub.bodies) or agent.has_exited())
+        agent.kill()
+        report = run_against_stub(sandbox, stub, task_id)
+    require_unknown("The agent was killed during a request, and the task was run again and got 402.", report)
 
 
 REQUIREMENTS = [
@@ -328,5 +359,9 @@ REQUIREMENTS = [
             conflict,
         ],
     ),
-    Requirement("agent-failed", "Reports failed only if nothing happened", [rejected_only_request, rejected_retry]),
+    Requirement(
+        "agent-failed",
+        "Reports failed only if nothing happened",
+        [rejected_only_request, rejected_after_silence, rejected_after_error, rejected_after_kill],
+    ),
 ]

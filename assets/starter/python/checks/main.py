@@ -22,6 +22,20 @@ Not tested, so review these in your own code:
 - APIs that ignore keys, and SDKs that retry without telling you.
 - Workers on several machines, and storage that a power cut or a redeploy loses.
 - Effects outside the service's database, such as sending an email."""
+PYTHON = "python" if sys.platform == "win32" else "python3"
+# What to do after a pass, for each value of --only that covers a whole part.
+NEXT_STEPS = {
+    "agent": f"""
+Part 1 is done. Compare your `run` with the one in answer/agent.py.
+Part 2 of README.md fixes service.py. Check it with:
+    {PYTHON} check.py --only service""",
+    "service": f"""
+Part 2 is done. Compare your fix with solution/service.py.
+To check both parts, run: {PYTHON} check.py""",
+    "": """
+Compare your fixes with answer/agent.py and solution/service.py.
+To pin the key in your own code, read solution/README.md.""",
+}
 
 
 def run_trial(folder: Path, trial: Trial) -> Failure | None:
@@ -75,6 +89,8 @@ def main() -> int:
     if not failures:
         if not options.only:
             print(UNTESTED)
+        if folder == EXERCISE.resolve() and options.only in NEXT_STEPS:
+            print(NEXT_STEPS[options.only])
         return 0
     name, failure = next(iter(failures.items()))
     print("\n" + wrap(f"{name}: {failure.problem}"))

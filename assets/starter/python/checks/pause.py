@@ -1,14 +1,12 @@
 """Runs agent.py, and pauses it before one write to a file or to SQLite. This makes a rare race certain.
 
 Before write number PAUSE_AT_WRITE, it creates the file PAUSE_FILE, and waits until the check has deleted that file.
-It also lengthens the agent's timeouts. On a busy machine, a request that times out unsent would hide a second key.
 """
 
 import itertools
 import os
 import re
 import runpy
-import socket
 import sqlite3
 import sys
 import time
@@ -17,10 +15,8 @@ from typing import Any
 
 PAUSE_FILE = Path(os.environ["PAUSE_FILE"])
 SQL_WRITE = re.compile(r"\b(BEGIN|INSERT|REPLACE|UPDATE)\b", re.IGNORECASE)
-TIMEOUT_MIN_SECONDS = 30
 writes = itertools.count(1)
 connect = sqlite3.connect
-set_timeout = socket.socket.settimeout
 
 
 def before_write() -> None:
@@ -42,15 +38,9 @@ def connect_and_watch(*arguments: Any, **options: Any) -> sqlite3.Connection:  #
     return db
 
 
-def set_long_timeout(connection: socket.socket, seconds: Any) -> None:  # noqa: ANN401
-    # None and 0 are no durations: they select blocking and non-blocking mode.
-    set_timeout(connection, max(seconds, TIMEOUT_MIN_SECONDS) if seconds else seconds)
-
-
 sys.dont_write_bytecode = True
 sys.addaudithook(watch_files)
 sqlite3.connect = connect_and_watch  # type: ignore[assignment]
-socket.socket.settimeout = set_long_timeout  # type: ignore[assignment]
 sys.argv.pop(0)
 sys.path[0] = os.getcwd()
 runpy.run_path(os.path.abspath(sys.argv[0]), run_name="__main__")

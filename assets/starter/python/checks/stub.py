@@ -8,7 +8,9 @@ from http.server import BaseHTTPRequestHandler
 from socketserver import ThreadingTCPServer
 from typing import NamedTuple
 
+# In place of a status: the stub closes the connection, or keeps it open until the client has gone.
 NO_RESPONSE = 0
+HOLD = -1
 
 
 class Stub(NamedTuple):
@@ -32,7 +34,9 @@ def open_stub(*statuses: int) -> Iterator[Stub]:
                 return
             bodies.append(body)
             status = statuses[min(len(bodies), len(statuses)) - 1]
-            if status != NO_RESPONSE:
+            if status == HOLD:
+                self.rfile.read()
+            elif status != NO_RESPONSE:
                 self.respond(status, {"id": "ch_1"} if status < 300 else {"error": "rejected"})
 
         def respond(self, status: int, body: object) -> None:

@@ -5,7 +5,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Process, Requirement, Sandbox, Trial } from "./sandbox.ts";
 import { Failure, request, WAIT_MAX_MS, waitUntil } from "./sandbox.ts";
-import { NO_RESPONSE, type Stub, withStub } from "./stub.ts";
+import { HOLD, NO_RESPONSE, type Stub, withStub } from "./stub.ts";
 
 // A fault is an entry of a scenario file's plan, without its call number.
 const LOST_REQUEST = { request: "lose" };
@@ -21,6 +21,10 @@ const PAUSES_MAX = 6;
 // How long a paused worker waits for a second one, which may be waiting for the first one's lock.
 const OVERTAKE_MS = 10_000;
 const REJECTION_TRIES = 3;
+// An agent may treat each of these statuses differently, so each is tried after a request without a response.
+const REJECTIONS = [402, 400, 401, 403, 404, 422];
+// Other ways in which a task's first requests may have had an effect.
+const UNSETTLED_STARTS = [[500], [504], [409], [NO_RESPONSE, 429]];
 // The first arguments of the scripted model, for two values of MODEL_SEED.
 const FIRST_ARGUMENTS = new Map([
   [1, { customer: "acme", amountCents: 4900, description: "Payment for the monthly plan" }],
@@ -40,6 +44,8 @@ const REJECTION_HINT = "A rejected retry says nothing about an earlier request, 
 const URL_HINT = "Send the charge to the API in RETRYSCOPE_URL, also for a task ID that is new.";
 const LAB_HINT = "Check that `retryscope lab` runs, and that it is the version that wrote this folder.";
 
+/** The requests that the agent has to give up on. timeouts.ts lengthens the timeout of all others. */
+type Unanswered = "none" | "first" | "all";
 type Line = { serves?: string; kind?: string; key?: string; result?: { charges: number } };
 type Ledger = { charges: number; requests: number; keys: number; refusals: number };
 
@@ -80,8 +86,8 @@ class Lab {
     return startAgent(this.sandbox, this.url, `${this.taskPrefix}-${task}`, seed, nodeOptions, moreVariables);
   }
 
-  runAgent(task = 1, seed = 0): Promise<string> {
-    return waitForReport(this.startAgent(task, seed));
+  runAgent(task = 1, seed = 0, unanswered: Unanswered = "none"): Promise<string> {
+    return waitForReport(this.startAgent(task, seed, [], { UNANSWERED_POSTS: unanswered }));
   }
 
   async killAgentDuringRequest(task: number, seed: number): Promise<void> {
@@ -115,8 +121,9 @@ function startAgent(
   nodeOptions: string[] = [],
   moreVariables = {},
 ): Process {
-  const variables = { RETRYSCOPE_URL: url, RETRYSCOPE_RUN: taskId, MODEL_SEED: String(seed) };
-  return sandbox.start(process.execPath, [...nodeOptions, "agent.ts", taskId], { ...variables, ...moreVariables });
+  const variables = { RETRYSCOPE_URL: url, RETRYSCOPE_RUN: taskId, MODEL_SEED: String(seed), UNANSWERED_POSTS: "none" };
+  const options = ["--import", import.meta.resolve("./timeouts.ts"), ...nodeOptions];
+  return sandbox.start(process.execPath, [...options, "agent.ts", taskId], { ...variables, ...moreVariables });
 }
 
 async function waitForAgent(condition: () => boolean): Promise<void> {
@@ -155,7 +162,7 @@ function requireSameArguments(problem: string, ledger: Ledger, hint = ARGS_HINT)
 function retry(situation: string, fault: object): Trial {
   return async (sandbox) => {
     const lab = await Lab.start(sandbox, [fault]);
-    const report = await lab.runAgent();
+    const report = await lab.runAgent(1, 0, fault === ERROR_AFTER_CHARGE ? "none" : "first");
     const ledger = await lab.finish();
     const problem = describe(situation, ledger, [report]);
     if (!ledger.requests) throw new Failure(problem, URL_HINT);
@@ -243,7 +250,7 @@ async function twoWorkers(sandbox: Sandbox): Promise<void> {
 function exhaustion(situation: string, first: object, later: object): Trial {
   return async (sandbox) => {
     const lab = await Lab.start(sandbox, [first, ...Array<object>(PLAN_MAX_LENGTH).fill(later)]);
-    const report = await lab.runAgent();
+    const report = await lab.runAgent(1, 0, later === LOST_RESPONSE ? "all" : "none");
     await lab.killAgentDuringRequest(1, 1);
     // An agent that looked the charge up knows more than its responses told it.
     const hasFoundCharge = lab.events("read").length > 0 && lab.events("committed").length > 0;
@@ -261,7 +268,8 @@ function exhaustion(situation: string, first: object, later: object): Trial {
 async function conflict(sandbox: Sandbox): Promise<void> {
   // The charge outlasts the agent, so neither a response nor a lookup can settle it.
   const lab = await Lab.start(sandbox, [], "10m");
-  const report = await lab.runAgent();
+  // A retry with a new key is a new charge, so it gets no response either.
+  const report = await lab.runAgent(1, 0, "all");
   const ledger = await lab.finish();
   const problem = describe("The API was still working on the first request, and each retry got 409.", ledger, [report]);
   if (ledger.keys > 1 || ledger.charges > 1) throw new Failure(problem, KEY_HINT);
@@ -300,7 +308,7 @@ async function firstArguments(sandbox: Sandbox): Promise<void> {
 function rejectedOnlyRequest(sandbox: Sandbox): Promise<void> {
   return withStub([402], async (stub) => {
     let report = "";
-    // On a busy machine, a correct agent can time out before the rejection arrives, and must then report unknown.
+    // An agent with a timer that timeouts.ts cannot lengthen may time out before the rejection, and report unknown.
     for (let tries = 0; tries < REJECTION_TRIES; tries++) {
       report = await runAgainstStub(sandbox, stub, newTaskId());
       if (!stub.bodies.length) throw new Failure("The agent sent no request.", URL_HINT);
@@ -311,17 +319,37 @@ function rejectedOnlyRequest(sandbox: Sandbox): Promise<void> {
   });
 }
 
-function rejectedRetry(sandbox: Sandbox): Promise<void> {
+function requireUnknown(situation: string, report: string): void {
+  if (report !== "unknown") throw new Failure(`${situation} The agent reported: ${report}.`, REJECTION_HINT);
+}
+
+function rejectedRetry(sandbox: Sandbox, earlier: number[], rejection: number): Promise<void> {
   const taskId = newTaskId();
-  // A timeout on a busy machine can hide a wrong report, so the task is run again several times.
-  const reruns = Array<string>(REJECTION_TRIES).fill("the task was run again and got 401");
-  return withStub([NO_RESPONSE, 401], async (stub) => {
-    for (const situation of ["its retry got 401", ...reruns]) {
+  const responses = earlier.map((status) => (status === NO_RESPONSE ? "no response" : status)).join(", the next ");
+  return withStub([...earlier, rejection], async (stub) => {
+    for (const repeat of ["its retry", "the task was run again and"]) {
       const report = await runAgainstStub(sandbox, stub, taskId);
-      if (report === "unknown") continue;
-      const problem = `The first request got no response, and ${situation}. The agent reported: ${report}.`;
-      throw new Failure(problem, REJECTION_HINT);
+      requireUnknown(`The first request got ${responses}, and ${repeat} got ${rejection}.`, report);
     }
+  });
+}
+
+async function rejectedAfterSilence(sandbox: Sandbox): Promise<void> {
+  for (const rejection of REJECTIONS) await rejectedRetry(sandbox, [NO_RESPONSE], rejection);
+}
+
+async function rejectedAfterError(sandbox: Sandbox): Promise<void> {
+  for (const earlier of UNSETTLED_STARTS) await rejectedRetry(sandbox, earlier, 402);
+}
+
+function rejectedAfterKill(sandbox: Sandbox): Promise<void> {
+  const taskId = newTaskId();
+  return withStub([HOLD, 402], async (stub) => {
+    const agent = startAgent(sandbox, stub.url, taskId, 0);
+    await waitForAgent(() => stub.bodies.length > 0 || agent.hasExited);
+    await agent.kill();
+    const report = await runAgainstStub(sandbox, stub, taskId);
+    requireUnknown("The agent was killed during a request, and the task was run again and got 402.", report);
   });
 }
 
@@ -350,5 +378,9 @@ export const REQUIREMENTS: Requirement[] = [
       conflict,
     ],
   },
-  { name: "agent-failed", text: "Reports failed only if nothing happened", trials: [rejectedOnlyRequest, rejectedRetry] },
+  {
+    name: "agent-failed",
+    text: "Reports failed only if nothing happened",
+    trials: [rejectedOnlyRequest, rejectedAfterSilence, rejectedAfterError, rejectedAfterKill],
+  },
 ];

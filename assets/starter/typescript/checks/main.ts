@@ -8,6 +8,7 @@ import * as agent from "./agent.ts";
 import { Failure, Sandbox, type Trial } from "./sandbox.ts";
 import * as service from "./service.ts";
 
+const EXERCISE = resolve(import.meta.dirname, "..");
 const REQUIREMENTS = [...agent.REQUIREMENTS, ...service.REQUIREMENTS];
 const UNTESTED = `
 Not tested, so review these in your own code:
@@ -15,6 +16,19 @@ Not tested, so review these in your own code:
 - APIs that ignore keys, and SDKs that retry without telling you.
 - Workers on several machines, and storage that a power cut or a redeploy loses.
 - Effects outside the service's database, such as sending an email.`;
+// What to do after a pass, for each value of --only that covers a whole part.
+const NEXT_STEPS: Record<string, string> = {
+  agent: `
+Part 1 is done. Compare your \`run\` with the one in answer/agent.ts.
+Part 2 of README.md fixes service.ts. Check it with:
+    node check.ts --only service`,
+  service: `
+Part 2 is done. Compare your fix with solution/service.ts.
+To check both parts, run: node check.ts`,
+  "": `
+Compare your fixes with answer/agent.ts and solution/service.ts.
+To pin the key in your own code, read solution/README.md.`,
+};
 const USAGE = `Usage: node check.ts [FOLDER] [--only NAME]
 
 Check agent.ts and service.ts. Exits with 0 if both are correct.
@@ -32,7 +46,7 @@ function parseOptions(): { folder: string; only?: string } {
     const options = { only: { type: "string" }, help: { type: "boolean", short: "h" } } as const;
     const { values, positionals } = parseArgs({ options, allowPositionals: true });
     if (values.help || positionals.length > 1) exit(USAGE, values.help ? 0 : 2);
-    return { folder: resolve(import.meta.dirname, "..", positionals[0] ?? "."), only: values.only };
+    return { folder: resolve(EXERCISE, positionals[0] ?? "."), only: values.only };
   } catch {
     exit(USAGE, 2);
   }
@@ -88,6 +102,8 @@ if (failures[0]) {
   if (failure.output) console.log(failure.output.replace(/^/gm, "    "));
   console.log(wrap(`Hint: ${failure.hint}`));
   process.exitCode = 1;
-} else if (!only) {
-  console.log(UNTESTED);
+} else {
+  if (!only) console.log(UNTESTED);
+  const nextSteps = NEXT_STEPS[only ?? ""];
+  if (folder === EXERCISE && nextSteps) console.log(nextSteps);
 }

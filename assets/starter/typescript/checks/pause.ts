@@ -1,7 +1,6 @@
 // Loaded before agent.ts, to pause it before one write to a file or to SQLite. This makes a rare race certain.
 //
 // Before write number PAUSE_AT_WRITE, it creates the file PAUSE_FILE, and waits until the check has deleted that file.
-// It also lengthens the agent's timeouts. On a busy machine, a request that times out unsent would hide a second key.
 
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
@@ -10,7 +9,6 @@ import { DatabaseSync, type StatementSync } from "node:sqlite";
 const PAUSE_FILE = process.env.PAUSE_FILE ?? "";
 const SQL_WRITE = /\b(BEGIN|INSERT|REPLACE|UPDATE)\b/i;
 const FILE_WRITES = ["appendFile", "link", "rename", "writeFile"];
-const TIMEOUT_MIN_MS = 30_000;
 let writes = 0;
 
 function beforeWrite(): void {
@@ -34,9 +32,6 @@ function watch<T extends object>(target: T, names: string[], isWrite: (args: unk
 function isSqlWrite(sql: unknown, db: DatabaseSync): boolean {
   return SQL_WRITE.test(String(sql)) && !db.isTransaction;
 }
-
-const timeout = AbortSignal.timeout.bind(AbortSignal);
-AbortSignal.timeout = (ms: number): AbortSignal => timeout(Math.max(ms, TIMEOUT_MIN_MS));
 
 const opensForWriting = ([, flags]: unknown[]): boolean => typeof flags === "string" && /[wa+]/.test(flags);
 watch(fs, FILE_WRITES.flatMap((name) => [name, `${name}Sync`]), () => true);

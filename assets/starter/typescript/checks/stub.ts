@@ -4,7 +4,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 
+// In place of a status: the stub closes the connection, or keeps it open until the client has gone.
 export const NO_RESPONSE = 0;
+export const HOLD = -1;
 
 export type Stub = { url: string; bodies: string[] };
 
@@ -23,7 +25,7 @@ export async function withStub<T>(statuses: number[], use: (stub: Stub) => Promi
       bodies.push(body);
       const status = statuses[Math.min(bodies.length, statuses.length) - 1] ?? NO_RESPONSE;
       if (status === NO_RESPONSE) response.destroy();
-      else respond(status, status < 300 ? { id: "ch_1" } : { error: "rejected" });
+      else if (status !== HOLD) respond(status, status < 300 ? { id: "ch_1" } : { error: "rejected" });
     });
   });
 
