@@ -11,13 +11,15 @@ use crate::probe::judge::{self, Defect};
 use crate::probe::runner::{Runner, Scheduled};
 use crate::probe::template::{Operation, Template};
 use crate::probe::transport::Delivery;
-use crate::probe::trial::{Exchange, Role};
+use crate::probe::trial::{Exchange, Role, Trial};
 
 /// Timers are no more precise than this, so a faster handler is treated as taking this long.
 const HANDLER_TIME_MIN: Duration = Duration::from_millis(4);
 /// The time for shrinking, to which [`SHRINK_LATENCIES`] response times are added.
 const SHRINK_TIME: Duration = Duration::from_secs(4);
 const SHRINK_LATENCIES: u32 = 20;
+/// How often a duplicated operation is run alone. A busy machine can reorder its requests, and so hide the duplicate.
+const ISOLATION_TRIES: usize = 3;
 
 impl<'a> Runner<'a> {
     pub(super) async fn history(&mut self) {
@@ -35,7 +37,8 @@ impl<'a> Runner<'a> {
         // If another check has shown this defect already, a short history adds less.
         let mut others = self.observations.trials.keys().filter(|other| **other != check);
         let is_known = others.any(|other| judge::check(*other, &self.observations).defect == Some(defect));
-        if defect == Defect::Duplicate && !is_known && self.fails_in_turn().await {
+        let is_new_duplicate = defect == Defect::Duplicate && !is_known;
+        if is_new_duplicate && self.fails_in_turn().await {
             return;
         }
         let deadline = Instant::now() + if is_known { budget / 2 } else { budget };
@@ -45,24 +48,50 @@ impl<'a> Runner<'a> {
         // Keys appear in a trial in the order in which the plan first uses its operations.
         let position = judge::suspect_operation(failed, &self.observations);
         let suspect = position.and_then(|position| history::operations(&steps).get(position).copied());
-        let mut candidates = history::reductions(&steps, suspect).into_iter();
-        while let Some(candidate) = candidates.next() {
-            let requests = candidate.len() + history::operations(&candidate).len() * RETRIES;
-            let start = Instant::now();
-            if start + last_run > deadline || !self.can_afford(requests + 1) {
-                return;
-            }
-            let longer = self.observations.trials.remove(&check).unwrap_or_default();
-            self.run_history(&candidate).await;
-            last_run = start.elapsed();
-            if judge::check(check, &self.observations).defect == Some(defect) {
-                self.observations.auxiliary.extend(longer);
-                steps = candidate;
-                candidates = history::reductions(&steps, suspect).into_iter();
-            } else {
-                self.observations.auxiliary.extend(self.observations.trials.insert(check, longer).unwrap_or_default());
+
+        // The report can name a cause only for a single operation, so a stall must not use up the time for this step.
+        if is_new_duplicate && let Some(suspect) = suspect {
+            let alone: Vec<Step> = steps.iter().copied().filter(|step| step.operation == suspect).collect();
+            for _ in 0..ISOLATION_TRIES {
+                if self.can_afford_history(&alone) && self.replace_history_if_failing(&alone, defect).await {
+                    steps = alone;
+                    break;
+                }
             }
         }
+
+        let mut candidates = history::reductions(&steps, suspect).into_iter();
+        while let Some(candidate) = candidates.next() {
+            let start = Instant::now();
+            if start + last_run > deadline || !self.can_afford_history(&candidate) {
+                return;
+            }
+            if self.replace_history_if_failing(&candidate, defect).await {
+                candidates = history::reductions(&candidate, suspect).into_iter();
+            }
+            last_run = start.elapsed();
+        }
+    }
+
+    fn can_afford_history(&self, steps: &[Step]) -> bool {
+        self.can_afford(steps.len() + history::operations(steps).len() * RETRIES + 1)
+    }
+
+    /// Runs `steps`, and returns whether they show `defect` too. If so, they become the check's trial.
+    async fn replace_history_if_failing(&mut self, steps: &[Step], defect: Defect) -> bool {
+        let check = Check::History;
+        let longer = self.observations.trials.remove(&check).unwrap_or_default();
+        self.run_history(steps).await;
+        self.keep_failing_history(longer, defect)
+    }
+
+    /// Keeps the latest trial if it shows `defect`, and otherwise restores `longer`. Returns whether it kept the latest.
+    fn keep_failing_history(&mut self, longer: Vec<Trial>, defect: Defect) -> bool {
+        let check = Check::History;
+        let fails = judge::check(check, &self.observations).defect == Some(defect);
+        let unused = if fails { Some(longer) } else { self.observations.trials.insert(check, longer) };
+        self.observations.auxiliary.extend(unused.unwrap_or_default());
+        fails
     }
 
     /// Tests for evicted keys: completes the operations one after another, and retries the first. If that duplicates it,
@@ -80,10 +109,7 @@ impl<'a> Runner<'a> {
         self.await_effects(OPERATIONS as u64).await;
         self.retry(&requests[0], |_| false).await;
         self.finish_trial(check, OPERATIONS as u64).await;
-        let fails = judge::check(check, &self.observations).defect == Some(Defect::Duplicate);
-        let unused = if fails { Some(longer) } else { self.observations.trials.insert(check, longer) };
-        self.observations.auxiliary.extend(unused.unwrap_or_default());
-        fails
+        self.keep_failing_history(longer, Defect::Duplicate)
     }
 
     fn plan(&self) -> Vec<Step> {
