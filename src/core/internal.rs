@@ -91,6 +91,7 @@ pub mod spec {
 }
 
 pub mod steps {
+    pub use crate::sim::record::patience;
     pub use crate::trace::steps::*;
 }
 

@@ -111,6 +111,9 @@ pub fn game(app: &App) -> Option<&Game> {
 
 /// The run that a request to save a scenario is about: the moves of a game, or else the editor's run.
 pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
+    if app.is_challenged() && app.challenges().failure.is_some() {
+        return Some(app.spec().clone());
+    }
     game(app).map(Game::scenario).or_else(|| Some(app.edit()?.spec().clone()))
 }
 

@@ -13,16 +13,17 @@ const SOLUTIONS = [
   ['deliver', 'lose', 'deliver', 'next'],
   ['hold', 'skip ahead', 'release', 'next'],
   ['deliver', 'lose', 'new words', 'next'],
-  [KEY, KEY, KEY, 'submit', 'next'],
+  [KEY, 'submit', 'next'],
   ['deliver', 'crash', 'lose', 'next'],
   [LIFETIME, LIFETIME, LIFETIME, 'submit', 'next'],
   ['deliver', 'crash', 'Enter', 'next'],
   [KEY, KEY, KEY, 'If all fail', 'submit', 'next'],
+  ['hold', 'let time pass', 'deliver', 'release', 'next'],
   ['lose', 'Enter', 'lose', 'Enter', 'Enter', 'next'],
   ['deliver', 'second operation', 'skip ahead', 'skip ahead', 'next'],
   ['hold', 'Enter', 'Enter', 'Enter', 'release', 'Enter', 'next'],
   ['start agent', 'hold', 'Enter', 'Enter', 'Enter', 'Enter', 'release', 'next'],
-  ['deliver', 'deliver', 'impossible', 'next'],
+  ['deliver', 'lose', 'let time pass', 'new words', 'deliver', 'deliver', 'impossible', 'next'],
 ];
 
 export const settled = (page) => page.waitForSelector('#seat[aria-busy="false"]');
@@ -81,7 +82,7 @@ export async function winLevels(page, count) {
 
 async function winEveryLevel(page) {
   await winLevels(page, SOLUTIONS.length);
-  await says(page, 'goal', '13 of 13 solved');
+  await says(page, 'goal', '14 of 14 solved');
 }
 
 async function tapLists(page) {
@@ -136,7 +137,7 @@ async function useKeys(page) {
   same('Shift-Tab reaches the buttons', await page.evaluate(() => document.activeElement.tagName), 'BUTTON');
   await page.locator('#buttons button', { hasText: 'levels' }).focus();
   await press(page, 'Enter');
-  await says(page, 'goal', '2 of 13 solved');
+  await says(page, 'goal', '2 of 14 solved');
 }
 
 async function loseResponse(page) {

@@ -8,10 +8,10 @@ use crate::model::Task;
 use crate::model::gallery::files;
 use crate::model::spec::{KeySource, RunSpec};
 
-const FILES: [(&str, &str); 13] = files! { "challenges":
+const FILES: [(&str, &str); 14] = files! { "challenges":
     "01-naive-retry" "02-lookup" "03-hashed-key" "04-fix-a-rewording" "05-short-memory"
-    "06-fix-a-pinned-key" "07-one-attempt" "08-fix-without-keys" "09-hidden-retries" "10-missing-charge"
-    "11-lock" "12-careful-agent" "13-pinned-key"
+    "06-fix-a-pinned-key" "07-one-attempt" "08-fix-without-keys" "09-person" "10-hidden-retries"
+    "11-missing-charge" "12-lock" "13-careful-agent" "14-pinned-key"
 };
 
 /// The headings of the list, each with the index of its first challenge.

@@ -21,8 +21,8 @@ use slot::{Fate, Slot};
 use super::spec::ChallengeSpec;
 use super::trick::Trick;
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{HasSpec as _, RunSpec};
-use crate::model::{AgentId, SimDuration, Time};
+use crate::model::spec::{HasSpec as _, Parts, RunSpec};
+use crate::model::{AgentId, SimDuration, Text, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{Message, MessageId, Trace};
 
@@ -98,7 +98,7 @@ impl Game {
 
         let mut game = Self {
             challenge: Arc::new(challenge.clone()),
-            trace: Arc::new(start.simulate()?),
+            trace: Arc::new(start.with(name_empty_fault).simulate()?),
             start,
             fates: BTreeMap::new(),
             hands: [None; HANDS],
@@ -189,6 +189,7 @@ impl Game {
             for circumstance in &self.circumstances {
                 parts.add(circumstance.clone());
             }
+            name_empty_fault(parts);
         })
     }
 
@@ -212,5 +213,12 @@ impl Game {
     /// The time from a message's stop, or from its release, to its arrival.
     fn second_half(&self) -> SimDuration {
         SimDuration::ms(self.latency().as_ms().div_ceil(2))
+    }
+}
+
+/// The fault is not called the player's until they have injected one.
+fn name_empty_fault(parts: &mut Parts) {
+    if parts.plain.fault.plan.is_empty() {
+        parts.plain.fault.name = Text::new("none");
     }
 }

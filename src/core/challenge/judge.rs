@@ -61,11 +61,13 @@ pub struct Submission {
     pub grade: Grade,
     /// The moves under which a fix fails. The public [`Grade`] can only hold their faults.
     pub counterexample: Option<Moves>,
+    /// The wrong run that the grade mentions, if no moves describe it: a crash, or an ordinary event.
+    pub failure: Option<Failure>,
 }
 
 impl From<Grade> for Submission {
     fn from(grade: Grade) -> Self {
-        Self { grade, counterexample: None }
+        Self { grade, counterexample: None, failure: None }
     }
 }
 
@@ -208,14 +210,14 @@ impl ChallengeSpec {
         if let Some((moves, outcome)) = shortest {
             let feedback = format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.plain().task));
             let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
-            return Submission { grade, counterexample: Some(moves) };
+            return Submission { grade, counterexample: Some(moves), failure: None };
         }
         if totals.too_long > 0 {
             return incomplete(&totals).into();
         }
         match totals.baseline_problem() {
             Some(problem) => Grade::unsolved(problem.to_owned()).into(),
-            None => self.grade_fix(spec, &totals).into(),
+            None => self.grade_fix(spec, &totals),
         }
     }
 
@@ -223,11 +225,12 @@ impl ChallengeSpec {
     ///
     /// A crash is a single fault, so the policy has to survive it. Failing every attempt can take more faults than the
     /// challenge allows, so the policy only has to report that as unknown. Any other harm in that run is mentioned.
-    fn grade_fix(&self, spec: &RunSpec, swept: &SweepResult) -> Grade {
+    fn grade_fix(&self, spec: &RunSpec, swept: &SweepResult) -> Submission {
         let failure = self.extra_failure(spec);
         if let Some(crash) = failure.as_ref().filter(|failure| is_crash(failure)) {
             let outcome = harm(crash.counterexample.kind);
-            return Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
+            let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
+            return Submission { failure, ..grade.into() };
         }
         if !ends_honestly(&spec.settings().strategy) {
             let is_overruled =
@@ -237,17 +240,17 @@ impl ChallengeSpec {
             } else {
                 "If every attempt times out, the outcome is unknown. Report that, and let a person decide."
             };
-            return Grade::unsolved(feedback.to_owned());
+            return Grade::unsolved(feedback.to_owned()).into();
         }
         let score = self.score(spec);
         let best = self.best_fix();
         let par = best.map_or(score, |best| best.score.min(score));
         // If no standard policy survives the ordinary events, the best mark cannot depend on them.
         let is_required = best.is_some_and(|best| best.survives_ordinary_events);
-        let ordinary_failure = if is_required { self.ordinary_failure(spec) } else { None };
+        let lacks_margin = self.lacks_margin(spec);
+        let ordinary_failure = if is_required && !lacks_margin { self.ordinary_failure(spec) } else { None };
         let mut feedback =
             vec![format!("Correct in all {} runs. It {}.", thousands(swept.plans), self.describe(score))];
-        let lacks_margin = self.lacks_margin(spec);
         if lacks_margin {
             feedback.push(NO_MARGIN.to_owned());
         } else if let Some(failure) = &ordinary_failure {
@@ -260,7 +263,8 @@ impl ChallengeSpec {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
         }
         let at_par = score <= par && !lacks_margin && ordinary_failure.is_none();
-        Grade { score: Some(score), at_par, told: feedback.join(" "), counterexample: None }
+        let grade = Grade { score: Some(score), at_par, told: feedback.join(" "), counterexample: None };
+        Submission { failure: ordinary_failure, ..grade.into() }
     }
 
     /// Whether a pinned key is resent too close to its expiry, although the rules offer a lifetime that is not.

@@ -76,7 +76,7 @@ pub(super) enum AttemptResult {
 }
 
 /// How long a call waits for an attempt in flight, which is in flight for `timeout`.
-pub(crate) const fn patience(timeout: SimDuration) -> SimDuration {
+pub const fn patience(timeout: SimDuration) -> SimDuration {
     SimDuration::ms(timeout.as_ms() / 3)
 }
 

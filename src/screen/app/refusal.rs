@@ -26,7 +26,7 @@ impl App {
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(reason);
         }
-        if matches!(self.context(), Context::Game | Context::GameOver | Context::FixIt)
+        if matches!(self.context(), Context::Game | Context::GameOver)
             && let Some(reason) = challenges::refusal(self.challenges(), action)
         {
             return Some(reason);

@@ -43,7 +43,7 @@ impl App {
     }
 
     /// Whether the top place is a challenge.
-    pub(super) fn is_challenged(&self) -> bool {
+    pub(crate) fn is_challenged(&self) -> bool {
         matches!(self.view(), View::Game | View::Fix)
     }
 

@@ -20,10 +20,12 @@ use crate::keys::{self, Action};
 use crate::lesson::state::LessonState;
 use crate::model::{Fault, Scenario, Strategy};
 use crate::runs::task::{AnyTask as _, Spawner};
+use crate::screens::advice;
 use crate::screens::challenges::audience::Standing;
 use crate::screens::challenges::state::{Catalogue, Challenges, Progress};
 use crate::theme::{Appearance, Theme};
 use crate::trace::Trace;
+use crate::widgets::geometry::PHONE_BELOW;
 use crate::widgets::picture::Picture;
 
 pub use buttons::SeatButton;
@@ -33,10 +35,6 @@ const UNDO_STEPS_MAX: usize = 30;
 /// The most moves of a game that it keeps. No built-in level has that many.
 const MOVES_MAX: usize = 100;
 
-/// The width from which all four strategies fit side by side.
-const FOUR_RUNS_COLUMNS: u16 = 58;
-/// The width from which What if has a picture beside its list, and the recipe its steps beside the code.
-const SIDE_BY_SIDE_COLUMNS: u16 = 62;
 /// The height in which a list and its explanation fit.
 const LIST_ROWS: u16 = 24;
 
@@ -175,29 +173,22 @@ impl Seat {
         }
     }
 
-    /// The size at which the screen is drawn. The page fits any size into the same area, so more columns make the letters
-    /// narrower, and fewer rows make each row taller.
-    fn size_for(&self, columns: u16, rows: u16) -> (u16, u16) {
-        let layer = self.app.layer();
-        let columns_min = match layer {
-            Layer::Place(View::Summary | View::Compare) => FOUR_RUNS_COLUMNS,
-            Layer::Place(View::WhatIf) => SIDE_BY_SIDE_COLUMNS,
-            Layer::Place(View::Advice) if self.app.shows_advice() => SIDE_BY_SIDE_COLUMNS,
-            _ => 0,
-        };
+    /// The rows with which the screen is drawn. The page fits any number into the same area, so fewer are taller.
+    fn rows_for(&self, columns: u16, rows: u16) -> u16 {
+        if columns >= PHONE_BELOW {
+            return rows;
+        }
         // On a phone that is upright, a list has rows to spare, and a finger needs them taller.
-        let rows_max = match layer {
-            _ if columns >= FOUR_RUNS_COLUMNS => rows,
+        rows.min(match self.app.layer() {
             Layer::Modal(_) => SIZE_MIN.1,
-            Layer::Place(View::Levels | View::WhatIf) => LIST_ROWS,
+            Layer::Place(View::Levels) => LIST_ROWS,
             Layer::Place(View::Advice) if !self.app.shows_advice() => LIST_ROWS,
             _ => rows,
-        };
-        (columns.max(columns_min), rows.min(rows_max))
+        })
     }
 
     pub fn frame(&mut self, columns: u16, rows: u16) -> SeatFrame {
-        let (columns, rows) = self.size_for(columns, rows);
+        let rows = self.rows_for(columns, rows);
         self.app.resized(Size::new(columns, rows));
         let (picture, annotations) = draw::annotated(&self.app, (columns, rows));
         self.annotations = annotations;
@@ -215,6 +206,14 @@ impl Seat {
         let items = self.annotations.targets.iter().filter(|(_, click)| matches!(click, Click::Action(_)));
         let targets = items.map(|(area, _)| *area).collect();
         SeatFrame { picture, targets, buttons: buttons::of(&self.app), announcement }
+    }
+
+    /// The advice as plain text, if it is on screen and its search has ended.
+    pub fn advice_text(&self) -> Option<String> {
+        if self.app.layer() != Layer::Place(View::Advice) || !self.app.shows_advice() {
+            return None;
+        }
+        advice::text::of(self.app.advising()?)
     }
 
     pub fn standing(&self) -> Standing {

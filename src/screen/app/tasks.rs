@@ -1,5 +1,8 @@
 //! Starts and stops the background tasks of the screens.
 
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::search::safety::Failure;
+
 use super::{Analysis, App, View};
 use crate::runs::task::AnyTask;
 use crate::screens::challenges::actions::{self as challenges, Graded};
@@ -47,14 +50,25 @@ impl App {
         {
             let Analysis { challenges, edit, .. } = &mut self.analysis;
             let graded = edit.as_mut().and_then(|edit| challenges::collect(challenges, edit, finished));
-            let Some(Graded { grade, is_edited }) = graded else { continue };
+            let Some(Graded { grade, is_edited, failure }) = graded else { continue };
             if is_edited {
                 self.show_edited();
+            }
+            if let Some(failure) = failure {
+                self.show_failure(failure);
             }
             // Record the grade last, because showing the counterexample clears it.
             if self.analysis.challenges.record_grade(Some(grade)) {
                 self.save = Some(SaveRequest::Progress);
             }
+        }
+    }
+
+    /// Shows a run that breaks the fix. The editor does not get it, or its crash would become a part of the next fix.
+    fn show_failure(&mut self, failure: Failure) {
+        if self.replace_run(self.place.grid.with_edit(failure.spec())).is_ok() {
+            self.step(self.trace().end());
+            self.analysis.challenges.failure = Some(failure);
         }
     }
 

@@ -17,6 +17,7 @@ pub(crate) struct ButtonGroups {
 const BACK: KeyButton = ("Esc", "back");
 const MENU: KeyButton = ("m", "menu");
 const UNDO: KeyButton = ("u", "undo");
+const SKIP: KeyButton = ("]", "skip ahead");
 const HINT: KeyButton = ("!", "hint");
 const IMPOSSIBLE: KeyButton = ("=", "impossible");
 const LEVELS: KeyButton = ("j", "levels");
@@ -33,9 +34,10 @@ pub(crate) const ADVICE_PAGES: ButtonGroups = ButtonGroups {
 
 pub(crate) const fn of(context: Context) -> ButtonGroups {
     let (main, other): (&[KeyButton], &[KeyButton]) = match context {
-        Context::Game => (&[("Tab", "all settings")], &[("]", "skip ahead"), UNDO, HINT, IMPOSSIBLE, BACK]),
-        Context::GameOver => (&[], &[UNDO, HINT, IMPOSSIBLE, BACK]),
-        Context::FixIt => (&[("Enter", "submit"), ("PgDn", "next")], &[UNDO, HINT, BACK]),
+        Context::Game => (&[("Tab", "all settings")], &[SKIP, UNDO, HINT, IMPOSSIBLE, BACK]),
+        Context::GameOver => (&[], &[SKIP, UNDO, HINT, IMPOSSIBLE, BACK]),
+        Context::FixIt => (&[("Enter", "submit")], &[UNDO, HINT, BACK]),
+        Context::FixSolved => (&[], &[UNDO, HINT, BACK]),
         Context::Edit => (
             &[PREVIOUS, NEXT, ("Enter", "change"), ("←", "last value"), ("→", "next value"), ("Tab", "view")],
             &[UNDO, HINT, ("=", "submit"), BACK],

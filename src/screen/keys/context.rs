@@ -58,6 +58,8 @@ pub(crate) enum Context {
     GameOver,
     #[strum(serialize = "in a fix-it challenge")]
     FixIt,
+    #[strum(serialize = "after a successful fix")]
+    FixSolved,
     #[strum(serialize = "in the advice questionnaire")]
     Advice,
 }

@@ -102,6 +102,10 @@ impl Pace {
         Self { lead_in: self.lead_in + delay, shortest: self.shortest + delay, ..self }
     }
 
+    /// The run of a fix, which plays again after each change of a setting.
+    pub(crate) const FIX: Self =
+        Self { message: ms(400), wait: ms(600), turning_point: ms(200), longest: ms(3_000), ..Self::WITHOUT_HOLDS };
+
     /// A move in a game, up to the next choice.
     pub const MOVE: Self = Self { message: ms(300), wait: ms(450), longest: ms(900), ..Self::WITHOUT_HOLDS };
 }

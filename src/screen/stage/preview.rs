@@ -5,7 +5,7 @@ use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
 
 use super::scene::Scene;
-use super::sequence::Stage;
+use super::sequence::{Heights, Stage};
 use super::status;
 use crate::theme::Appearance;
 use crate::trace::Trace;
@@ -37,6 +37,13 @@ pub(crate) fn below(
     if let Some(trace) = trace {
         draw(frame, lower(rest, 1), appearance, trace);
     }
+}
+
+/// The rows that a finished run needs, with its status.
+pub(crate) fn heights(scene: &Scene<'_>) -> Heights {
+    let stage = Stage::heights(scene, ROWS_MAX).unwrap_or(Heights { point: ROWS_MAX, whole: ROWS_MAX });
+    let with_status = |rows: u16| (rows + 1).clamp(WITH_STATUS, ROWS_MAX);
+    Heights { point: with_status(stage.point), whole: with_status(stage.whole) }
 }
 
 /// Draws a run at the current time.

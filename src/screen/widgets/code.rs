@@ -94,6 +94,27 @@ pub(crate) fn with_text(words: LineBuilder, line: &CodeLine, columns: u16) -> Li
     with_flaw(highlight(words, line), line)
 }
 
+/// Breaks a statement that is wider than `columns` after its condition, or before an `and`. A comment that wide is left out.
+pub(crate) fn fold(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
+    let statement = split_comment(&line.text).0.trim_end();
+    if statement.is_empty() && width(&line.text) > columns {
+        return Vec::new();
+    }
+    if width(statement) <= columns {
+        return vec![line.clone()];
+    }
+
+    let indent = &statement[..statement.len() - statement.trim_start().len()];
+    let texts = if let Some((condition, body)) = statement.split_once(": ") {
+        vec![format!("{condition}:"), format!("{indent}  {body}")]
+    } else if let Some((first, second)) = statement.split_once(" and ") {
+        vec![format!("{first} \\"), format!("{indent}    and {second}")]
+    } else {
+        vec![statement.to_owned()]
+    };
+    texts.into_iter().map(|text| CodeLine { text, ..line.clone() }).collect()
+}
+
 /// The lines that fit in `rows`. Lines that the page can do without go first, and then the listing scrolls to the line
 /// under discussion.
 fn visible_lines(all: &[CodeLine], rows: u16) -> Vec<&CodeLine> {

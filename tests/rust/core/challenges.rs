@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use retryscope::challenge::{Challenge, Kind};
-use retryscope::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
+use retryscope::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, Verify};
 use retryscope::model::{SimDuration, Task, Text};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::trace::Trace;
 use retryscope_core::internal::challenge::{ChallengeSpec, Goal};
-use retryscope_core::internal::spec::{KeySource, Parts, Pin, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, Parts, Pin, Policy, RunSpec};
 use serde_json::{Value, json};
 
 use crate::support;
@@ -321,4 +321,8 @@ fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
 
     let grade = level.judge_all(&pinned.with(|parts| parts.plain.strategy.verify = Verify::LookAlike)).grade;
     assert!(grade.score.is_some() && !grade.at_par && grade.told.contains("buys it again"), "{}", grade.told);
+
+    let hopeful = level.judge_all(&pinned.with(|parts| parts.plain.strategy.on_server_error = Reaction::Completed));
+    assert!(hopeful.grade.score.is_some() && !hopeful.grade.at_par, "{}", hopeful.grade.told);
+    assert!(hopeful.failure.unwrap().spec().simulate().unwrap().ledger().is_empty());
 }

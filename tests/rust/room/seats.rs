@@ -99,7 +99,7 @@ fn seats_are_separate_and_the_host_sees_only_their_standing() {
 fn a_submission_is_graded_in_the_background() {
     let room = seats();
     let mut browser = Browser::seated(room.address());
-    browser.keys("Esc 4 Enter → → → Enter");
+    browser.keys("Esc 4 Enter → Enter");
     while let Some(wake) = browser.reply["wake"].as_u64() {
         std::thread::sleep(std::time::Duration::from_millis(wake));
         browser.keys("");

@@ -1,5 +1,7 @@
 //! Challenges: solvability, grading, saved progress and file validation.
 
+use std::time::Duration;
+
 use insta::assert_snapshot;
 use retryscope::challenge::{Challenge, Kind, STARTER, facts};
 use retryscope::model::{Fault, Scenario};
@@ -11,6 +13,8 @@ use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_screen::internal::{self, scenario_to_save};
+use serde_json::json;
 
 use crate::support;
 use crate::tui::game::{level, mark, play};
@@ -246,8 +250,8 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
     play(&mut app, "→ → → Enter");
     assert!(screen(&app).contains("Not solved. If every attempt times out"), "{}", screen(&app));
     play(&mut app, "↓ ↓ ↓ →");
-    assert!(screen(&app).contains("return \"unknown"), "{}", screen(&app));
-    assert!(screen(&app).contains("Not submitted yet. Press Enter"), "{}", screen(&app));
+    assert!(text(&paint(&app, (120, 40))).contains("return \"unknown"), "{}", screen(&app));
+    assert!(screen(&app).contains("Enter tests every fault"), "{}", screen(&app));
     play(&mut app, "Enter");
     let shown = words(&screen(&app));
     assert!(shown.contains("Solved!") && shown.contains("Not tested:"), "{}", screen(&app));
@@ -263,7 +267,9 @@ fn a_fix_it_challenge_shows_code_values_and_how_to_submit() {
     for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
         let shown = text(&paint(&app, size));
         let keys = if size.0 < 80 { "new key  hashed key" } else { "new each attempt  hashed key" };
-        for expected in ["op = pin(\"invoice-7\", args)", "for attempt in", "return \"failed\"", keys, "Enter submit"] {
+        let code: &[&str] =
+            if size.0 < 120 { &[] } else { &["op = pin(\"invoice-7\", args)", "for attempt in", "return \"failed\""] };
+        for expected in [keys, "Enter submit", "╭ Ledger"].iter().chain(code) {
             assert!(shown.contains(expected), "{expected}\n{shown}");
         }
         assert!(!shown.contains("memo") && !shown.contains("drift"), "{shown}");
@@ -271,7 +277,57 @@ fn a_fix_it_challenge_shows_code_values_and_how_to_submit() {
     play(&mut app, "Tab");
     assert!(screen(&app).contains("Key lifetime") && screen(&app).contains("= submit"), "{}", screen(&app));
     assert!(!screen(&app).contains("per-intent") && !screen(&app).contains("  escalate"), "{}", screen(&app));
-    play(&mut app, "Tab u u u ↓ → →");
+}
+
+fn own_fix(scenario: &serde_json::Value) -> App {
+    let file = json!({"name": "Own", "kind": "mend", "ask": "Prevent it.", "faults": 1, "scenario": scenario});
+    let mut app = app("naive-retry", "none", Appearance::default());
+    let challenge = ChallengeSpec::from_json(&file.to_string()).unwrap();
+    app.show_challenges(internal::challenges(vec![challenge], Progress::default()));
+    play(&mut app, "Enter");
+    app
+}
+
+#[test]
+fn a_fix_that_a_crash_breaks_shows_and_saves_that_run_until_a_setting_changes() {
+    let strategy = json!({"key": "hashed", "maxAttempts": 1, "onExhausted": "escalate"});
+    let mut app = own_fix(&json!({"strategy": strategy, "fault": "lost-ack", "whatIf": ["model-rewords"]}));
+    let saved_charges = |app: &App| scenario_to_save(app).unwrap().simulate().unwrap().ledger().len();
+    assert_eq!(saved_charges(&app), 1);
+
+    play(&mut app, "Enter");
+    let shown = screen(&app);
+    assert!(["Not solved", "† crashes", "2 charges"].iter().all(|part| shown.contains(part)), "{shown}");
+    assert_eq!(saved_charges(&app), 2);
+
+    play(&mut app, "→");
+    assert_eq!(scenario_to_save(&app).unwrap().settings().strategy.crash, None);
+}
+
+#[test]
+fn a_fix_that_an_ordinary_event_breaks_shows_that_run_and_gets_the_lesser_mark() {
+    let app = level(4, "→ ↓ → Enter");
+    assert!(screen(&app).contains("there is a better fix") && !app.trace().worst().is_honest(), "{}", screen(&app));
+    assert_eq!(mark(&app, 4), Some(false));
+}
+
+#[test]
+fn a_changed_setting_plays_the_run_again() {
+    let mut app = level(4, "");
+    internal::start_motion(&mut app);
+    assert!(screen(&app).contains("[hashed key]") && screen(&app).contains("2 charges"), "{}", screen(&app));
+    play(&mut app, "→ ↓");
+    assert!(app.player.playing && !screen(&app).contains("ch_1"), "{}", screen(&app));
+    app.advance(Duration::from_secs(4));
+    assert!(!app.player.playing && screen(&app).contains("Ledger: 1 charge"), "{}", screen(&app));
+}
+
+#[test]
+fn a_lookup_by_key_is_offered_only_if_the_service_has_one() {
+    assert!([4, 6, 8].iter().all(|number| !screen(&level(*number, "")).contains("by key")));
+    let contract = json!({"reads": {"byKey": true}});
+    let mut app = own_fix(&json!({"strategy": "naive-retry", "fault": "lost-ack", "contract": contract}));
+    play(&mut app, "↓ → →");
     assert!(screen(&app).contains("A lookup by key needs a key"), "{}", screen(&app));
 }
 
@@ -406,10 +462,12 @@ fn progress_saved_under_the_former_titles_still_counts() {
         ("One attempt only", 7),
         ("Fix it without keys", 8),
         ("Pinned, but charged twice", 6),
-        ("The missing charge", 10),
-        ("Beneath the agent", 9),
-        ("One key for one order", 13),
-        ("The careful agent", 12),
+        ("The missing charge", 11),
+        ("Beneath the agent", 10),
+        ("One key for one order", 14),
+        ("The careful agent", 13),
+        ("The lock", 12),
+        ("A short memory", 5),
     ] {
         let challenges = Challenges::new(Vec::new(), Progress::from([(saved.to_owned(), true)]));
         assert_eq!(challenges.each().position(|(_, solved)| solved.is_some()), Some(number - 1), "{saved}");
@@ -420,7 +478,7 @@ fn progress_saved_under_the_former_titles_still_counts() {
 fn the_mark_of_a_removed_challenge_stays_in_the_progress() {
     let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::new(Vec::new(), Progress::from([("A perfect network".to_owned(), true)])));
-    assert!(screen(&app).contains("0 of 13 solved"));
+    assert!(screen(&app).contains("0 of 14 solved"));
     play(&mut app, "Enter Enter 1 Enter");
     assert_eq!(app.challenges().progress.keys().collect::<Vec<_>>(), ["A perfect network", "One answer too few"]);
 }
@@ -481,25 +539,25 @@ fn the_hashed_key_fails_every_earlier_fix_with_that_run_on_screen() {
         let grade = judge_hashed(challenge);
         assert!(grade.score.is_none() && grade.counterexample.is_some(), "{}: {}", challenge.name, grade.told);
     }
-    let app = with_list("4 Enter → → Enter");
+    let app = with_list("4 Enter Enter");
     for size in [(60, 18), (80, 24), (120, 40)] {
         let shown = words(&text(&paint(&app, size)));
         let parts = ["Not solved.", "[hashed key]", "Prevent that", "ch_2"];
         assert!(parts.iter().all(|part| shown.contains(part)), "{shown}");
     }
-    let shown = words(&screen(&with_list("4 Enter → → → Enter")));
+    let shown = words(&screen(&with_list("4 Enter → Enter")));
     assert!(shown.contains("Solved!") && !shown.contains("reworded retries"), "{shown}");
 }
 
 #[test]
 fn a_failed_fix_names_the_next_step() {
-    let shown = words(&screen(&with_list("4 Enter → → Enter")));
+    let shown = words(&screen(&with_list("4 Enter Enter")));
     assert!(shown.contains("so the agent retried. Try another setting."), "{shown}");
 }
 
 #[test]
 fn the_summary_lists_the_players_fault_or_strategy_once() {
-    for (keys, name) in [("Enter Enter 1 Enter s", "yours"), ("4 Enter → → s", "mine"), ("8 Enter ↓ ↓ ← s", "mine")]
+    for (keys, name) in [("Enter Enter 1 Enter s", "yours"), ("4 Enter → s", "mine"), ("8 Enter ↓ ↓ ← s", "mine")]
     {
         let shown = text(&paint(&with_list(keys), (200, 55)));
         let (_title, table) = shown.split_once('\n').expect("several rows");
@@ -524,12 +582,16 @@ fn the_count_of_hidden_challenges_leaves_out_the_headings() {
 #[test]
 fn a_lifetime_with_a_margin_is_the_best_fix_for_a_service_that_forgets_keys() {
     let mut app = level(6, "");
-    assert!(!screen(&app).contains("expire") && !screen(&app).contains("forget"), "{}", screen(&app));
+    assert!(!screen(&app).contains("had expired") && !screen(&app).contains("forget"), "{}", screen(&app));
     play(&mut app, "Enter");
     assert!(screen(&app).contains("had expired after 75 s"), "{}", screen(&app));
-    for (keys, expected) in
-        [("↓ ←", None), ("←", Some(false)), ("← ← ←", Some(false)), ("→", Some(false)), ("→", Some(true))]
-    {
+    for (keys, expected) in [
+        ("↓ ←", None),
+        ("←", Some(false)),
+        ("Home ← ← ←", Some(false)),
+        ("Home →", Some(false)),
+        ("Home →", Some(true)),
+    ] {
         play(&mut app, &format!("{keys} Enter"));
         assert_eq!(mark(&app, 6), expected, "{}", screen(&app));
     }
@@ -563,15 +625,16 @@ fn the_list_has_every_challenge_and_outside_it_there_is_no_hint() {
 fn only_a_solved_fix_leads_to_the_next_challenge() {
     let mut app = level(4, "Enter");
     press_in_vain(&mut app, "PgDn");
-    play(&mut app, "→ → → Enter");
-    assert!(screen(&app).contains("PgDn next"), "{}", screen(&app));
-    play(&mut app, "PgDn");
+    play(&mut app, "→ Enter");
+    assert_snapshot!("fix-solved-80x24", screen(&app));
+    press_in_vain(&mut app, "Enter");
+    play(&mut app, "→");
     assert!(screen(&app).contains("5 A short memory"), "{}", screen(&app));
 }
 
 #[test]
 fn an_unfinished_fix_is_still_there_after_esc() {
-    let mut app = level(4, "→ →");
+    let mut app = level(4, "→");
     let before = screen(&app);
     play(&mut app, "Esc Esc j Enter");
     assert_eq!(screen(&app), before);
@@ -589,9 +652,10 @@ fn only_a_saved_call_that_is_sent_once_fixes_an_agent_whose_service_takes_no_key
         assert!(shown.contains("Not solved.") && shown.contains(cause) && !app.trace().worst().is_honest(), "{shown}");
     }
     let app = level(8, "→ → → ↓ ↓ ↓ → Enter");
+    assert!(words(&text(&paint(&app, (120, 40)))).contains("run retryscope starter."));
     for size in [(60, 18), (80, 24)] {
         let shown = words(&text(&paint(&app, size)));
-        let parts = ["send once]", "Solved!", "Not tested: redelivery", "run retryscope starter."];
+        let parts = ["send it once", "Solved!", "Not tested: redelivery", "ch_1"];
         assert!(parts.iter().all(|part| shown.contains(part)), "{shown}");
     }
     assert_eq!(mark(&app, 8), Some(true));

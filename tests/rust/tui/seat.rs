@@ -6,6 +6,7 @@ use std::time::Duration;
 use insta::assert_snapshot;
 use parking_lot::Mutex;
 use proptest::prelude::*;
+use retryscope::challenge::Challenge;
 use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Overlay, Screen};
 use retryscope::tui::challenges::{Challenges, Progress};
@@ -20,20 +21,21 @@ use crate::tui::paint::{app, find, paint, press_unchecked, screen, text, words};
 const PHONES: [(u16, u16); 3] = [(48, 25), (53, 32), (80, 22)];
 
 /// The captions of the buttons that solve each level at par.
-const SOLUTIONS: [&str; 13] = [
+const SOLUTIONS: [&str; 14] = [
     "Enter,1,Enter",
     "2,],3",
     "Enter,1,8",
-    "Idempotency key,Idempotency key,Idempotency key,Enter",
+    "Idempotency key,Enter",
     "Enter,6,1",
     "Assumed lifetime,Assumed lifetime,Assumed lifetime,Enter",
     "Enter,6,Enter",
     "Idempotency key,Idempotency key,Idempotency key,If all fail,Enter",
+    "2,Enter,Enter,3",
     "1,Enter,1,Enter,Enter",
     "Enter,9,],]",
     "2,Enter,Enter,Enter,3,Enter",
     "7,2,Enter,Enter,Enter,Enter,3",
-    "Enter,Enter,=",
+    "Enter,1,Enter,8,Enter,Enter,=",
 ];
 
 /// A seat whose searches wait until the test runs them.
@@ -98,8 +100,10 @@ fn every_level_can_be_won_at_par_with_buttons_and_nothing_is_cut() {
         let mut phone = Phone::new(&template, size);
         for (index, solution) in SOLUTIONS.iter().enumerate() {
             assert_eq!(phone.seat.standing().open, Some(index));
+            let mut last_tap = None;
             for caption in solution.split(',') {
                 let frame = phone.frame();
+                last_tap = frame.buttons.iter().position(|button| button.caption == caption && button.is_main);
                 let spoken = frame.announcement;
                 let ask = phone.seat.app().challenges().chosen().ask.to_string();
                 assert!(
@@ -116,9 +120,11 @@ fn every_level_can_be_won_at_par_with_buttons_and_nothing_is_cut() {
             let frame = phone.frame();
             let shown = frame.picture.text();
             assert_eq!(phone.seat.standing().marks[index], Some(true), "{shown}");
-            let ending = frame.announcement.result.rsplit(' ').next().unwrap();
-            assert!(frame.announcement.result.contains("Solved") && shown.contains(ending), "{shown}");
-            phone.press(&frame.buttons.iter().find(|button| button.label == "next").unwrap().caption);
+            let under_finger = last_tap.and_then(|index| frame.buttons.get(index));
+            assert!(under_finger.is_none_or(|button| !button.is_main || !button.is_enabled), "{:?}", frame.buttons);
+            assert_ne!(frame.buttons[0].label, "next");
+            assert!(frame.announcement.result.contains("Solved") && shown.contains("✓ Solved"), "{shown}");
+            phone.press("→");
         }
         assert!(phone.text().contains("You have solved them all"));
     }
@@ -146,6 +152,50 @@ fn a_phone_shows_the_facts_and_the_deadlines_that_a_level_depends_on() {
 }
 
 #[test]
+fn a_narrow_stage_shows_both_hashed_keys_and_who_sent_them() {
+    for columns in 44..=53 {
+        let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), (columns, 25));
+        phone.keys("Esc 3 Enter Enter");
+        assert!(phone.text().contains("\"March"), "{}", phone.text());
+        phone.keys("1 8");
+        let shown = words(&phone.text());
+        let keys: Vec<_> =
+            shown.split("│ harness ").skip(1).map(|rest| &rest.trim_start_matches("key ")[..4]).collect();
+        assert!(keys.len() == 2 && keys[0] != keys[1] && shown.contains("\"Bill for"), "{}", phone.text());
+    }
+}
+
+#[test]
+fn every_screen_is_drawn_in_the_width_of_a_small_phone() {
+    let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), (44, 28));
+    for (keys, part) in [
+        ("Esc s End", "pinned"),
+        ("Enter x", "╭ What if"),
+        ("Esc c", "Ledger"),
+        ("Esc y = =", "Pin the key"),
+        ("Enter", "op.save(response)"),
+    ] {
+        phone.keys(keys);
+        phone.search();
+        let shown = phone.text();
+        assert!(shown.contains(part) && shown.lines().all(|line| line.chars().count() <= 44), "{shown}");
+    }
+}
+
+#[test]
+fn the_advice_on_screen_can_be_taken_as_text() {
+    let mut phone = Phone::upright();
+    phone.keys("Esc y = =");
+    assert_eq!(phone.seat.advice_text(), None, "the search has not ended");
+    phone.search();
+    let text = phone.seat.advice_text().unwrap();
+    let parts = ["\nSetup: ", "\n- Pin the key", "\n[ ] ", "idempotency key?\n  yes, optional"];
+    assert!(text.starts_with("Not safe") && parts.iter().all(|part| text.contains(part)), "{text}");
+    phone.keys("j");
+    assert_eq!(phone.seat.advice_text(), None);
+}
+
+#[test]
 fn a_tap_selects_an_item_of_a_list_and_a_second_one_opens_it() {
     let mut phone = Phone::upright();
     phone.press("Esc");
@@ -155,7 +205,7 @@ fn a_tap_selects_an_item_of_a_list_and_a_second_one_opens_it() {
     phone.tap("report failed");
     phone.tap("Idempotency key");
     let shown = phone.text();
-    assert!(shown.contains("[report failed]") && shown.contains("[new each attempt] 2 of 4"), "{shown}");
+    assert!(shown.contains("[report failed]") && shown.contains("[pinned key] 4 of 4"), "{shown}");
 
     phone.press("Esc");
     phone.tap("more below");
@@ -195,8 +245,10 @@ fn a_phone_reaches_each_of_the_16_runs_and_asks_what_if() {
 
 #[test]
 fn a_setting_skips_a_value_that_is_invalid_on_its_way_round() {
-    let mut phone = Phone::upright();
-    phone.keys("Esc 4 Enter");
+    let file = r#"{"name": "Own", "kind": "mend", "ask": "Prevent it.", "scenario":
+        {"strategy": "naive-retry", "fault": "lost-ack", "contract": {"reads": {"byKey": true}}}}"#;
+    let own = Challenges::new(vec![Challenge::from_json(file).unwrap()], Progress::default());
+    let mut phone = Phone::new(&SeatTemplate::new(&own), PHONES[1]);
     let mut labels = Vec::new();
     for _ in 0..3 {
         phone.press("Lookup");
@@ -209,7 +261,7 @@ fn a_setting_skips_a_value_that_is_invalid_on_its_way_round() {
 fn a_seat_starts_without_the_hosts_progress() {
     let progress = Progress::from([("One answer too few".to_owned(), true)]);
     let phone = Phone::new(&SeatTemplate::new(&Challenges::new(Vec::new(), progress)), PHONES[0]);
-    assert_eq!(phone.seat.standing(), Standing { open: Some(0), marks: vec![None; 13] });
+    assert_eq!(phone.seat.standing(), Standing { open: Some(0), marks: vec![None; 14] });
 }
 
 #[test]
@@ -247,7 +299,7 @@ fn equal_submissions_are_graded_once_and_a_cancelled_one_never_counts() {
     assert!(result.starts_with("Not solved.") && result == second.frame().announcement.result, "{result}");
     assert_eq!(third.search(), 0);
 
-    third.keys("→ → → Enter");
+    third.keys("→ Enter");
     assert_eq!((third.search(), third.seat.standing().marks[3].is_some()), (1, true));
     assert_eq!(second.seat.standing().marks[3], None);
 }
@@ -255,11 +307,11 @@ fn equal_submissions_are_graded_once_and_a_cancelled_one_never_counts() {
 #[test]
 fn work_on_one_level_is_never_graded_as_another_and_survives_other_screens() {
     let mut phone = Phone::upright();
-    phone.keys("Esc 4 Enter → → → s ← ↑ Enter Esc Esc Esc");
+    phone.keys("Esc 4 Enter → s ← ↑ Enter Esc Esc Esc");
     assert_eq!((phone.seat.app().screen, phone.seat.standing().open), (Screen::Challenges, None));
     phone.keys("8 j j Enter Enter");
     phone.search();
-    assert_eq!(phone.seat.standing().marks, [None; 13], "{}", phone.text());
+    assert_eq!(phone.seat.standing().marks, [None; 14], "{}", phone.text());
 
     // Advice plays a run about another kind of task.
     phone.keys("Esc y p p p p space j 4 Enter");

@@ -23,6 +23,7 @@ pub enum DeadlineKind {
     BackoffEnds(AgentId),
     /// The agent stops waiting for another attempt with its key.
     WaitEnds(AgentId),
+    PersonLooks,
     Start(AgentId),
     Crash(AgentId),
     Restart(AgentId),
@@ -78,8 +79,10 @@ pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
     let mut deadlines: Vec<Deadline> = of_agents(trace, past).into_values().collect();
     for agent in trace.agents() {
         let last_step = steps::all(trace).iter().rfind(|step| step.agent == agent && step.at <= now);
-        if let Some(StepKind::Waits(at)) = last_step.map(|step| step.what) {
-            deadlines.push(Deadline { at, kind: DeadlineKind::WaitEnds(agent) });
+        match last_step.map(|step| step.what) {
+            Some(StepKind::Waits(at)) => deadlines.push(Deadline { at, kind: DeadlineKind::WaitEnds(agent) }),
+            Some(StepKind::PersonWaits(at)) => deadlines.push(Deadline { at, kind: DeadlineKind::PersonLooks }),
+            _ => {}
         }
     }
     deadlines.extend(past.iter().flat_map(|event| of_service(trace, event)).flatten());

@@ -6,6 +6,8 @@ use crate::keys::buttons::{ADVICE_PAGES, KeyButton};
 use crate::keys::{self, Action, Context};
 use crate::screens::challenges::settings::Setting;
 use crate::screens::game;
+use crate::screens::game::buttons::Button;
+use crate::screens::game::state::GameState;
 
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -21,6 +23,10 @@ pub struct SeatButton {
 }
 
 impl SeatButton {
+    fn of_game(button: &Button) -> Self {
+        Self::main(&button.key, &button.label)
+    }
+
     fn main(key: &str, label: &str) -> Self {
         let input = SeatInput::Key(key.to_owned());
         Self { caption: key.to_owned(), label: label.to_owned(), input, is_main: true, is_enabled: true }
@@ -42,18 +48,17 @@ pub(super) fn of(app: &App) -> Vec<SeatButton> {
         SeatButton { is_enabled, ..SeatButton::main(key, label) }
     };
 
-    let mut buttons = if context == Context::FixIt { settings(app) } else { moves(app) };
-    buttons.retain(|button| groups.other.iter().all(|(key, _)| *key != button.caption));
+    let mut buttons = match context {
+        Context::FixIt => settings(app),
+        Context::FixSolved => game::buttons::after_fix().iter().rev().map(SeatButton::of_game).collect(),
+        _ => app.game().map(|state| of_game(state, groups.other)).unwrap_or_default(),
+    };
     buttons.extend(groups.main.iter().map(of_key).filter(|button| button.is_enabled));
     buttons.extend(groups.other.iter().map(|button| SeatButton { is_main: false, ..of_key(button) }));
     buttons
 }
 
 fn is_available(app: &App, action: Action) -> bool {
-    // The way on takes the place of "submit".
-    if action == Action::Open && app.context_of_keys() == Context::FixIt {
-        return app.refusal(Action::PageForward).is_some();
-    }
     let has_nowhere_to_go = action == Action::Close && app.next_escape().is_none();
     app.overlay.is_some() || (app.refusal(action).is_none() && !has_nowhere_to_go)
 }
@@ -66,9 +71,22 @@ fn escape_label(app: &App) -> Option<&'static str> {
     }
 }
 
-fn moves(app: &App) -> Vec<SeatButton> {
-    let buttons = app.game().map(game::buttons::of).unwrap_or_default();
-    buttons.iter().map(|button| SeatButton::main(&button.key, &button.label)).collect()
+/// The buttons of a game, without those that are among the `other` ones.
+///
+/// A second tap must not skip the result. So the move that has ended the game keeps its place, disabled, and "next"
+/// comes last.
+fn of_game(state: &GameState, other: &[KeyButton]) -> Vec<SeatButton> {
+    let mut own = game::buttons::of(state);
+    own.retain(|button| other.iter().all(|(key, _)| *key != button.key));
+    own.sort_by_key(|button| button.action == Action::PageForward);
+
+    let mut buttons: Vec<SeatButton> = own.iter().map(SeatButton::of_game).collect();
+    if let Some((index, last)) = game::buttons::of_final_move(state)
+        && index < buttons.len()
+    {
+        buttons.insert(index, SeatButton { is_enabled: false, ..SeatButton::of_game(&last) });
+    }
+    buttons
 }
 
 fn settings(app: &App) -> Vec<SeatButton> {

@@ -4,11 +4,12 @@ use retryscope_core::internal::challenge::{Game, Trick};
 
 use super::harness::{self, Step};
 use super::{CodeView, diff};
+use crate::model::Time;
 use crate::trace::Snapshot;
 
 impl CodeView {
-    /// The code for every circumstance that a trick can add, with the line marked that is executing at this stop.
-    pub(crate) fn of_game(game: &Game) -> Self {
+    /// The code for every circumstance that a trick can add, with the line marked that is executing at this time.
+    pub(crate) fn of_game(game: &Game, at: Time) -> Self {
         let trace = game.trace();
         let mut listing = harness::listing(&game.fullest_run(), &trace.scenario().task);
         // The player chooses the model's words, so a retry may have the same ones.
@@ -17,7 +18,7 @@ impl CodeView {
         {
             "  args = model.write_call()".clone_into(&mut statement.text);
         }
-        let current = harness::current_step(trace, &Snapshot::at(trace, game.now()));
+        let current = harness::current_step(trace, &Snapshot::at(trace, at));
         Self::generated("Harness code", diff(listing, None, current), None)
     }
 }

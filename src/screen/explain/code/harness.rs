@@ -39,6 +39,8 @@ pub(super) enum Step {
     KeyInLoop,
     /// The record refuses a call with another material argument.
     Changed,
+    /// The call waits for another worker's attempt.
+    InFlight,
     RecordCompleted,
     RecordFailed,
     /// The record blocks a key that the service may have forgotten.

@@ -2,6 +2,7 @@
 
 use retryscope_core::internal::challenge::Submission;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::search::safety::Failure;
 
 use super::settings::Setting;
 use super::state::Challenges;
@@ -35,6 +36,10 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
         Action::Check => submit(challenges, edit, spawner),
         _ if challenges.game().is_some() => act_in_game(challenges, action),
         Action::PageForward => Reply::Go(Target::NextChallenge),
+        Action::Start if challenges.shows_solved_fix() => {
+            challenges.clear_feedback();
+            Reply::Handled
+        }
         Action::Open if challenges.shows_fix_it() => submit(challenges, edit, spawner),
         _ if challenges.shows_fix_it() => act_in_fix_it(challenges, edit, action),
         _ => editor::act(edit, action),
@@ -45,6 +50,8 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
 pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
     if let Some(state) = challenges.game() {
         game::context(state)
+    } else if challenges.shows_solved_fix() {
+        Context::FixSolved
     } else if challenges.shows_fix_it() {
         Context::FixIt
     } else {
@@ -52,12 +59,9 @@ pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
     }
 }
 
-/// The reason if an action is unavailable in the game or the fix on screen.
+/// The reason if an action is unavailable in the game on screen.
 pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'static str> {
-    let Some(state) = challenges.game() else {
-        let is_solved = challenges.open.as_ref()?.is_solved();
-        return (action == Action::PageForward && !is_solved).then_some(game::NOT_SOLVED);
-    };
+    let state = challenges.game()?;
     match action {
         Action::Tab(_) if challenges.chosen_spec().rules().is_level() => Some("This level is played with its buttons."),
         Action::Check if challenges.chosen().kind == Kind::Read => Some("A diagnosis always has a solution."),
@@ -71,23 +75,30 @@ pub(crate) struct Graded {
     pub(crate) grade: Grade,
     /// Whether the editor now holds the run that breaks the submitted fix.
     pub(crate) is_edited: bool,
+    /// A wrong run of the fix that the editor cannot hold.
+    pub(crate) failure: Option<Failure>,
 }
 
 /// Takes over the result of a search that has ended. It may have no grade to record.
 pub(crate) fn collect(challenges: &mut Challenges, edit: &mut Edit, finished: Finished) -> Option<Graded> {
     let Finished::Submission(submission) = finished else {
         let grade = challenges.grade_of_game().filter(|grade| grade.score.is_some())?;
-        return Some(Graded { grade, is_edited: false });
+        return Some(Graded { grade, is_edited: false, failure: None });
     };
 
-    let Submission { grade, counterexample } = *submission;
+    let Submission { grade, counterexample, failure } = *submission;
     if let Some(moves) = &counterexample {
         edit.show_as(challenges.chosen_spec().under(edit.spec(), moves));
     }
     if let Some(state) = challenges.game_mut().filter(|_| grade.score.is_some()) {
         state.accept_claim();
     }
-    Some(Graded { grade, is_edited: counterexample.is_some() })
+    // A fix from the field editor wins like any other.
+    if grade.score.is_some() && challenges.chosen().kind == Kind::Mend && !challenges.shows_fix_it() {
+        edit.typed = None;
+        challenges.toggle_field_editor();
+    }
+    Some(Graded { grade, is_edited: counterexample.is_some(), failure })
 }
 
 fn act_in_game(challenges: &mut Challenges, action: Action) -> Reply {

@@ -76,7 +76,11 @@ impl Setting {
                 others.into_iter().chain(hashed).chain([Value::PinnedKey]).chain(once).collect()
             }
             Self::KeyLifetime => return lifetimes(challenge, current).into_iter().map(Value::KeyLifetime).collect(),
-            Self::Lookup => [Verify::None, Verify::LookAlike, Verify::ByKey].map(Value::Lookup).to_vec(),
+            Self::Lookup => {
+                // Any other service answers such a lookup with an error.
+                let by_key = challenge.spec().settings().contract.reads.by_key.then_some(Verify::ByKey);
+                [Verify::None, Verify::LookAlike].into_iter().chain(by_key).map(Value::Lookup).collect()
+            }
             Self::Attempts => [1, 2, 3].map(Attempts::new).map(Value::Attempts).to_vec(),
             Self::Exhausted => [OnExhausted::Failed, OnExhausted::Escalate].map(Value::Exhausted).to_vec(),
         };

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use grading::{Grades, Grading};
 use retryscope_core::internal::challenge::{ChallengeSpec, Game, HEADINGS, Trick};
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::search::safety::Failure;
 
 use super::settings::Setting;
 use crate::challenge::{Challenge, Grade, Kind};
@@ -48,6 +49,8 @@ pub struct Challenges {
     /// The game of the open challenge, and of each that was left unsolved, by its index.
     games: BTreeMap<usize, GameState>,
     pub(crate) grading: Grading,
+    /// The run that is on screen in place of the edited one, from a submission until the next edit.
+    pub(crate) failure: Option<Failure>,
     grades: Arc<Grades>,
     /// The number of the hint that a move has removed from the screen. The next one follows it.
     hints_seen: usize,
@@ -114,6 +117,7 @@ impl Challenges {
             shows_all_fields: false,
             games: BTreeMap::new(),
             grading: Grading::default(),
+            failure: None,
             grades,
             hints_seen: 0,
             drafts: BTreeMap::new(),
@@ -198,6 +202,7 @@ impl Challenges {
     pub(crate) fn start(&mut self, spawner: &Spawner) {
         self.open = Some(OpenChallenge::default());
         self.fix_it_row = 0;
+        self.failure = None;
         self.hints_seen = 0;
         self.grading = Grading::of(self.chosen_spec(), &self.grades, spawner);
         if self.chosen().kind != Kind::Mend
@@ -267,6 +272,10 @@ impl Challenges {
         self.open.is_some() && self.chosen().kind == Kind::Mend && !self.shows_all_fields
     }
 
+    pub(crate) fn shows_solved_fix(&self) -> bool {
+        self.shows_fix_it() && self.open.as_ref().is_some_and(OpenChallenge::is_solved)
+    }
+
     pub(crate) fn fix_it_setting(&self) -> Setting {
         Setting::offered_by(self.chosen_spec())[self.fix_it_row]
     }
@@ -289,6 +298,7 @@ impl Challenges {
     /// Grades the current run. Returns whether progress needs saving.
     pub fn grade_run(&mut self, trace: &Trace) -> bool {
         self.grading.cancel_submission();
+        self.failure = None;
         // Keep the selected message across the change of run.
         if let Some(placing) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
             let chosen = placing.in_flight().map_or(MessageId::from_index(0), |message| message.id);

@@ -1,7 +1,7 @@
 //! The list of challenges, and the status and instructions of an open one.
 //!
 //! ```text
-//! ─ Challenges ──────────────────────────── 3 of 13 solved ─
+//! ─ Challenges ──────────────────────────── 3 of 14 solved ─
 //!  Break a strategy, fix one, or work out what went wrong.
 //!  From the talk                Break naive retry
 //! ▸✓  1 Break naive retry
@@ -12,6 +12,7 @@ pub(crate) mod board;
 mod fix_it;
 pub(crate) mod open;
 mod result;
+mod setting_rows;
 
 use open::ChallengeInput;
 use ratatui::Frame;

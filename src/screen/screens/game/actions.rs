@@ -10,8 +10,6 @@ use crate::keys::{Action, Context};
 use crate::screens::reply::{Reply, SaveRequest, Target};
 use crate::sim::TooManyEvents;
 
-pub(crate) const NOT_SOLVED: &str = "This challenge is not solved yet. Press j for the list.";
-
 /// A result has other keys than a stop, so that one key too many never skips it.
 pub(crate) fn context(state: &GameState) -> Context {
     if state.phase() == Phase::Playing { Context::Game } else { Context::GameOver }
@@ -21,7 +19,7 @@ pub(crate) fn context(state: &GameState) -> Context {
 pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
     match action {
         Action::Open | Action::Nth(_) => return make_move(state, action),
-        Action::Event(Forward) => return go_on(state, state.game().after_running_on()),
+        Action::Event(Forward) => return go_on(state, state.game().after_running_on(), None),
         Action::Undo | Action::Remove => state.undo(),
         Action::Redo => state.redo(),
         Action::Start => state.restart(),
@@ -42,9 +40,9 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
         Action::Undo | Action::Remove | Action::Start if !state.can_undo() => "You have not made a move yet.",
         Action::Redo if !state.can_redo() => "There is no move to redo.",
         Action::Play if state.fix().is_none() => "There is no fix to watch.",
-        Action::PageForward if !state.is_solved() => NOT_SOLVED,
+        Action::PageForward if !state.is_solved() => "This challenge is not solved yet. Press j for the list.",
         Action::Hint | Action::Check if state.is_solved() => "This challenge is solved.",
-        Action::Check if !state.has_finished() => "Try first: play one game to its end.",
+        Action::Check if !state.has_finished() => "Try first: make a trick, and play that game to its end.",
         _ => return None,
     })
 }
@@ -56,13 +54,13 @@ fn make_move(state: &mut GameState, action: Action) -> Reply {
     if let Move::Trick(trick) = made {
         state.learn(trick);
     }
-    go_on(state, state.game().after(made))
+    go_on(state, state.game().after(made), Some(made))
 }
 
-fn go_on(state: &mut GameState, next: Result<Game, TooManyEvents>) -> Reply {
+fn go_on(state: &mut GameState, next: Result<Game, TooManyEvents>, made: Option<Move>) -> Reply {
     match next {
         Ok(next) => {
-            state.push(next);
+            state.push(next, made);
             Reply::Edited
         }
         Err(error) => Reply::Message(StatusMessage::Problem(format!("This move cannot be made: {error}."))),

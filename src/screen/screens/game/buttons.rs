@@ -18,12 +18,6 @@ pub struct Button {
 }
 
 pub(crate) fn of(state: &GameState) -> Vec<Button> {
-    let control = |key: &str, label: &str, action| Button {
-        key: key.to_owned(),
-        label: label.to_owned(),
-        is_move: false,
-        action,
-    };
     let game = state.game();
 
     let mut buttons = Vec::new();
@@ -36,13 +30,35 @@ pub(crate) fn of(state: &GameState) -> Vec<Button> {
         }
         Phase::Lost => buttons.extend(state.can_undo().then(|| control("Home", "try again", Action::Start))),
         Phase::Won | Phase::Proved => {
-            buttons.push(control("→", "next", Action::PageForward));
+            buttons.push(next());
             buttons.extend(state.fix().map(|_| control("space", "watch the fix", Action::Play)));
             buttons.extend(state.can_undo().then(|| control("Home", "play again", Action::Start)));
         }
     }
     buttons.extend(state.can_undo().then(|| control("u", "undo", Action::Undo)));
     buttons
+}
+
+/// The buttons of a fix that is solved.
+pub(crate) fn after_fix() -> Vec<Button> {
+    vec![next(), control("space", "watch it", Action::Play), control("←", "change it", Action::Start)]
+}
+
+/// The button that has ended the game, with its index among the buttons of its stop.
+pub(crate) fn of_final_move(state: &GameState) -> Option<(usize, Button)> {
+    if !matches!(state.phase(), Phase::Won | Phase::Lost) {
+        return None;
+    }
+    let (before, made) = state.last_move()?;
+    Some((before.moves().iter().position(|offered| *offered == made)?, of_move(before, made)))
+}
+
+fn next() -> Button {
+    control("→", "next", Action::PageForward)
+}
+
+fn control(key: &str, label: &str, action: Action) -> Button {
+    Button { key: key.to_owned(), label: label.to_owned(), is_move: false, action }
 }
 
 fn of_move(game: &Game, made: Move) -> Button {
@@ -55,7 +71,7 @@ pub(super) fn action_of(made: Move) -> Action {
 }
 
 /// A move has the same digit at every stop and in every level. Enter proceeds.
-pub(super) const fn number_of(made: Move) -> Option<usize> {
+const fn number_of(made: Move) -> Option<usize> {
     Some(match made {
         Move::Proceed => return None,
         Move::Trick(Trick::Lose) => 1,

@@ -1,21 +1,28 @@
 //! A game in progress, with the positions that undo and redo return to.
 
-use retryscope_core::internal::challenge::{Game, Trick};
+use retryscope_core::internal::challenge::{Game, Move, Trick};
 use retryscope_core::internal::recipe::fix::{self, RunFix};
 use retryscope_core::internal::spec::HasSpec as _;
 
 #[derive(Debug)]
 pub(crate) struct GameState {
     /// From the first stop. Those after `current` can be redone.
-    positions: Vec<Game>,
+    positions: Vec<Position>,
     current: usize,
     phase: Phase,
     /// The remedy for the harm of a game that is won.
     fix: Option<RunFix>,
-    /// Whether the player has played a game to its end. Only then can they claim that none wins.
+    /// Whether the player has played a game to its end, in a level with a trick. Only then can they claim that none wins.
     has_finished: bool,
     /// The tricks that no earlier challenge of the list has, and that the player has not tried yet.
     new_tricks: Vec<Trick>,
+}
+
+#[derive(Debug)]
+struct Position {
+    game: Game,
+    /// `None` at the first stop, and after skipping ahead.
+    reached_by: Option<Move>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +36,7 @@ pub(crate) enum Phase {
 
 impl GameState {
     pub(crate) fn new(first: Game, new_tricks: Vec<Trick>) -> Self {
-        let positions = vec![first];
+        let positions = vec![Position { game: first, reached_by: None }];
         let mut state =
             Self { positions, current: 0, phase: Phase::Playing, fix: None, has_finished: false, new_tricks };
         state.go_to(0);
@@ -37,7 +44,12 @@ impl GameState {
     }
 
     pub(crate) fn game(&self) -> &Game {
-        &self.positions[self.current]
+        &self.positions[self.current].game
+    }
+
+    /// The previous position, and the move that was made there.
+    pub(super) fn last_move(&self) -> Option<(&Game, Move)> {
+        Some((&self.positions[self.current.checked_sub(1)?].game, self.positions[self.current].reached_by?))
     }
 
     pub(crate) const fn phase(&self) -> Phase {
@@ -72,9 +84,9 @@ impl GameState {
         self.current + 1 < self.positions.len()
     }
 
-    pub(super) fn push(&mut self, next: Game) {
+    pub(super) fn push(&mut self, game: Game, reached_by: Option<Move>) {
         self.positions.truncate(self.current + 1);
-        self.positions.push(next);
+        self.positions.push(Position { game, reached_by });
         self.redo();
     }
 
@@ -103,7 +115,7 @@ impl GameState {
 
     fn go_to(&mut self, index: usize) {
         self.current = index;
-        let game = &self.positions[index];
+        let game = &self.positions[index].game;
         let is_won = || game.challenge().judge_game(game, None).is_some_and(|grade| grade.score.is_some());
         self.phase = if !game.is_over() {
             Phase::Playing
@@ -112,7 +124,7 @@ impl GameState {
         } else {
             Phase::Lost
         };
-        self.has_finished |= game.is_over();
+        self.has_finished |= game.is_over() && (game.tricks() > 0 || !game.challenge().rules().is_level());
 
         let has_harm = self.phase == Phase::Won && !game.trace().worst().is_honest();
         self.fix = if has_harm { fix::find(game.trace().spec()) } else { None };

@@ -10,33 +10,36 @@
 //!  Enter deliver   1 lose   2 hold   3 release request 1   u undo          buttons
 //! ```
 //!
-//! After a win, the verdict replaces the goal, and the moves, the cause and the fix replace the briefing.
+//! A solved game is drawn by [`win`], once its last move has arrived.
 
 mod briefing;
 mod button_rows;
 mod debrief;
+pub(crate) mod win;
 
 use button_rows::ButtonRows;
 use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::internal::challenge::{Game, Move, Stop};
 
 use super::state::{GameState, Phase};
-use super::words;
+use super::{buttons, words};
 use crate::challenge::{Grade, Kind, facts};
 use crate::frame::annotations::Topic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
+use crate::model::Time;
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
+use crate::trace::MessageId;
 use crate::widgets::geometry::{self, NARROW};
 use crate::widgets::lines::{columns_in, extent, lower, paragraph, styled, wrap_to_rows};
 use crate::widgets::outcome::charged;
 
 /// The height of the body from which blank rows separate its parts.
-const ROOMY_FROM: u16 = 30;
+pub(crate) const ROOMY_FROM: u16 = 30;
 /// A taller body would leave the buttons far from the stage.
 const ROWS_MAX: u16 = 48;
 /// The prompt keeps this height even if it is shorter, so that the stage stays in place.
@@ -56,31 +59,47 @@ pub(crate) struct GameInput<'a> {
     pub(crate) notice: Option<(StyleRole, String)>,
 }
 
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
-    let body = content(chrome::page(frame, area, input.view, &input.title, &score(input, area)));
-    let gap = usize::from(body.height >= ROOMY_FROM);
-
-    input
-        .view
-        .announce(Topic::Goal, &format!("{}. Goal: {}", input.title, input.state.game().challenge().challenge().ask));
-    let buttons = ButtonRows::at_bottom_of(body, input.state, input.view);
-    buttons.draw(frame, input.view);
-    let rest = Rect { height: buttons.top().saturating_sub(body.y + extent(gap)), ..body };
-    if input.state.is_solved() {
-        let stage = debrief::draw(frame, lower(rest, gap), input, gap);
-        return draw_stage(frame, stage, input);
+impl GameInput<'_> {
+    /// The time on screen, which is before the game's stop while a move travels.
+    fn now(&self) -> Time {
+        self.view.clock.position.map_or_else(|| self.state.game().now(), |position| position.at)
     }
-
-    let rest = briefing::draw(frame, lower(rest, gap), input, gap);
-    let prompt = prompt(input, columns_in(body));
-    let is_result = input.notice.is_none() && (input.grade.is_some() || input.state.phase() == Phase::Lost);
-    input.view.announce_lines(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
-    let stage = Rect { height: rest.height.saturating_sub(extent(prompt.len().max(PROMPT_ROWS) + gap)), ..rest };
-    draw_stage(frame, stage, input);
-    paragraph(frame, lower(rest, usize::from(rest.height).saturating_sub(prompt.len())), &prompt);
 }
 
-fn content(body: Rect) -> Rect {
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
+    let GameInput { view, state, .. } = *input;
+    let game = state.game();
+    let body = content(chrome::page(frame, area, view, &input.title, &score(input, area)));
+    view.announce(Topic::Goal, &format!("{}. Goal: {}", input.title, game.challenge().challenge().ask));
+
+    let held: Vec<MessageId> = game.held().map(|message| message.id).collect();
+    let scene = scene(input, &held);
+    let awaits_result = game.is_over() && view.clock.position.is_some();
+    if state.is_solved() && !awaits_result {
+        return debrief::of(input).draw(frame, body, view, &scene);
+    }
+
+    let gap = u16::from(body.height >= ROOMY_FROM);
+    let buttons = ButtonRows::new(buttons::of(state), view, body.width);
+    let rows = [Constraint::Fill(1), Constraint::Length(buttons.height())];
+    let [rest, button_area] = Layout::vertical(rows).spacing(gap).areas(lower(body, gap.into()));
+    let rest = briefing::draw(frame, rest, input, gap);
+    let prompt = if awaits_result { Vec::new() } else { prompt(input, columns_in(body)) };
+    let rows = [Constraint::Fill(1), Constraint::Length(extent(prompt.len().max(PROMPT_ROWS)))];
+    let [stage, prompt_area] = Layout::vertical(rows).spacing(gap).areas(rest);
+
+    preview::draw_current(frame, stage, &scene);
+    if awaits_result {
+        return;
+    }
+    let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == Phase::Lost);
+    view.announce_lines(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
+    paragraph(frame, lower(prompt_area, PROMPT_ROWS.saturating_sub(prompt.len())), &prompt);
+    buttons.draw(frame, button_area, view);
+}
+
+/// The part of a large screen that a challenge uses.
+pub(crate) fn content(body: Rect) -> Rect {
     geometry::content(Rect { height: body.height.min(ROWS_MAX), ..body })
 }
 
@@ -91,25 +110,21 @@ fn score(input: &GameInput<'_>, area: Rect) -> String {
     let tricks = input.view.appearance.tricks(game.tricks(), left);
     let par = input.par.map_or_else(|| "?".to_owned(), |par| par.to_string());
     let gap = if area.width < NARROW { " " } else { "  " };
-    format!("tricks {tricks}{gap}par {par}{gap}{}", game.now())
+    format!("tricks {tricks}{gap}par {par}{gap}{}", input.now())
 }
 
-fn draw_stage(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
+fn scene<'a>(input: &GameInput<'a>, held: &'a [MessageId]) -> Scene<'a> {
     let appearance = input.view.appearance;
     let game = input.state.game();
-    let held: Vec<_> = game.held().map(|message| message.id).collect();
-    let scene = if let Some(position) = input.view.clock.position {
-        let until = if game.is_over() { game.trace().end() } else { game.now() };
-        Scene { motion: position.motion, until, held: &held, ..Scene::of_game(appearance, game.trace(), position.at) }
+    if let Some(position) = input.view.clock.position {
+        let so_far = Scene::of_game(appearance, game.trace(), position.at);
+        Scene { motion: position.motion, until: game.now(), held, ..so_far }
     } else if game.is_over() {
-        let scene = Scene::whole(appearance, game.trace());
-        let centre = scene.world.ledger.iter().rfind(|charge| charge.nth > 1).map(|duplicate| duplicate.at);
-        Scene { centre, ..scene }
+        Scene::of_result(appearance, game.trace())
     } else {
         let marked = if let Stop::Message(id) = game.stop() { Some(id) } else { None };
-        Scene { marked, held: &held, ..Scene::of_game(appearance, game.trace(), game.now()) }
-    };
-    preview::draw_current(frame, area, &scene);
+        Scene { marked, held, ..Scene::of_game(appearance, game.trace(), game.now()) }
+    }
 }
 
 fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
@@ -127,12 +142,12 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
     }
 
     let mut lines: Vec<Line<'static>> = text(StyleRole::Title, &words::question(game)).collect();
-    let new_trick = game.moves().into_iter().find_map(|made| match made {
-        Move::Trick(trick) if input.state.is_new(trick) => Some(trick),
+    let introduction = game.moves().into_iter().find_map(|made| match made {
+        Move::Trick(trick) if input.state.is_new(trick) => words::introduction(trick),
         _ => None,
     });
-    if let Some(trick) = new_trick {
-        lines.extend(text(StyleRole::Honest, &words::introduction(trick)));
+    if let Some(introduction) = introduction {
+        lines.extend(text(StyleRole::Honest, introduction));
     }
     lines
 }

@@ -6,7 +6,7 @@ use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::RunFix;
 use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
 
-use super::buttons::{number_of, switch_clause, trick_label};
+use super::buttons::{switch_clause, trick_label};
 use crate::explain::causes::{History, Place};
 use crate::explain::wording::{agent_name, message_name};
 use crate::model::number::counted;
@@ -67,6 +67,7 @@ fn news(game: &Game) -> Option<String> {
         DeadlineKind::SdkTimeout(_) => Some("the SDK timed out".to_owned()),
         DeadlineKind::Restart(agent) => Some(format!("{} restarted", agent_name(trace, agent))),
         DeadlineKind::WaitEnds(agent) => Some(format!("{} stopped waiting", agent_name(trace, agent))),
+        DeadlineKind::PersonLooks => Some("the person has read the ledger".to_owned()),
         DeadlineKind::WorkEnds => Some("the service has finished its work".to_owned()),
         DeadlineKind::LockExpires => Some("the lock has expired".to_owned()),
         DeadlineKind::KeyExpires => Some("the key has expired".to_owned()),
@@ -87,6 +88,7 @@ pub(super) fn deadline(trace: &Trace, kind: DeadlineKind) -> String {
         DeadlineKind::Crash(agent) => (agent, "crashes"),
         DeadlineKind::Restart(agent) => (agent, "restarts"),
         DeadlineKind::SdkTimeout(_) => return "the SDK times out".to_owned(),
+        DeadlineKind::PersonLooks => return "the person looks".to_owned(),
         DeadlineKind::WorkEnds => return "the work ends".to_owned(),
         DeadlineKind::LockExpires => return "the lock expires".to_owned(),
         DeadlineKind::KeyExpires => return "the key expires".to_owned(),
@@ -94,18 +96,17 @@ pub(super) fn deadline(trace: &Trace, kind: DeadlineKind) -> String {
     format!("{} {predicate}", agent_name(trace, agent))
 }
 
-/// Explains a trick that the player meets for the first time.
-pub(super) fn introduction(trick: Trick) -> String {
-    let effect = match trick {
-        Trick::Lose => "lose the message, so it never arrives",
-        Trick::Hold => "hold the message until you release it",
-        Trick::Copy => "deliver the request and hold a copy",
-        Trick::Crash => "crash the agent, which starts over",
-        Trick::SecondWorker => "start a second agent on this task",
-        Trick::Reword => "make the model use other words",
-        Trick::SecondOperation => "start an operation with equal arguments",
-    };
-    format!("New trick: press {} to {effect}.", number_of(Move::Trick(trick)).unwrap_or_default())
+/// Explains a trick that the player meets for the first time. `None` if its button says enough, and pointing at it would
+/// give the solution away.
+pub(super) const fn introduction(trick: Trick) -> Option<&'static str> {
+    match trick {
+        Trick::Lose => Some("New trick: a message that you lose never arrives."),
+        Trick::Hold => Some("New trick: a message that you hold waits until you release it."),
+        Trick::Copy => Some("New trick: \"copy\" delivers the request, and holds a copy."),
+        Trick::Crash => Some("New trick: after a crash, the agent starts over."),
+        Trick::SecondWorker => Some("New trick: a second agent works on the same operation."),
+        Trick::Reword | Trick::SecondOperation => None,
+    }
 }
 
 /// The player's moves, such as `00:01 hold request 1; 00:36 release request 1`.

@@ -4,7 +4,7 @@ mod messages;
 mod questions;
 
 use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::layout::{Constraint, Layout, Rect};
 use retryscope_core::internal::names;
 
 use super::state::QuestionList;
@@ -20,6 +20,9 @@ use crate::widgets::geometry;
 use crate::widgets::pane::fill;
 
 const TITLES: [&str; 2] = ["This run", "What if"];
+/// The heights of the list and the runs on a phone, where the runs are below the list.
+const LIST_ROWS_MIN: u16 = 5;
+const PICTURE_ROWS: u16 = 14;
 
 /// `faults` takes the place of the list, if Tab has opened a message.
 pub(crate) fn draw(
@@ -38,10 +41,16 @@ pub(crate) fn draw(
     }
 }
 
-/// Draws the original run and the changed one beside a list of this width, and returns the area of the list.
+/// Draws the original run and the changed one beside or below a list of this width, and returns the area of the list.
 /// If only one run fits, it is the last. A run fits only if its effects do.
 fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
     let [list, picture] = geometry::split(area, list_columns + 1);
+    let is_stacked = narrow::capacity(picture.width) == 0 && area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
+    let [list, picture] = if is_stacked {
+        Layout::vertical([Constraint::Fill(1), Constraint::Length(PICTURE_ROWS)]).areas(area)
+    } else {
+        [list, picture]
+    };
     let hidden = scenes.len().saturating_sub(narrow::capacity(picture.width).into());
     let titled = scenes.into_iter().zip(TITLES).skip(hidden);
     let runs: Vec<_> = titled
@@ -51,12 +60,15 @@ fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes
     let Some(runs @ [first, ..]) = choices.find(|runs| narrow::shows_every_effect(picture.height, runs)) else {
         return area;
     };
+    narrow::draw(frame, picture, runs);
+    if is_stacked {
+        return list;
+    }
 
     // Without a line, the times of the axis would read as those of the list.
     let [list, divider] = geometry::split(list, list_columns);
     let appearance = first.scene.appearance;
     fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
-    narrow::draw(frame, picture, runs);
     list
 }
 

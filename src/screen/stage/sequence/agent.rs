@@ -53,7 +53,7 @@ impl Stage<'_> {
         let own = is_own.then(|| trace.key_text(key)).filter(|text| width(text) <= FULL_KEY_MAX);
         let forms =
             own.map(|text| format!(" key {text} ")).into_iter().chain([format!(" key {name} "), format!(" {name} ")]);
-        label.with_styled(rank, self.chip_style(key), forms)
+        label.with_styled(rank, self.chip_style(key), forms.chain(self.columns.is_for_phone.then_some(name)))
     }
 
     pub(super) fn chip_style(&self, key: Key) -> Style {

@@ -104,7 +104,7 @@ pub(super) fn distinct(appearance: Appearance, text: &str, other: Option<&str>) 
     let same = text.char_indices().zip(other.unwrap_or_default().chars()).take_while(|((_, a), b)| a == b);
     let difference = same.last().map_or(0, |((index, c), _)| index + c.len_utf8());
     let mut forms = abbreviations(appearance, text);
-    if difference > NEAR_START {
+    if difference > NEAR_START && other != Some(text) {
         let word = text[..difference].rfind(' ').filter(|space| difference - space <= NEAR_START);
         let context = text[..difference].char_indices().rev().nth(2).map_or(0, |(index, _)| index);
         let tail = format!("{}{}", appearance.glyph(Glyph::Ellipsis), &text[word.map_or(context, |space| space + 1)..]);

@@ -38,6 +38,11 @@ const BESIDE_CARDS_MIN: u16 = 58;
 const PERSON_COLUMNS: std::ops::RangeInclusive<u16> = 13..=28;
 const BESIDE_PERSON_MIN: u16 = 45;
 
+/// On a phone: the widths that hold `harness 8C4B` to `harness resends 8C4B`, `─ req 1 ▶`, and `ch_1  00:02`.
+const PHONE_AGENT_COLUMNS: std::ops::RangeInclusive<u16> = 15..=23;
+const PHONE_IN_FLIGHT_COLUMNS: u16 = 10;
+const PHONE_LEDGER_COLUMNS: u16 = 14;
+
 /// The areas include the borders.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Columns {
@@ -47,6 +52,8 @@ pub(crate) struct Columns {
     pub(crate) ledger: Rect,
     /// Only a run in which a person decides has this column.
     pub(super) person: Option<Rect>,
+    /// Whether they come from [`Self::for_phone`].
+    pub(super) is_for_phone: bool,
 }
 
 impl Columns {
@@ -57,7 +64,7 @@ impl Columns {
             rest.width.saturating_sub(SIDES_COLUMNS).clamp(rest.width * 9 / 32, rest.width * 10 / 32);
         let [agent, rest] = split(rest, (rest.width - in_flight_columns) / 2);
         let [in_flight, ledger] = split(rest, in_flight_columns);
-        Self { area, agent, in_flight, ledger, person: None }
+        Self { area, agent, in_flight, ledger, person: None, is_for_phone: false }
     }
 
     /// The columns for a run that quotes the model. The Agent column takes room from the others, if they can spare it.
@@ -79,6 +86,15 @@ impl Columns {
         if agent_columns <= usual.agent.width { usual } else { Self::with_agent(area, rest, agent_columns) }
     }
 
+    /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart.
+    pub(super) fn for_phone(area: Rect, gutter_columns: u16) -> Self {
+        let [_, rest] = split(area, gutter_columns);
+        let spare = rest.width.saturating_sub(PHONE_IN_FLIGHT_COLUMNS + PHONE_LEDGER_COLUMNS);
+        let [agent, rest] = split(rest, spare.clamp(*PHONE_AGENT_COLUMNS.start(), *PHONE_AGENT_COLUMNS.end()));
+        let [in_flight, ledger] = split(rest, rest.width.saturating_sub(PHONE_LEDGER_COLUMNS));
+        Self { area, agent, in_flight, ledger, person: None, is_for_phone: true }
+    }
+
     /// The columns for large keys, if their cards fit between the other two.
     pub(super) fn for_cards(area: Rect, gutter_columns: u16) -> Option<Self> {
         let [_, rest] = split(area, gutter_columns);
@@ -86,7 +102,7 @@ impl Columns {
         let sides = rest.width.checked_sub(in_flight_columns).filter(|sides| *sides >= BESIDE_CARDS_MIN)?;
         let [agent, rest] = split(rest, (sides * 17 / 32).max(WORDING_COLUMNS));
         let [in_flight, ledger] = split(rest, in_flight_columns);
-        Some(Self { area, agent, in_flight, ledger, person: None })
+        Some(Self { area, agent, in_flight, ledger, person: None, is_for_phone: false })
     }
 
     /// The columns with one for a person on the right, if there is room for it.
@@ -104,7 +120,7 @@ impl Columns {
     fn with_agent(area: Rect, columns: Rect, agent_columns: u16) -> Self {
         let [agent, rest] = split(columns, agent_columns);
         let [in_flight, ledger] = split(rest, rest.width * 14 / 32);
-        Self { area, agent, in_flight, ledger, person: None }
+        Self { area, agent, in_flight, ledger, person: None, is_for_phone: false }
     }
 
     /// The rows between the borders, across the whole stage.

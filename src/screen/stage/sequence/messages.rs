@@ -1,13 +1,14 @@
 //! The labels and colours of arrows. The names in them come from [`names`].
 
 use retryscope_core::internal::names::{self, Names};
+use retryscope_core::internal::spec::HasSpec as _;
 
 use super::Stage;
 use super::agent::key_name;
 use super::diagram::Wire;
 use super::label::{Label, Rank};
 use crate::theme::StyleRole;
-use crate::trace::{Message, Payload, Response};
+use crate::trace::{Key, Message, Payload, Response};
 
 impl Stage<'_> {
     /// The colour of a message that is not delayed.
@@ -46,6 +47,9 @@ impl Stage<'_> {
         if let Some(key) = self.key_on_arrow(message) {
             return self.keyed_label(message, key, role);
         }
+        if let Some(key) = self.key_in_place_of_name(message) {
+            return self.with_chip(label, Rank::Required, key);
+        }
         let words = if self.is_unread(message) && !matches!(wire, Wire::Departure(_)) {
             ["nobody reads the response", "response unread", "unread"].map(str::to_owned).into()
         } else {
@@ -58,6 +62,14 @@ impl Stage<'_> {
             }
             _ => label,
         }
+    }
+
+    /// On a phone, the Agent column has no room for a pinned key. A game needs the names, because its buttons use them.
+    fn key_in_place_of_name(&self, message: &Message) -> Option<Key> {
+        let Payload::Request { key, copy_of: None, .. } = message.payload else { return None };
+        let is_pinned = self.scene.trace.spec().key_of(message.agent).pin().is_some();
+        let needs_name = self.scene.is_game || message.arrives_at().is_none() || self.scene.trace.agents().len() > 1;
+        if self.columns.is_for_phone && is_pinned && !needs_name { key } else { None }
     }
 
     pub(super) fn message_words(&self, message: &Message) -> Vec<String> {

@@ -70,10 +70,14 @@ fn words(trace: &Trace, entry: AgentEntry) -> Vec<String> {
 impl Stage<'_> {
     /// The Agent column's label in a row of the person.
     pub(super) fn person_in_agent_column(&self, entry: AgentEntry) -> Option<Label> {
+        let runs_again = matches!(entry, AgentEntry::PersonDecides { runs_again: true, .. });
+        // The short form of their choice would read "person failed".
+        if self.columns.is_for_phone && runs_again {
+            return Some(self.label().with(StyleRole::Title, ["person"]).with(ROLE, ["reruns it", "reruns", "redo"]));
+        }
         if self.columns.person.is_none() {
             return Some(named(self.label(), self.scene.trace, entry));
         }
-        let runs_again = matches!(entry, AgentEntry::PersonDecides { runs_again: true, .. });
         runs_again.then(|| self.label().with(ROLE, ["runs the operation again", "runs it again", "again"]))
     }
 

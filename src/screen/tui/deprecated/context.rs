@@ -90,7 +90,7 @@ impl App {
         match self.context() {
             Context::Summary if self.lesson().is_some() => KeyContext::Lesson,
             Context::GameOver => KeyContext::Ladder,
-            Context::FixIt => KeyContext::Edit,
+            Context::FixIt | Context::FixSolved => KeyContext::Edit,
             context => KeyContext::released(context).unwrap_or(KeyContext::Anywhere),
         }
     }

@@ -6,6 +6,7 @@
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
 use retryscope_core::internal::names::{RATE_LIMITED, REFUSED, RESET};
 use retryscope_core::internal::spec::{Pin, RunSpec};
+use retryscope_core::internal::steps::patience;
 
 use super::{LOOKUP_FAILED, Step, after_failed_lookup, after_last_attempt, any_of, exit, results, statement};
 use crate::model::strategy::Reaction;
@@ -64,6 +65,10 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(Step, String)> {
     if can_find_success(run) {
         // A success does not answer a changed call, but it does outlast the key.
         lines.extend(changed.map(|changed| (Step::Changed, format!("if {changed}: {stop}"))));
+        if run.circumstances().iter().any(|one| one.kind() == CircumstanceKind::SecondWorker) {
+            let longest = patience(run.settings().strategy.timeout);
+            lines.push((Step::InFlight, format!("if op in flight: wait(up to {longest})")));
+        }
         lines.push((Step::RecordCompleted, format!("if op has succeeded: {}", statement(Reaction::Completed))));
         lines.push((Step::Expired, format!("if {expired}: {stop}")));
     } else {

@@ -21,18 +21,21 @@ use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::FixLine;
 use retryscope_core::lesson::Code;
 
-use crate::explain::code::CodeView;
+use crate::explain::code::{CodeLine, CodeView};
 use crate::frame::annotations::Topic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::screens::advice::state::AdviceState;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::code;
+use crate::widgets::geometry::PHONE_BELOW;
 use crate::widgets::lines::{self, LineBuilder, columns_in, extent, lower, paragraph};
 use crate::widgets::listing::Listing;
 use crate::widgets::text_block::prose;
 
 const RECIPE_HEADLINE: &str = "Pin the key. If the outcome stays unknown, ask a person.";
+/// The columns before a line of the recipe: a margin and the number of its step.
+const CODE_COLUMN: usize = 5;
 
 pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
     let appearance = input.appearance;
@@ -49,7 +52,7 @@ pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     input.announce_lines(Topic::Result, paragraphs.iter().flatten());
     let saving = if input.is_seat() { "" } else { " Ctrl-S saves the whole checklist." };
     let next = prose(appearance, StyleRole::Text, &format!("Enter shows the recipe.{saving}"), columns);
-    let (outline, steps) = outline();
+    let (outline, steps) = outline(area.width);
     let listing = Listing::new(appearance, &outline, &steps, area.width);
     let text_rows = paragraphs.iter().map(Vec::len).sum::<usize>() + 1;
     let rest = chrome::headline(frame, area, appearance, &headline, text_rows + next.len() + 1);
@@ -74,16 +77,28 @@ pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
 pub(super) fn draw_recipe(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {
     let condition = advising.completed_advice().and_then(|results| advising.about_answers(results).recipe_condition());
     let headline = condition.unwrap_or(RECIPE_HEADLINE);
-    let (outline, steps) = outline();
+    let (outline, steps) = outline(area.width);
     let listing = Listing::new(appearance, &outline, &steps, area.width);
     let rest = chrome::headline(frame, area, appearance, headline, usize::from(listing.boxed_rows()) + 2);
     draw_listing(frame, rest, appearance, &listing);
 }
 
 /// The code of the lesson's recipe page, and its numbered steps.
-fn outline() -> (CodeView, Vec<Step>) {
+fn outline(columns: u16) -> (CodeView, Vec<Step>) {
     let listing = recipe::outline();
-    (CodeView::own(listing), steps(&Code::Own(listing.clone())).to_vec())
+    let mut code = CodeView::own(listing);
+    let mut steps = steps(&Code::Own(listing.clone())).to_vec();
+    if columns >= PHONE_BELOW {
+        return (code, steps);
+    }
+
+    let room = usize::from(columns).saturating_sub(CODE_COLUMN);
+    let folded: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| code::fold(line, room)).collect();
+    for step in &mut steps {
+        step.line = 1 + extent(folded.iter().take(usize::from(step.line) - 1).map(Vec::len).sum());
+    }
+    code.lines = folded.concat();
+    (code, steps)
 }
 
 /// Draws the outline with its steps, and the command that writes the real code.

@@ -1,16 +1,42 @@
-//! The run that breaks a submitted fix, with its cause.
+//! What the screen says about a submitted fix.
 
-use ratatui::Frame;
-use ratatui::layout::Rect;
+use retryscope_core::internal::recipe;
 
 use super::open::ChallengeInput;
+use crate::challenge::Grade;
 use crate::explain::causes::History;
-use crate::stage::preview;
-use crate::stage::scene::Scene;
+use crate::screens::game::buttons;
+use crate::screens::game::view::win::{Note, Weight, Win};
 use crate::trace::Snapshot;
 
+pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
+    let challenge = input.challenges.chosen_spec();
+    let note = |heading, weight, text| Note { heading, text, weight };
+    let limits = note("Limits", Weight::Evidence, format!("Not tested: {}.", challenge.untested(input.edit.spec())));
+    let buttons = buttons::after_fix();
+    if !grade.at_par {
+        let notes = vec![note("Tests", Weight::Shortfall, grade.told.clone()), limits];
+        return Win { verdict: "Solved, but there is a better fix.".to_owned(), moral: None, notes, buttons };
+    }
+
+    let notes = vec![
+        note("Tests", Weight::Evidence, grade.told.clone()),
+        limits,
+        note("Code", Weight::Aside, format!("For real code, run {}.", recipe::COMMAND)),
+    ];
+    Win { verdict: "Solved!".to_owned(), moral: challenge.moral(), notes, buttons }
+}
+
+pub(super) fn rejection(input: &ChallengeInput<'_>, grade: &Grade) -> String {
+    if grade.counterexample.is_some() {
+        format!("Not solved. {} Try another setting.", cause(input))
+    } else {
+        format!("Not solved. {}", grade.told)
+    }
+}
+
 /// The cause of the run on screen, in one or two sentences.
-pub(super) fn cause(input: &ChallengeInput<'_>) -> String {
+fn cause(input: &ChallengeInput<'_>) -> String {
     let trace = input.view.trace();
     let world = Snapshot::at(trace, trace.end());
     let cause = History { trace, world: &world }.explain();
@@ -20,12 +46,4 @@ pub(super) fn cause(input: &ChallengeInput<'_>) -> String {
         sentences.reverse();
     }
     sentences.join(" ").trim().to_owned()
-}
-
-/// Draws the finished run. If it does not fit, the part with its last duplicate is in view.
-pub(super) fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
-    let trace = input.view.trace();
-    let scene = Scene::whole(input.view.appearance, trace);
-    let centre = scene.world.ledger.iter().rfind(|charge| charge.nth > 1).map(|duplicate| duplicate.at);
-    preview::draw_current(frame, area, &Scene { centre, ..scene });
 }

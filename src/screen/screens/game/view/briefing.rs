@@ -1,120 +1,156 @@
-//! The top of a game: its goal, and the agent's code beside the level's notes and the deadlines.
+//! The top of a game: its goal, the agent's code, the level's notes and the deadlines.
+//!
+//! ```text
+//! Side by side                                          Stacked, if the screen is narrow or low
+//!
+//!  Goal: Make acme pay twice …                           Goal: Make acme pay twice …
+//!   for attempt in 1 to 2:  │ A restart takes 5 s.       A restart takes 5 s.         notes, if they all fit
+//! ▸   send(args)            │ ◷ 00:30 the agent …      ▸   send(args)                 code around the current line
+//!     if success: return …  │                            ◷ 00:30 the agent …          deadlines
+//! ```
 
 use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::layout::Constraint::{Fill, Length, Max, Min};
+use ratatui::layout::{Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::internal::challenge::Game;
 
 use super::GameInput;
 use crate::explain::code::CodeView;
-use crate::frame::chrome;
+use crate::frame::chrome::{self, SIDE_BY_SIDE};
 use crate::model::Text;
 use crate::model::text::width;
 use crate::screens::game::words;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::geometry::split;
 use crate::widgets::lines::{LineBuilder, columns_in, extent, flow, lower, paragraph, wrapped, write_all};
 use crate::widgets::{code, list, pane};
 
-/// The width of the longest deadline. The code gives way to it.
-const SIDE_COLUMNS: u16 = 31;
-/// The width from which the code is beside the notes.
-const SIDE_BY_SIDE: u16 = 76;
-/// The rows that must remain for the stage and the prompt.
-const ROWS_BELOW: usize = 10;
-/// The same if the code is above the notes, as on a phone. The stage's labels are short there, so it needs more rows.
-const STACKED_ROWS_BELOW: usize = 14;
-const DEADLINE_ROWS_MAX: usize = 3;
-/// The least height of the panel, which holds two notes and three deadlines.
-const PANEL_ROWS: usize = 5;
-/// On a small screen, longer code loses its details, from the top.
-const CODE_ROWS: usize = 7;
+struct Briefing<'a> {
+    appearance: Appearance,
+    game: &'a Game,
+    code: CodeView,
+}
 
 /// Returns the remaining area. `gap` is the number of blank rows after each part.
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap: usize) -> Rect {
-    let appearance = input.view.appearance;
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap: u16) -> Rect {
+    /// Two notes and three deadlines.
+    const PANEL_ROWS_MIN: usize = 5;
+    const STAGE_AND_PROMPT_ROWS: u16 = 10;
+
+    let rest = lower(draw_goal(frame, area, input), gap.into());
     let game = input.state.game();
-    let goal = format!("Goal: {}", game.challenge().challenge().ask);
-    let mut rest = chrome::headline(frame, area, appearance, &goal, area.height.into());
-    if let Some(target) = &input.target {
-        rest = paragraph(frame, rest, &wrapped(appearance, StyleRole::Title, target, columns_in(area)));
+    let is_narrow = area.width < SIDE_BY_SIDE;
+    let code = CodeView::of_game(game, input.now());
+    let code = if is_narrow || gap == 0 { without_details(code) } else { code };
+    let panel_rows = extent(code.lines.len().max(PANEL_ROWS_MIN));
+    let briefing = Briefing { appearance: input.view.appearance, game, code };
+    if is_narrow || rest.height < panel_rows + STAGE_AND_PROMPT_ROWS {
+        return briefing.draw_stacked(frame, rest);
     }
-    let rest = lower(rest, gap);
 
-    let mut listing = CodeView::of_game(game);
-    while (gap == 0 || area.width < SIDE_BY_SIDE)
-        && listing.lines.len() > CODE_ROWS
-        && let Some(detail) = listing.lines.iter().position(|line| line.is_detail && !line.is_current)
+    let [panel, rest] = Layout::vertical([Length(panel_rows), Fill(1)]).spacing(gap).areas(rest);
+    briefing.draw_side_by_side(frame, panel);
+    rest
+}
+
+fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
+    let appearance = input.view.appearance;
+    let goal = format!("Goal: {}", input.state.game().challenge().challenge().ask);
+    let rest = chrome::headline(frame, area, appearance, &goal, area.height.into());
+    let Some(target) = &input.target else { return rest };
+    paragraph(frame, rest, &wrapped(appearance, StyleRole::Title, target, columns_in(area)))
+}
+
+/// Shortens long code for a small screen, from the top.
+fn without_details(mut code: CodeView) -> CodeView {
+    const ROWS: usize = 7;
+    while code.lines.len() > ROWS
+        && let Some(detail) = code.lines.iter().position(|line| line.is_detail && !line.is_current)
     {
-        listing.lines.remove(detail);
+        code.lines.remove(detail);
     }
-    let rows = listing.lines.len().max(PANEL_ROWS);
-    if area.width < SIDE_BY_SIDE || usize::from(rest.height) < rows + ROWS_BELOW {
-        return draw_compact(frame, rest, appearance, game, &listing);
-    }
-
-    let longest = listing.lines.iter().map(|line| width(&line.text)).max().unwrap_or(0);
-    let code_columns = extent(longest + 3).min(area.width - SIDE_COLUMNS - 1);
-    let [left, side] = split(Rect { height: extent(rows), ..rest }, code_columns);
-    write_all(frame, left, (0..listing.lines.len()).map(|index| code_line(appearance, &listing, index, left.width)));
-    let [rule, side] = split(side, 1);
-    pane::fill(frame, rule, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
-    draw_side(frame, side, appearance, game);
-    lower(rest, rows + gap)
+    code
 }
 
-/// The notes get the rows that the deadlines leave.
-fn draw_side(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game: &Game) {
-    let deadlines = deadlines(appearance, game);
-    let mut lines = Vec::new();
-    for note in game.challenge().notes() {
-        let note = wrapped(appearance, StyleRole::Text, note, usize::from(area.width) - 1);
-        if lines.len() + note.len() + deadlines.len() <= usize::from(area.height) {
-            lines.extend(note);
+impl Briefing<'_> {
+    fn draw_side_by_side(&self, frame: &mut Frame<'_>, area: Rect) {
+        const LONGEST_DEADLINE: u16 = 31;
+        let appearance = self.appearance;
+        let longest_line = self.code.lines.iter().map(|line| width(&line.text)).max().unwrap_or(0);
+        let [code, side] = Layout::horizontal([Max(extent(longest_line + 3)), Min(1 + LONGEST_DEADLINE)]).areas(area);
+        let [rule, side] = Layout::horizontal([Length(1), Fill(1)]).areas(side);
+
+        // The notes get the rows that the deadlines leave.
+        let deadlines = self.deadlines();
+        let mut lines = Vec::new();
+        for note in self.game.challenge().notes() {
+            let note = wrapped(appearance, StyleRole::Text, note, usize::from(side.width) - 1);
+            if lines.len() + note.len() + deadlines.len() <= usize::from(side.height) {
+                lines.extend(note);
+            }
         }
+        lines.extend(deadlines.into_iter().map(LineBuilder::line));
+
+        self.draw_code(frame, code);
+        pane::fill(frame, rule, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
+        paragraph(frame, side, &lines);
     }
-    lines.extend(deadlines.into_iter().map(LineBuilder::line));
-    paragraph(frame, area, &lines);
-}
 
-/// A small screen has at least one row for the current line of the code, and one for the next deadlines. Spare rows go to
-/// further deadlines, then to the notes, and then to the lines around the current one.
-fn draw_compact(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, game: &Game, listing: &CodeView) -> Rect {
-    let columns = columns_in(area);
-    let spare = usize::from(area.height).saturating_sub(2 + STACKED_ROWS_BELOW);
-    // Their rows are set aside, so that the code stays the same from stop to stop.
-    let deadline_rows = (1 + spare.div_ceil(5)).min(DEADLINE_ROWS_MAX);
-    let spare = spare + 1 - deadline_rows;
-    let notes: Vec<&str> = game.challenge().notes().iter().map(Text::as_str).collect();
-    let mut notes = wrapped(appearance, StyleRole::Text, &notes.join(" "), columns);
-    if notes.len() > spare || game.challenge().notes().is_empty() {
-        notes.clear();
+    /// Returns the remaining area.
+    fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) -> Rect {
+        /// A narrow prompt wraps, so this is more than beside the code.
+        const STAGE_AND_PROMPT_ROWS: u16 = 14;
+        let columns = columns_in(area);
+        let rows = usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS));
+        // These are set aside even if fewer deadlines are running, so that the code stays the same from stop to stop.
+        let deadline_rows = match rows {
+            0..=2 => 1,
+            3..=7 => 2,
+            _ => 3,
+        };
+        let mut deadlines = flow(self.appearance, self.deadlines(), columns);
+        deadlines.truncate(deadline_rows);
+
+        let shared_rows = rows.saturating_sub(deadline_rows).max(1);
+        let notes = self.notes(columns).filter(|notes| notes.len() < shared_rows).unwrap_or_default();
+        let [notes_area, code, deadlines_area, rest] = Layout::vertical([
+            Length(extent(notes.len())),
+            Length(extent(self.code.lines.len().min(shared_rows - notes.len()))),
+            Length(extent(deadlines.len().max(1))),
+            Fill(1),
+        ])
+        .areas(area);
+
+        paragraph(frame, notes_area, &notes);
+        self.draw_code(frame, code);
+        paragraph(frame, deadlines_area, &deadlines);
+        rest
     }
-    let code_rows = (1 + spare - notes.len()).min(listing.lines.len());
-    let rest = paragraph(frame, area, &notes);
 
-    let current = listing.lines.iter().position(|line| line.is_current);
-    if current.is_some() || code_rows > 1 {
-        let shown = list::window(current.unwrap_or(0), listing.lines.len(), extent(code_rows));
-        write_all(frame, rest, shown.map(|index| code_line(appearance, listing, index, area.width)));
+    /// Draws the lines around the current one. A single line says nothing unless it is that one.
+    fn draw_code(&self, frame: &mut Frame<'_>, area: Rect) {
+        let lines = &self.code.lines;
+        let current = lines.iter().position(|line| line.is_current);
+        if current.is_none() && area.height <= 1 {
+            return;
+        }
+        let shown = &lines[list::window(current.unwrap_or(0), lines.len(), area.height)];
+        let styled = |line| code::with_text(code::line_start(self.appearance, &self.code, line), line, area.width);
+        write_all(frame, area, shown.iter().map(styled).map(LineBuilder::line));
     }
-    let mut deadlines = flow(appearance, deadlines(appearance, game), columns);
-    deadlines.truncate(deadline_rows);
-    paragraph(frame, lower(rest, code_rows), &deadlines);
-    lower(rest, code_rows + deadlines.len().max(1))
-}
 
-fn code_line(appearance: Appearance, listing: &CodeView, index: usize, columns: u16) -> Line<'static> {
-    let line = &listing.lines[index];
-    code::with_text(code::line_start(appearance, listing, line), line, columns).line()
-}
+    /// All notes as one paragraph, if there are any.
+    fn notes(&self, columns: usize) -> Option<Vec<Line<'static>>> {
+        let notes: Vec<&str> = self.game.challenge().notes().iter().map(Text::as_str).collect();
+        (!notes.is_empty()).then(|| wrapped(self.appearance, StyleRole::Text, &notes.join(" "), columns))
+    }
 
-fn deadlines(appearance: Appearance, game: &Game) -> Vec<LineBuilder> {
-    let running = if game.is_over() { Vec::new() } else { game.deadlines() };
-    let lines = running.into_iter().map(|deadline| {
-        LineBuilder::new(appearance)
-            .glyph(StyleRole::Unknown, Glyph::TimedOut)
-            .text(StyleRole::Unknown, format!(" {} {}", deadline.at, words::deadline(game.trace(), deadline.kind)))
-    });
-    lines.collect()
+    fn deadlines(&self) -> Vec<LineBuilder> {
+        let running = if self.game.is_over() { Vec::new() } else { self.game.deadlines() };
+        let lines = running.into_iter().map(|deadline| {
+            let words = format!(" {} {}", deadline.at, words::deadline(self.game.trace(), deadline.kind));
+            LineBuilder::new(self.appearance).glyph(StyleRole::Unknown, Glyph::TimedOut).text(StyleRole::Unknown, words)
+        });
+        lines.collect()
+    }
 }

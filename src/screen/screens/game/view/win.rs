@@ -1,0 +1,120 @@
+//! A solved challenge, whether a game or a fix.
+//!
+//! ```text
+//!  ✓ Solved with 1 trick: par! "Not found" only means "not yet".       banner
+//!  Cause  The lookup ran before request 1 arrived …                    notes, as far as the stage leaves room
+//!  Fix    Pin the key …
+//!  → next   space watch the fix   Home play again                      buttons
+//!        ╭ Agent ──────╮   In flight   ╭ Ledger ──────╮                stage
+//! ```
+//!
+//! The moves of a game are below the stage. These buttons are above it, so that a second click cannot skip the win.
+
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Margin, Rect};
+use ratatui::text::Line;
+
+use super::ROOMY_FROM;
+use super::button_rows::ButtonRows;
+use crate::frame::annotations::Topic;
+use crate::frame::input::ViewInput;
+use crate::model::Text;
+use crate::screens::game::buttons::Button;
+use crate::stage::preview;
+use crate::stage::scene::Scene;
+use crate::stage::sequence::Heights;
+use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::widgets::lines::{LineBuilder, beside, columns_in, extent, paragraph, wrap_to_rows, write_all};
+use crate::widgets::pane;
+
+/// The width of the longest heading, and a space.
+const TEXT_COLUMN: usize = 7;
+const BANNER_ROWS_MAX: usize = 3;
+/// The blank rows of a roomy screen: two in the banner, and one below each part above the stage.
+const BLANK_ROWS: u16 = 5;
+
+pub(crate) struct Win<'a> {
+    pub(crate) verdict: String,
+    pub(crate) moral: Option<&'a Text>,
+    pub(crate) notes: Vec<Note>,
+    pub(crate) buttons: Vec<Button>,
+}
+
+pub(crate) struct Note {
+    pub(crate) heading: &'static str,
+    pub(crate) text: String,
+    pub(crate) weight: Weight,
+}
+
+/// Notes get their rows in this order. A screen reader hears them all.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Weight {
+    /// Why the solution is not the best. It is always shown.
+    Shortfall,
+    /// What a search has tried, which no single run can show. It is always shown.
+    Evidence,
+    /// It is shown if the stage still makes its point.
+    Main,
+    /// It is shown if the whole run still fits.
+    Explanation,
+    /// It is shown only on a screen with rows to spare.
+    Aside,
+}
+
+impl Win<'_> {
+    pub(crate) fn draw(self, frame: &mut Frame<'_>, area: Rect, view: &ViewInput<'_>, scene: &Scene<'_>) {
+        let appearance = view.appearance;
+        let headline = self.moral.map_or_else(|| self.verdict.clone(), |moral| format!("{} {moral}", self.verdict));
+        view.announce(Topic::Result, &headline);
+        for note in &self.notes {
+            view.announce(Topic::Result, &format!("{}: {}", note.heading, note.text));
+        }
+
+        let headline = format!("{} {headline}", appearance.glyph(Glyph::Done));
+        let banner = wrap_to_rows(appearance, &headline, columns_in(area), BANNER_ROWS_MAX);
+        let buttons = ButtonRows::new(self.buttons, view, area.width);
+        let stage = preview::heights(&Scene::whole(appearance, scene.trace));
+        let rows = area.height.saturating_sub(extent(banner.len()) + buttons.height());
+        let notes = fitting_notes(appearance, &self.notes, Rect { height: rows, ..area }, stage);
+
+        let spare = rows.saturating_sub(extent(notes.len()) + stage.whole);
+        let padding = u16::from(spare >= 2);
+        let heights = [extent(banner.len()) + 2 * padding, extent(notes.len()), buttons.height()];
+        let constraints = heights.map(Constraint::Length).into_iter().chain([Constraint::Fill(1)]);
+        let gap = u16::from(spare >= BLANK_ROWS && !view.is_seat());
+        let [top, text, button_area, picture] = Layout::vertical(constraints).spacing(gap).areas(area);
+
+        let style = appearance.filled(StyleRole::Good);
+        pane::fill(frame, top, " ", style);
+        write_all(frame, top.inner(Margin::new(1, padding)), banner.into_iter().map(|line| Line::styled(line, style)));
+        paragraph(frame, text, &notes);
+        buttons.draw(frame, button_area, view);
+        preview::draw_current(frame, picture, scene);
+    }
+}
+
+/// The lines of the notes that can share `area` with the stage. None is shown in place of a weightier one.
+fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage: Heights) -> Vec<Line<'static>> {
+    let mut by_weight: Vec<(usize, &Note)> = notes.iter().enumerate().collect();
+    by_weight.sort_by_key(|(_, note)| note.weight);
+
+    let mut shown = vec![Vec::new(); notes.len()];
+    let mut left = area.height;
+    for (index, note) in by_weight {
+        let role = if note.weight == Weight::Shortfall { StyleRole::Late } else { StyleRole::Text };
+        let heading = LineBuilder::new(appearance).text(StyleRole::Title, note.heading);
+        let lines = beside(heading, TEXT_COLUMN, role, &note.text, columns_in(area));
+        left = left.saturating_sub(extent(lines.len()));
+        let fits = match note.weight {
+            Weight::Shortfall | Weight::Evidence => true,
+            Weight::Main => left >= stage.point,
+            Weight::Explanation => left >= stage.whole,
+            Weight::Aside => area.height >= ROOMY_FROM && left >= stage.whole + BLANK_ROWS,
+        };
+        if !fits {
+            break;
+        }
+        shown[index] = lines;
+    }
+    shown.concat()
+}
