@@ -18,7 +18,7 @@ const SOLUTIONS = [
   [LIFETIME, LIFETIME, LIFETIME, 'submit', 'next'],
   ['deliver', 'crash', 'Enter', 'next'],
   [KEY, KEY, KEY, 'If all fail', 'submit', 'next'],
-  ['hold', 'let time pass', 'deliver', 'release', 'next'],
+  ['hold', 'let time pass', 'release', 'deliver', 'next'],
   ['lose', 'Enter', 'lose', 'Enter', 'Enter', 'next'],
   ['deliver', 'second operation', 'skip ahead', 'skip ahead', 'next'],
   ['hold', 'Enter', 'Enter', 'Enter', 'release', 'Enter', 'next'],

@@ -211,7 +211,9 @@ impl App {
                 edit.as_mut().map(|edit| challenges::actions::act(challenges, edit, action, &self.spawner))
             }
             View::Levels => Some(challenges::actions::act_in_list(challenges, action)),
-            View::Advice => advising.as_mut().map(|advising| advice::actions::act(advising, action)),
+            View::Advice => {
+                advising.as_mut().map(|advising| advice::actions::act(advising, action, self.evidence.size))
+            }
         }
     }
 

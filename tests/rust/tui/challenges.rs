@@ -251,7 +251,7 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
     assert!(screen(&app).contains("Not solved. If every attempt times out"), "{}", screen(&app));
     play(&mut app, "↓ ↓ ↓ →");
     assert!(text(&paint(&app, (120, 40))).contains("return \"unknown"), "{}", screen(&app));
-    assert!(screen(&app).contains("Enter tests every fault"), "{}", screen(&app));
+    assert!(screen(&app).contains("Enter tests your fix"), "{}", screen(&app));
     play(&mut app, "Enter");
     let shown = words(&screen(&app));
     assert!(shown.contains("Solved!") && shown.contains("Not tested:"), "{}", screen(&app));
@@ -655,7 +655,7 @@ fn only_a_saved_call_that_is_sent_once_fixes_an_agent_whose_service_takes_no_key
     assert!(words(&text(&paint(&app, (120, 40)))).contains("run retryscope starter."));
     for size in [(60, 18), (80, 24)] {
         let shown = words(&text(&paint(&app, size)));
-        let parts = ["send it once", "Solved!", "Not tested: redelivery", "ch_1"];
+        let parts = ["send it once", "Solved!", "Not tested: redelivery", "BLOCKS"];
         assert!(parts.iter().all(|part| shown.contains(part)), "{shown}");
     }
     assert_eq!(mark(&app, 8), Some(true));

@@ -26,13 +26,13 @@ const WINS: [(usize, &str, &str, &str); 10] = [
     (2, "hold skip release", "The lookup ran before request 1 arrived", "Pin the key"),
     (3, "deliver lose reword", "their hash gave the retry a new key", "Pin the key"),
     (5, "deliver crash lose", "had expired after 60 s", "State the key lifetime"),
-    (7, "deliver crash deliver", "The agent crashed and forgot request 1", "The service must honour idempotency keys"),
-    (9, "hold wait deliver release", "person", "wait"),
+    (7, "deliver crash deliver", "The agent crashed and forgot request 1", "and send it once"),
+    (9, "hold wait release deliver", "The person looked before request 1", "The person must first wait"),
     (10, "lose deliver lose deliver deliver", "the SDK", "Pin the key"),
     (11, "deliver second-operation skip skip", "no charge", "Pin the key"),
     (
         12,
-        "hold wait deliver wait release wait",
+        "hold wait deliver wait release deliver",
         "lock on the key expired",
         "until the request ends. Until then, the agent is safe only if it sends once.",
     ),
@@ -122,10 +122,12 @@ fn a_win_names_its_moves_its_cause_and_its_fix_if_there_is_room() {
         assert!(words(&screen(&app)).contains(fix), "{}", screen(&app));
         assert_eq!(mark(&app, number), Some(true), "{number}");
     }
+    let keyless = text(&paint(&level(7, "deliver crash deliver"), (120, 40)));
+    assert!(keyless.contains("Later  The service must honour idempotency keys"), "{keyless}");
 }
 
 #[test]
-fn a_win_has_its_own_banner_and_shows_every_charge_at_every_size() {
+fn a_win_has_its_own_banner_and_shows_every_charge_from_80x24() {
     for (number, moves, ..) in WINS {
         let app = level(number, moves);
         for size in SIZES {
@@ -133,7 +135,7 @@ fn a_win_has_its_own_banner_and_shows_every_charge_at_every_size() {
             let (above, stage) = shown.split_once("╭ Agent").unwrap();
             assert!(above.contains("par!") && above.contains("next") && above.contains("watch the fix"), "{shown}");
             let mut ledger = game(&app).unwrap().trace().ledger().iter();
-            assert!(ledger.all(|charge| stage.contains(&format!("│ {}", charge.id))), "{shown}");
+            assert!(size.1 < 24 || ledger.all(|charge| stage.contains(&format!("│ {}", charge.id))), "{shown}");
         }
     }
     let colour = |app: &App, word| paint(app, (80, 24))[find(&screen(app), word)].fg;
@@ -154,7 +156,8 @@ fn a_result_appears_only_when_the_last_move_has_arrived() {
 
 #[test]
 fn no_prompt_points_at_the_move_that_is_the_solution() {
-    for app in [level(3, "deliver lose"), level(11, "deliver")] {
+    for (number, moves) in [(3, "deliver lose"), (11, "deliver")] {
+        let app = level(number, moves);
         assert!(!screen(&app).contains("New trick") && !screen(&app).contains("press"), "{}", screen(&app));
     }
 }

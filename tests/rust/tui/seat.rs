@@ -30,7 +30,7 @@ const SOLUTIONS: [&str; 14] = [
     "Assumed lifetime,Assumed lifetime,Assumed lifetime,Enter",
     "Enter,6,Enter",
     "Idempotency key,Idempotency key,Idempotency key,If all fail,Enter",
-    "2,Enter,Enter,3",
+    "2,Enter,3,Enter",
     "1,Enter,1,Enter,Enter",
     "Enter,9,],]",
     "2,Enter,Enter,Enter,3,Enter",
@@ -179,6 +179,25 @@ fn every_screen_is_drawn_in_the_width_of_a_small_phone() {
         phone.search();
         let shown = phone.text();
         assert!(shown.contains(part) && shown.lines().all(|line| line.chars().count() <= 44), "{shown}");
+    }
+}
+
+#[test]
+fn long_advice_goes_on_over_several_pages_of_a_phone() {
+    let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), (44, 16));
+    phone.keys("Esc y → → =");
+    phone.search();
+    let text = phone.seat.advice_text().unwrap();
+
+    let mut pages = Vec::new();
+    while phone.text().contains("Enter shows") {
+        pages.push(words(&phone.text()));
+        assert!(pages.len() < 6, "{pages:#?}");
+        phone.press("Enter");
+    }
+    assert!(pages.len() > 1);
+    for change in text.split("\n\n").nth(1).unwrap().lines() {
+        assert!(pages.iter().any(|page| page.contains(change)), "{change}\n{pages:#?}");
     }
 }
 

@@ -1,8 +1,10 @@
 //! Actions on the Advice screen.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use ratatui::layout::Size;
 
 use super::state::{AdviceState, Page};
+use super::view;
 use crate::keys::{Action, Context, Direction};
 use crate::screens::reply::{Reply, SaveRequest};
 
@@ -26,14 +28,14 @@ pub(crate) fn type_key(advising: &mut AdviceState, key: &KeyEvent) -> bool {
     true
 }
 
-pub(crate) fn act(advising: &mut AdviceState, action: Action) -> Reply {
+pub(crate) fn act(advising: &mut AdviceState, action: Action, screen: Option<Size>) -> Reply {
     let is_asking = advising.page() == Page::Questions;
     match action {
         Action::Open if advising.typed().is_some() => advising.apply_typed(),
-        Action::Open => advising.advance(),
+        Action::Open => advance(advising, screen),
         Action::Tab(_) => advising.start_typing(),
         Action::Move(Direction::Left | Direction::Up) if !is_asking => advising.go_back(),
-        Action::Move(_) if !is_asking => advising.advance(),
+        Action::Move(_) if !is_asking => advance(advising, screen),
         Action::Move(direction @ (Direction::Left | Direction::Right)) => advising.cycle_answer(direction.way()),
         Action::Value { row, index } if is_asking && row == advising.cursor => advising.choose_answer(index),
         Action::Contract(way) => advising.cycle_contract(way),
@@ -54,4 +56,12 @@ pub(crate) fn act(advising: &mut AdviceState, action: Action) -> Reply {
         }
     }
     Reply::Handled
+}
+
+/// Shows the rest of the advice if it does not fit on a phone, and otherwise the next question or page.
+fn advance(advising: &mut AdviceState, screen: Option<Size>) {
+    match screen.and_then(|screen| view::continuation(advising, screen)) {
+        Some(sentence) => advising.continuations.push(sentence),
+        None => advising.advance(),
+    }
 }

@@ -66,6 +66,8 @@ pub struct AdviceState {
     /// The advice whose fix was just applied to the answers.
     applied: Option<SpecAdvice>,
     page: Page,
+    /// On a phone, the advice may need several screens. This is the first sentence of each later one, up to the current.
+    pub(super) continuations: Vec<usize>,
     retention: RetentionAnswer,
     /// Whether the user has said anything about their own client. Until then, a verdict would be about a preset.
     knows_client: bool,
@@ -109,6 +111,7 @@ impl AdviceState {
             refused: None,
             applied: None,
             page: Page::Questions,
+            continuations: Vec::new(),
             retention: RetentionAnswer::Assumed,
         }
     }
@@ -258,7 +261,10 @@ impl AdviceState {
     }
 
     /// Returns to the previous page, if there is one.
-    pub(crate) const fn go_back(&mut self) {
+    pub(crate) fn go_back(&mut self) {
+        if self.page == Page::Advice && self.continuations.pop().is_some() {
+            return;
+        }
         self.page = match self.page {
             Page::Questions | Page::Advice => Page::Questions,
             Page::Recipe => Page::Advice,
@@ -386,6 +392,7 @@ impl AdviceState {
         self.knows_client = true;
         if self.page == Page::Questions {
             self.page = Page::Advice;
+            self.continuations.clear();
         }
         if !std::mem::replace(&mut self.mended, true) {
             self.told.renew();

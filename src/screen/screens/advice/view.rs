@@ -17,6 +17,8 @@ use crate::runs::task::AnyTask as _;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines;
 
+pub(super) use result::continuation;
+
 /// Sentences that are longer than this are hard to read, however wide the terminal is.
 const COLUMNS_MAX: u16 = 120;
 

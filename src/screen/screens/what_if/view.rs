@@ -21,7 +21,7 @@ use crate::widgets::pane::fill;
 
 const TITLES: [&str; 2] = ["This run", "What if"];
 /// The heights of the list and the runs on a phone, where the runs are below the list.
-const LIST_ROWS_MIN: u16 = 5;
+const LIST_ROWS_MIN: u16 = 7;
 const PICTURE_ROWS: u16 = 14;
 
 /// `faults` takes the place of the list, if Tab has opened a message.
@@ -56,14 +56,16 @@ fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes
     let runs: Vec<_> = titled
         .map(|(scene, title)| narrow::Run { titles: vec![title.to_owned()], is_selected: false, scene })
         .collect();
+    // These runs may scroll, so that the list keeps its rows under a finger.
+    if is_stacked {
+        narrow::draw(frame, picture, &runs);
+        return list;
+    }
     let mut choices = (0..runs.len()).map(|first| &runs[first..]);
     let Some(runs @ [first, ..]) = choices.find(|runs| narrow::shows_every_effect(picture.height, runs)) else {
         return area;
     };
     narrow::draw(frame, picture, runs);
-    if is_stacked {
-        return list;
-    }
 
     // Without a line, the times of the axis would read as those of the list.
     let [list, divider] = geometry::split(list, list_columns);

@@ -87,9 +87,11 @@ impl Columns {
     }
 
     /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart.
-    pub(super) fn for_phone(area: Rect, gutter_columns: u16) -> Self {
+    pub(super) fn for_phone(area: Rect, gutter_columns: u16, has_wording: bool) -> Self {
         let [_, rest] = split(area, gutter_columns);
-        let spare = rest.width.saturating_sub(PHONE_IN_FLIGHT_COLUMNS + PHONE_LEDGER_COLUMNS);
+        // One more column lets a name pass a lane, but the model's words need it more.
+        let in_flight_columns = PHONE_IN_FLIGHT_COLUMNS + u16::from(!has_wording);
+        let spare = rest.width.saturating_sub(in_flight_columns + PHONE_LEDGER_COLUMNS);
         let [agent, rest] = split(rest, spare.clamp(*PHONE_AGENT_COLUMNS.start(), *PHONE_AGENT_COLUMNS.end()));
         let [in_flight, ledger] = split(rest, rest.width.saturating_sub(PHONE_LEDGER_COLUMNS));
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: true }

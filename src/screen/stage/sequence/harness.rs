@@ -24,7 +24,7 @@ impl Stage<'_> {
         let id = self.operation_id(agent);
         let effect = self.scene.trace.task_of(agent).effect().one();
         let forms = if is_repeat {
-            vec![format!("asks again for {id}"), "asks again".to_owned()]
+            vec![format!("asks again for {id}"), "asks again".to_owned(), "asks".to_owned()]
         } else {
             vec![
                 format!("wants {effect} for {id}"),

@@ -1,12 +1,12 @@
 //! The labels and colours of arrows. The names in them come from [`names`].
 
 use retryscope_core::internal::names::{self, Names};
-use retryscope_core::internal::spec::HasSpec as _;
 
 use super::Stage;
 use super::agent::key_name;
-use super::diagram::Wire;
+use super::diagram::{AgentEntry, Origin, Wire};
 use super::label::{Label, Rank};
+use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::trace::{Key, Message, Payload, Response};
 
@@ -64,12 +64,18 @@ impl Stage<'_> {
         }
     }
 
-    /// On a phone, the Agent column has no room for a pinned key. A game needs the names, because its buttons use them.
+    /// On a phone, `harness resends` leaves no room for the key. A game and Why keep the names, which their text uses.
     fn key_in_place_of_name(&self, message: &Message) -> Option<Key> {
         let Payload::Request { key, copy_of: None, .. } = message.payload else { return None };
-        let is_pinned = self.scene.trace.spec().key_of(message.agent).pin().is_some();
-        let needs_name = self.scene.is_game || message.arrives_at().is_none() || self.scene.trace.agents().len() > 1;
-        if self.columns.is_for_phone && is_pinned && !needs_name { key } else { None }
+        let Scene { trace, is_game, causes, .. } = self.scene;
+        let needs_name = *is_game || !causes.is_empty() || message.arrives_at().is_none() || trace.agents().len() > 1;
+        if !self.columns.is_for_phone || needs_name {
+            return None;
+        }
+        let names_harness = self.diagram.rows.iter().filter_map(|row| row.agent).any(|cell| {
+            matches!(cell.entry, AgentEntry::Attempt { origin: Origin::Pinned { .. } | Origin::Record { .. }, .. })
+        });
+        if names_harness { key } else { None }
     }
 
     pub(super) fn message_words(&self, message: &Message) -> Vec<String> {

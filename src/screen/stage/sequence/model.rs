@@ -151,6 +151,10 @@ impl Stage<'_> {
         let mark_columns = if is_replaced { IGNORED.len() + 1 } else { 0 };
         let words = forms.iter().find(|form| width(form) + mark_columns <= room).or(forms.last());
         let is_reworded = self.is_reworded(agent, call);
+        // A phone has no room for the mark, without which the new words would seem to be sent.
+        if is_replaced && self.columns.is_for_phone {
+            return label.with(StyleRole::Text, ["rewords", "edits"]);
+        }
         let verbs: &[&str] = if is_reworded { &["rewords it as", "writes"] } else { &["writes"] };
         let label = label.with_optional(Rank::Medium, StyleRole::Text, verbs.iter().copied());
         if !is_replaced {

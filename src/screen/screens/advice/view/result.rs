@@ -12,8 +12,10 @@
 //!  Enter shows the code. …
 //! ```
 
+use std::ops::Range;
+
 use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::lesson::{Step, steps};
@@ -25,7 +27,7 @@ use crate::explain::code::{CodeLine, CodeView};
 use crate::frame::annotations::Topic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
-use crate::screens::advice::state::AdviceState;
+use crate::screens::advice::state::{AdviceState, Page};
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::code;
 use crate::widgets::geometry::PHONE_BELOW;
@@ -50,6 +52,15 @@ pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     let paragraphs: Vec<_> = sentences.iter().map(|sentence| styled(appearance, sentence, columns)).collect();
     input.announce(Topic::Goal, &headline);
     input.announce_lines(Topic::Result, paragraphs.iter().flatten());
+    if area.width < PHONE_BELOW {
+        let shown = phone_page(advising, &headline, &sentences, area.as_size());
+        let next = if shown.end < sentences.len() { "Enter shows more." } else { "Enter shows the recipe." };
+        let rest = chrome::headline(frame, area, appearance, &headline, area.height.into());
+        paragraph(frame, rest, &paragraphs[shown].concat());
+        paragraph(frame, last_rows(area, 1), &lines::wrapped(appearance, StyleRole::Key, next, columns));
+        return;
+    }
+
     let saving = if input.is_seat() { "" } else { " Ctrl-S saves the whole checklist." };
     let next = prose(appearance, StyleRole::Text, &format!("Enter shows the recipe.{saving}"), columns);
     let (outline, steps) = outline(area.width);
@@ -72,6 +83,34 @@ pub(super) fn draw_advice(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     } else {
         paragraph(frame, last_rows(area, next.len()), &next);
     }
+}
+
+/// The first sentence of the advice that is left for a phone's next screen, if there is one.
+pub(in crate::screens::advice) fn continuation(advising: &AdviceState, screen: Size) -> Option<usize> {
+    /// The title bar and the footer.
+    const FRAME_ROWS: u16 = 2;
+    if advising.page() != Page::Advice || screen.width >= PHONE_BELOW {
+        return None;
+    }
+    let (headline, sentences) = sentences(&advising.about_answers(advising.completed_advice()?));
+    let body = Size { height: screen.height.saturating_sub(FRAME_ROWS), ..screen };
+    let end = phone_page(advising, &headline, &sentences, body).end;
+    (end < sentences.len()).then_some(end)
+}
+
+/// The sentences on a phone's current screen, between the headline and the last row. There is at least one.
+fn phone_page(advising: &AdviceState, headline: &str, sentences: &[FixLine], body: Size) -> Range<usize> {
+    let columns = usize::from(body.width.saturating_sub(2));
+    let start = advising.continuations.last().copied().unwrap_or(0).min(sentences.len());
+    let mut rows = lines::wrap(headline, columns.saturating_sub(2)).len();
+    for (index, sentence) in sentences.iter().enumerate().skip(start) {
+        rows += styled(Appearance::default(), sentence, columns).len();
+        if rows >= body.height.into() && index > start {
+            // A heading stays with its first step.
+            return start..index - usize::from(index > start + 1 && is_heading(&sentences[index - 1]));
+        }
+    }
+    start..sentences.len()
 }
 
 pub(super) fn draw_recipe(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, advising: &AdviceState) {

@@ -2,11 +2,11 @@
 //!
 //! ```text
 //! ─ 4 Fix a reworded retry ─────────────────────────────────────────────────
-//!  This agent made acme pay twice. Prevent that …                             goal
+//!  With this key, acme paid twice. Prevent that …                             goal
 //! ▸Idempotency key   no key [hashed key] pinned key   │ key = hash(args)      settings, and the code if there is room
 //!  Lookup           [no lookup] by arguments          │ send(key, args)
 //!  The harness computes the key from the arguments …                          the value's meaning, a hint or a verdict
-//! ─ This run: response 1 is lost ───────────────── Enter tests every fault ─
+//! ─ This run: response 1 is lost ──────────────────── Enter tests your fix ─
 //!        ╭ Agent ──────╮   In flight   ╭ Ledger ──────╮                       stage
 //! ```
 
@@ -73,6 +73,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         lower(rest, if has_code { CODE_ROWS.into() } else { 0 })
     };
 
+    // The heading gives way to the first effect if a verdict describes the run too, or a phone would cut it anyway.
+    let is_heading_optional = open.judged.is_some() || area.width < PHONE_BELOW;
+    if is_heading_optional && run.height <= preview::heights(&Scene::whole(view.appearance, scene.trace)).point {
+        return preview::draw_current(frame, run, &scene);
+    }
     let [heading, stage] = Layout::vertical([Length(1), Fill(1)]).areas(run);
     draw_heading(frame, heading, input, open);
     preview::draw_current(frame, stage, &scene);
@@ -122,7 +127,7 @@ fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open
 fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole, String)> {
     let problem = input.edit.refused.clone().or_else(|| Some(result::rejection(input, open.judged.as_ref()?)));
     problem
-        .map(|problem| (StyleRole::Bad, problem))
+        .map(|problem| (StyleRole::Lost, problem))
         .or_else(|| challenges::grading(input.challenges))
         .or_else(|| challenges::hint(input.challenges.chosen(), open))
 }
@@ -136,7 +141,7 @@ fn explanation(input: &ChallengeInput<'_>) -> String {
 
 /// Names the run. One right run is not yet a solution, so the heading also says how to submit, if there is room.
 fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) {
-    const SUBMIT: &str = "Enter tests every fault";
+    const SUBMIT: &str = "Enter tests your fix";
     /// The rule and the spaces around the two texts.
     const RULE_COLUMNS: usize = 7;
     let title = format!("This run: {}", events(input));

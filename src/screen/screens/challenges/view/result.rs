@@ -12,7 +12,7 @@ use crate::trace::Snapshot;
 pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
     let challenge = input.challenges.chosen_spec();
     let note = |heading, weight, text| Note { heading, text, weight };
-    let limits = note("Limits", Weight::Evidence, format!("Not tested: {}.", challenge.untested(input.edit.spec())));
+    let limits = note("Scope", Weight::Evidence, format!("Not tested: {}.", challenge.untested(input.edit.spec())));
     let buttons = buttons::after_fix();
     if !grade.at_par {
         let notes = vec![note("Tests", Weight::Shortfall, grade.told.clone()), limits];

@@ -171,9 +171,9 @@ fn draw_count(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run: &Tr
         let row = lower(area, usize::from(area.height.saturating_sub(1) / 2));
         centered(frame, row, &best_fit(appearance, &labels, area.width.into()), style);
         // A phone has room for the noun only below the number.
-        let word = if world.charged() == 1 { &effect.noun } else { &effect.plural };
-        if area.width <= TEXT_MIN && width(&labels[0]) > area.width.into() && width(word) <= area.width.into() {
-            return centered(frame, lower(row, 1), word, style);
+        let unit = if role == StyleRole::Good && world.charged() == 1 { effect.noun.as_str() } else { &noun };
+        if area.width <= TEXT_MIN && width(&labels[0]) > area.width.into() && width(unit) <= area.width.into() {
+            return centered(frame, lower(row, 1), unit, style);
         }
         return centered(frame, lower(row, 1), agent(area.width.saturating_sub(2)), agent_style);
     };

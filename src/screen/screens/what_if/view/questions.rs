@@ -8,6 +8,8 @@
 //!   2 the service ignores keys ✓ 1     │00:02 │   ╰──▶ ch_1 ││   ╰──▶ ch_1 │
 //! ```
 
+use std::ops::Range;
+
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
@@ -24,6 +26,7 @@ use crate::stage::scene::Scene;
 use crate::stage::{circumstances, comparison};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::{OutcomeKind, Report, Trace};
+use crate::widgets::geometry::PHONE_BELOW;
 use crate::widgets::lines::{
     LineBuilder, best_fit, columns_in, cut, extent, lower, paragraph, sentences, wrap, wrap_to_rows, write,
 };
@@ -82,7 +85,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, lis
 fn draw_text(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &QuestionList) -> Rect {
     let appearance = input.appearance;
     let columns = columns_in(area);
-    let headline = best_fit(appearance, &headlines(input.trace(), list), columns.saturating_sub(2));
+    // One row of a phone has no room for the question, so the headline always gets two there.
+    let headline_rows = if area.width < PHONE_BELOW { 2 } else { 1 };
+    let headlines = headlines(input.trace(), list);
+    let room = columns.saturating_sub(2);
+    let fitting = headlines.iter().find(|headline| wrap(headline, room).len() <= headline_rows);
+    let headline = fitting.cloned().unwrap_or_else(|| best_fit(appearance, &headlines, room));
+    let mut headline_lines = headline::lines(appearance, &headline, columns);
+    headline_lines.resize(headline_rows, Line::default());
     input.announce(Topic::Goal, &headline);
     input.announce(Topic::Result, &list.reason);
     let has_third_row = columns < NARROW || (columns < WIDE && area.height >= PICTURE_ROWS + 7);
@@ -95,11 +105,11 @@ fn draw_text(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &Qu
     let mut text = TextBlock::default();
     text.add_space();
     text.add(Priority::Required, circumstances::line(input, "In both runs,", columns));
-    text.add(Priority::Required, headline::lines(appearance, &headline, columns));
+    text.add(Priority::Required, headline_lines);
     let style = appearance.style(StyleRole::Text);
     text.add(Priority::Required, reason.iter().map(|line| Line::styled(format!(" {line}"), style)));
     text.add_space();
-    text.fit(area.height.saturating_sub(PICTURE_ROWS));
+    text.fit(if area.width < PHONE_BELOW { 0 } else { area.height.saturating_sub(PICTURE_ROWS) });
     paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
@@ -209,7 +219,11 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &Qu
 
     let rows = lower(area, has_heading.into());
     let pitch = if usize::from(rows.height) > 2 * Question::ALL.len() + 1 { 2 } else { 1 };
-    let shown = list::window(list.selected, Question::ALL.len(), rows.height / pitch);
+    let shown = if input.is_seat() && (2..Question::ALL.len()).contains(&rows.height.into()) {
+        draw_page_turn(frame, rows, input, list.selected)
+    } else {
+        list::window(list.selected, Question::ALL.len(), rows.height / pitch)
+    };
     for (index, row) in shown.zip(lower(rows, usize::from(pitch - 1)).rows().step_by(pitch.into())) {
         let is_selected = index == list.selected;
         let key = format!("{} ", keys::of_question(index));
@@ -226,6 +240,21 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &Qu
         write(frame, row, &line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).line());
         input.add_target(row, if is_selected { Action::Open } else { Action::Nth(index) });
     }
+}
+
+/// Draws the row that turns the page of a seat's list, and returns the questions above it. A list that scrolled would move
+/// between the tap that selects a question and the one that opens it.
+fn draw_page_turn(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, selected: usize) -> Range<usize> {
+    let count = Question::ALL.len();
+    let each = usize::from(area.height) - 1;
+    let start = selected / each * each;
+    let end = count.min(start + each);
+
+    let row = lower(area, each);
+    let text = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
+    write(frame, row, &text.text(StyleRole::Dim, list::beyond(start, count - end)).line());
+    input.add_target(row, Action::Nth(end % count));
+    start..end
 }
 
 /// The count and, unless it is "completed", the report.
