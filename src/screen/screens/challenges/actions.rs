@@ -36,7 +36,7 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
         Action::Check => submit(challenges, edit, spawner),
         _ if challenges.game().is_some() => act_in_game(challenges, action),
         Action::PageForward => Reply::Go(Target::NextChallenge),
-        Action::Start if challenges.shows_solved_fix() => {
+        Action::Start | Action::Move(_) if challenges.shows_solved_fix() => {
             challenges.clear_feedback();
             Reply::Handled
         }
