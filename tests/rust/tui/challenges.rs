@@ -17,7 +17,7 @@ use retryscope_screen::internal::{self, scenario_to_save};
 use serde_json::json;
 
 use crate::support;
-use crate::tui::game::{level, mark, play};
+use crate::tui::game::{level, mark, play, stored};
 use crate::tui::paint::{app, paint, press_in_vain, screen, text, words};
 
 fn challenge(name: &str) -> Challenge {
@@ -659,4 +659,15 @@ fn only_a_saved_call_that_is_sent_once_fixes_an_agent_whose_service_takes_no_key
         assert!(parts.iter().all(|part| shown.contains(part)), "{shown}");
     }
     assert_eq!(mark(&app, 8), Some(true));
+}
+
+#[test]
+fn the_fixes_of_the_last_release_are_solved_by_the_same_keys() {
+    for (name, keys) in
+        [("04-fix-a-rewording", "→ → →"), ("06-fix-a-pinned-key", "↓ ← ← ←"), ("08-fix-without-keys", "→ → → ↓ ↓ ↓ →")]
+    {
+        let mut app = stored("53cc1689", name);
+        play(&mut app, &format!("{keys} Enter"));
+        assert_eq!(mark(&app, 1), Some(true), "{}", screen(&app));
+    }
 }

@@ -80,7 +80,7 @@ pub(super) fn mark(app: &App, number: usize) -> Option<bool> {
     app.challenges().each().nth(number - 1).and_then(|(_, mark)| mark)
 }
 
-fn stored(release: &str, name: &str) -> App {
+pub(super) fn stored(release: &str, name: &str) -> App {
     let path = support::data("releases").join(format!("{release}/files/challenges/{name}.json"));
     let challenge = ChallengeSpec::from_json(&std::fs::read_to_string(path).unwrap()).unwrap();
     let mut app = app("naive-retry", "none", Appearance::default());
@@ -144,7 +144,11 @@ fn a_win_has_its_own_banner_and_shows_every_charge_from_80x24() {
 
 #[test]
 fn a_result_appears_only_when_the_last_move_has_arrived() {
-    for (moves, result) in [("deliver lose deliver", "Solved"), ("deliver deliver", "Not this time")] {
+    for (moves, result) in [
+        ("deliver", "The ledger has the charge"),
+        ("deliver lose deliver", "Solved"),
+        ("deliver deliver", "Not this time"),
+    ] {
         let mut app = level(1, "");
         internal::start_motion(&mut app);
         play(&mut app, moves);

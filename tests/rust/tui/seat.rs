@@ -441,3 +441,13 @@ fn the_button_for_the_levels_works_while_a_message_is_shown() {
     phone.press("Esc");
     assert_eq!(phone.seat.app().screen, Screen::Challenges);
 }
+
+#[test]
+fn a_seat_plays_the_run_of_a_changed_fix_and_then_rests() {
+    let mut phone = Phone::upright();
+    phone.keys("Esc 4 Enter");
+    phone.press("Idempotency key");
+    assert!(phone.seat.wake().is_some() && !phone.text().contains("ch_1"), "{}", phone.text());
+    phone.seat.advance(Duration::from_secs(4));
+    assert!(phone.seat.wake().is_none() && phone.text().contains("1 charge"), "{}", phone.text());
+}

@@ -74,7 +74,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
 
     let held: Vec<MessageId> = game.held().map(|message| message.id).collect();
     let scene = scene(input, &held);
-    let awaits_result = game.is_over() && view.clock.position.is_some();
+    let is_travelling = view.clock.position.is_some();
+    let awaits_result = game.is_over() && is_travelling;
     if state.is_solved() && !awaits_result {
         return debrief::of(input).draw(frame, body, view, &scene);
     }
@@ -92,10 +93,14 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     if awaits_result {
         return;
     }
+    buttons.draw(frame, button_area, view);
+    // The question is about the next stop, so it would be false on the way there.
+    if is_travelling {
+        return;
+    }
     let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == Phase::Lost);
     view.announce_lines(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
     paragraph(frame, lower(prompt_area, PROMPT_ROWS.saturating_sub(prompt.len())), &prompt);
-    buttons.draw(frame, button_area, view);
 }
 
 /// The part of a large screen that a challenge uses.

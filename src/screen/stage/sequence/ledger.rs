@@ -36,7 +36,7 @@ impl Stage<'_> {
             if let Some(time) = self.own_time(row) {
                 let right = self.times_right();
                 let is_too_long = label.required_columns() + 1 + time.len() > usize::from(right.saturating_sub(line.x));
-                let time = if is_too_long && !is_effect(row) { self.without_hours(time) } else { time };
+                let time = if is_too_long && !is_effect(row) { self.only_seconds(time) } else { time };
                 let x = right.saturating_sub(extent(width(&time))).max(line.x);
                 put(frame, (x, line.y), &time, right.saturating_sub(x).into(), appearance.style(StyleRole::Dim));
                 room = (x - line.x).saturating_sub(1);
@@ -52,11 +52,12 @@ impl Stage<'_> {
         }
     }
 
-    /// Shortens a time with hours to its seconds, as in `…:00.003`. The axis shows the rest.
-    fn without_hours(&self, time: String) -> String {
-        match time.split(':').nth(2) {
-            Some(seconds) => format!("{}:{seconds}", self.scene.appearance.glyph(Glyph::Ellipsis)),
-            None => time,
+    /// Shortens a time with hours to its seconds, as in `…:00.003`, and on a phone any time. The axis shows the rest.
+    fn only_seconds(&self, time: String) -> String {
+        match time.split(':').collect::<Vec<_>>()[..] {
+            [_, _, seconds] => format!("{}:{seconds}", self.scene.appearance.glyph(Glyph::Ellipsis)),
+            [_, seconds] if self.columns.is_for_phone => format!(":{seconds}"),
+            _ => time,
         }
     }
 

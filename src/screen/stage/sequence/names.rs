@@ -47,7 +47,13 @@ impl Stage<'_> {
         }
         let room = self.columns.agent_text().width / 2 + 1;
         let room = usize::from(room).min(*ID_COLUMNS.end());
-        if ID_COLUMNS.contains(&room) { self.distinct_id(agent, room) } else { None }
+        if !ID_COLUMNS.contains(&room) {
+            return None;
+        }
+        // An ellipsis that saves only one column is not worth the two letters that it hides.
+        let trace = self.scene.trace;
+        let almost_fit = trace.agents().all(|other| width(&trace.task_of(other).id) <= room + 1);
+        self.distinct_id(agent, room + usize::from(almost_fit))
     }
 
     /// The agent's operation ID in at most `room` columns, unless two agents would then have the same name.

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! ─ 4 Fix a reworded retry ─────────────────────────────────────────────────
-//!  With this key, acme paid twice. Prevent that …                             goal
+//!  With a hashed key, acme paid twice. Prevent that …                         goal
 //! ▸Idempotency key   no key [hashed key] pinned key   │ key = hash(args)      settings, and the code if there is room
 //!  Lookup           [no lookup] by arguments          │ send(key, args)
 //!  The harness computes the key from the arguments …                          the value's meaning, a hint or a verdict
@@ -43,6 +43,8 @@ const RUN_ROWS: u16 = 17;
 /// The rows of the run and its heading that the settings must leave. A seat has the settings as buttons too.
 const RUN_ROWS_MIN: u16 = 8;
 const SEAT_RUN_ROWS_MIN: u16 = RUN_ROWS;
+/// The same for the meaning of a value, which matters less than the run's status.
+const RUN_ROWS_WITH_STATUS: u16 = 10;
 const MESSAGE_ROWS_MAX: usize = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
@@ -109,7 +111,7 @@ fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open
     let (role, text) = notice.unwrap_or_else(|| (StyleRole::Text, explanation(input)));
     let mut message: Vec<Line<'_>> =
         styled(appearance, role, wrap_to_rows(appearance, &text, columns_in(area), MESSAGE_ROWS_MAX)).collect();
-    if !is_notice && !input.view.is_seat() && settings + extent(message.len()) > room {
+    if !is_notice && !input.view.is_seat() && settings + extent(message.len()) + RUN_ROWS_WITH_STATUS > area.height {
         message.clear();
     }
 

@@ -15,7 +15,7 @@ pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
     let limits = note("Scope", Weight::Evidence, format!("Not tested: {}.", challenge.untested(input.edit.spec())));
     let buttons = buttons::after_fix();
     if !grade.at_par {
-        let notes = vec![note("Tests", Weight::Shortfall, grade.told.clone()), limits];
+        let notes = vec![note("Tests", Weight::Shortfall, grade.told.clone()), Note { weight: Weight::Main, ..limits }];
         return Win { verdict: "Solved, but there is a better fix.".to_owned(), moral: None, notes, buttons };
     }
 

@@ -30,8 +30,9 @@ use crate::widgets::pane;
 /// The width of the longest heading, and a space.
 const TEXT_COLUMN: usize = 7;
 const BANNER_ROWS_MAX: usize = 3;
-/// The blank rows of a roomy screen: two in the banner, and one below each part above the stage.
-const BLANK_ROWS: u16 = 5;
+/// The blank rows of a screen that has them to spare: one below each part above the stage, and two inside the banner.
+const GAP_ROWS: u16 = 3;
+const PADDING_ROWS: u16 = 2;
 
 pub(crate) struct Win<'a> {
     pub(crate) verdict: String,
@@ -55,7 +56,7 @@ pub(crate) enum Weight {
     Evidence,
     /// It is shown if the stage still makes its point.
     Main,
-    /// It is shown if the whole run still fits.
+    /// It is shown if the whole run and the gaps still fit.
     Explanation,
     /// It is shown only on a screen with rows to spare.
     Aside,
@@ -70,19 +71,24 @@ impl Win<'_> {
             view.announce(Topic::Result, &format!("{}: {}", note.heading, note.text));
         }
 
-        let headline = format!("{} {headline}", appearance.glyph(Glyph::Done));
-        let banner = wrap_to_rows(appearance, &headline, columns_in(area), BANNER_ROWS_MAX);
+        let banner = self.banner(appearance, columns_in(area));
         let buttons = ButtonRows::new(self.buttons, view, area.width);
         let stage = preview::heights(&Scene::whole(appearance, scene.trace));
         let rows = area.height.saturating_sub(extent(banner.len()) + buttons.height());
         let notes = fitting_notes(appearance, &self.notes, Rect { height: rows, ..area }, stage);
 
         let spare = rows.saturating_sub(extent(notes.len()) + stage.whole);
-        let padding = u16::from(spare >= 2);
-        let heights = [extent(banner.len()) + 2 * padding, extent(notes.len()), buttons.height()];
-        let constraints = heights.map(Constraint::Length).into_iter().chain([Constraint::Fill(1)]);
-        let gap = u16::from(spare >= BLANK_ROWS && !view.is_seat());
-        let [top, text, button_area, picture] = Layout::vertical(constraints).spacing(gap).areas(area);
+        let gap = u16::from(spare >= GAP_ROWS);
+        let padding = u16::from(spare >= gap * GAP_ROWS + PADDING_ROWS);
+        let with_gap = |rows: u16| Constraint::Length(if rows > 0 { rows + gap } else { 0 });
+        let [top, _, text, button_area, picture] = Layout::vertical([
+            Constraint::Length(extent(banner.len()) + padding * PADDING_ROWS),
+            Constraint::Length(gap),
+            with_gap(extent(notes.len())),
+            with_gap(buttons.height()),
+            Constraint::Fill(1),
+        ])
+        .areas(area);
 
         let style = appearance.filled(StyleRole::Good);
         pane::fill(frame, top, " ", style);
@@ -90,6 +96,14 @@ impl Win<'_> {
         paragraph(frame, text, &notes);
         buttons.draw(frame, button_area, view);
         preview::draw_current(frame, picture, scene);
+    }
+
+    /// The moral starts a row of its own, unless that makes the banner taller.
+    fn banner(&self, appearance: Appearance, columns: usize) -> Vec<String> {
+        let verdict = format!("{} {}", appearance.glyph(Glyph::Done), self.verdict);
+        let wrap = |text: &str| wrap_to_rows(appearance, text, columns, BANNER_ROWS_MAX);
+        let Some(moral) = self.moral else { return wrap(&verdict) };
+        std::cmp::min_by_key(wrap(&format!("{verdict}\n{moral}")), wrap(&format!("{verdict} {moral}")), Vec::len)
     }
 }
 
@@ -108,8 +122,8 @@ fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage: Heig
         let fits = match note.weight {
             Weight::Shortfall | Weight::Evidence => true,
             Weight::Main => left >= stage.point,
-            Weight::Explanation => left >= stage.whole,
-            Weight::Aside => area.height >= ROOMY_FROM && left >= stage.whole + BLANK_ROWS,
+            Weight::Explanation => left >= stage.whole + GAP_ROWS,
+            Weight::Aside => area.height >= ROOMY_FROM && left >= stage.whole + GAP_ROWS + PADDING_ROWS,
         };
         if !fits {
             break;
