@@ -21,6 +21,7 @@ function render(state) {
   if (content !== rendered) {
     rendered = content;
     markedVote = undefined;
+    byId("missed").hidden = true;
     byId("count").hidden = !state.second;
     byId("ask").classList.remove("unseen");
     document.body.classList.toggle("answer-page", Boolean(state.result && state.page));
@@ -34,6 +35,8 @@ function render(state) {
     renderScores(state);
     renderOffer(state);
   }
+  // The vote has arrived, although its response has not.
+  if (pendingVote && pendingVote.option === state.mine) isVoteLost = false;
   if (state.question !== null && state.mine !== markedVote) markVote(state.mine ?? null);
 }
 
@@ -92,6 +95,7 @@ function renderOffer({ lesson, question, room }) {
 
 /** @type {(question: number, state: State) => void} */
 function renderQuestion(question, { ask = "", options = [] }) {
+  byId("missed").hidden = !isVoteLost;
   isVoteLost = false;
   byId("ask").textContent = ask;
   byId("options").replaceChildren(...options.map((text, n) => {
@@ -133,6 +137,7 @@ function renderResult({ ask, options, right, mine, why }) {
   const verdict = mine === right ? "Correct!" : "Not quite.";
   const absence = isVoteLost ? "Your vote did not arrive in time." : "You did not vote.";
   setStatus(mine === null ? absence : verdict);
+  isVoteLost = false;
 }
 
 function rejoin() {

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS, audit, check, phone, run, same, stageText } from './browser.mjs';
-import { DOWN, END, HOME, NEXT_PAGE, RIGHT, present, turnToQuestion, voter } from './presenter.mjs';
+import { DOWN, END, HOME, LEFT, NEXT_PAGE, RIGHT, present, turnToQuestion, voter } from './presenter.mjs';
 import { says, settled, tap, winLevels } from './seats.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -14,8 +14,8 @@ import { says, settled, tap, winLevels } from './seats.mjs';
 const PARTS = ['quiz before', 'lesson', 'levels', 'quiz after'];
 const CTRL_S = '\u0013';
 
-/** @type {(part: string) => string} The keys that open a part from the menu. */
-const menu = (part) => `m${DOWN.repeat(PARTS.indexOf(part))}\r`;
+/** @type {(part: string) => string} The keys that open a part from the menu, in which ← selects the first row. */
+const menu = (part) => `m${LEFT}${DOWN.repeat(PARTS.indexOf(part))}\r`;
 
 /** @type {(address: string) => Promise<number>} */
 const statusOf = async (address) => (await fetch(address, { method: 'HEAD' })).status;

@@ -88,7 +88,10 @@ fn unfinished(app: &App, moment: Moment) -> Element {
     let text = element("div")
         .class("text")
         .child(element("p").class("place").text(lesson::place(state)))
-        .children(cue.or(usual).map(|words| element("h2").prose(words)));
+        .children(cue.or(usual).map(|words| element("h2").prose(words)))
+        .children(
+            (moment == Moment::Start).then(|| element("p").class("hint").text("Watch it play on the big screen.")),
+        );
 
     let steps = if lesson::is_summary(app) { progress::steps(app) } else { Vec::new() };
     match steps.iter().find(|step| moment == Moment::Start || step.is_stop) {

@@ -123,7 +123,7 @@ impl Screen {
             buttons,
             announcement,
             is_list: seat.shows_list(),
-            advice: None,
+            advice: seat.advice_text(),
         }
     }
 }

@@ -90,6 +90,12 @@ impl App {
                 self.told =
                     Some(StatusMessage::Elsewhere("Press Esc again to go back and discard your edits.".to_owned()));
             }
+            Some(Escape::Back(_)) if self.is_on_workshop_quiz() => {
+                self.pop();
+                self.told = Some(StatusMessage::Elsewhere(
+                    "The quiz keeps its votes. The menu (m) leads back to it.".to_owned(),
+                ));
+            }
             Some(Escape::Back(_)) => self.pop(),
             Some(Escape::ExplorePage) => self.explore_page(),
             Some(Escape::BackToFindings) | None => {}

@@ -187,6 +187,12 @@ impl App {
 
     /// A second consecutive press also clears the answers, which cannot be undone.
     fn go_to_first_page(&mut self) {
+        // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
+        if self.unsaved_quizzes().iter().any(|(quiz, _)| Some(*quiz) == self.talk.lesson.workshop_quiz) {
+            self.told =
+                Some(StatusMessage::Elsewhere("To start this quiz again, first save it with Ctrl-S.".to_owned()));
+            return;
+        }
         let is_confirmed = self.pending_confirmation.take().is_some();
         if self.talk.lesson.items().any(|(.., poll)| !poll.is_unanswered()) {
             let message = if is_confirmed { "All answers cleared." } else { "Press Home again to clear all answers." };

@@ -190,7 +190,11 @@ fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static st
         | Edit
             if lesson.is_quiz() && lesson.page().kind == PageKind::Question =>
         {
-            Some("The answers are shown after the last question.")
+            Some(if lesson.workshop_quiz.is_some() {
+                "That key works after the last question."
+            } else {
+                "The answers are shown after the last question."
+            })
         }
         _ => None,
     }

@@ -62,7 +62,7 @@ impl App {
     /// Opens the screen that an action names, if it names one.
     pub(super) fn open_screen(&mut self, action: Action) {
         match action {
-            Action::Menu => self.open_modal(Modal::Menu { selected: 0 }),
+            Action::Menu => self.open_modal(Modal::Menu { selected: self.first_row_of_menu() }),
             Action::Answers => self.open_modal(Modal::Questions { selected: 0 }),
             Action::Summary if self.view() == View::Summary => self.pop(),
             Action::Summary => self.open_summary(Origin::Ordinary),

@@ -8,6 +8,7 @@ use retryscope_core::lesson::{Talk, quizzes};
 
 use super::{App, View};
 use crate::frame::input::StatusMessage;
+use crate::keys::menu::WORKSHOP_ENTRIES;
 use crate::keys::{self, Action, Context};
 use crate::lesson::quiz_score::QuestionScore;
 use crate::lesson::state::{LessonState, PageKind};
@@ -83,6 +84,18 @@ impl App {
         self.lesson().is_some_and(|lesson| lesson.workshop_quiz.is_some())
     }
 
+    /// The row on which the menu opens. In a workshop, that is the open part, or at the very start the first quiz.
+    pub(super) fn first_row_of_menu(&self) -> usize {
+        let is_at_start = self.workshop_quiz(WorkshopQuiz::Before).is_none() && !self.is_talk_timer_running();
+        let part = match (self.talk.lesson.workshop_quiz, self.activity()) {
+            (Some(WorkshopQuiz::After), _) => Action::QuizAfter,
+            (None, Activity::Levels) => Action::Challenges,
+            (None, _) if !is_at_start => Action::Lesson,
+            _ => Action::QuizBefore,
+        };
+        self.workshop.as_ref().and_then(|_| WORKSHOP_ENTRIES.iter().position(|entry| entry.action == part)).unwrap_or(0)
+    }
+
     /// The quizzes that have answers which no file holds.
     pub(crate) fn unsaved_quizzes(&self) -> Vec<(WorkshopQuiz, &LessonState)> {
         let Some(workshop) = &self.workshop else { return Vec::new() };
@@ -152,7 +165,7 @@ impl App {
         let is_asking = |quiz: &LessonState| quiz.page().kind == PageKind::Question;
         let withholds_lesson = match lesson.workshop_quiz {
             Some(WorkshopQuiz::Before) => true,
-            Some(WorkshopQuiz::After) => is_asking(lesson),
+            Some(WorkshopQuiz::After) => lesson.page().kind != PageKind::Results,
             None => false,
         };
         let has_scores =

@@ -161,18 +161,21 @@ impl Phones {
             self.ballot.ask_with_premise(asked, premise(lesson));
         }
         self.ballot.show(if is_shown { Slide::of(lesson) } else { None });
-        // A lesson without a summary ends on its last page.
-        if quiz.is_none() && !lesson.is_advanced() && (lesson.offers_next_steps() || lesson.is_at_end()) {
-            self.has_reached_summary.store(true, Ordering::Relaxed);
+        if quiz.is_none() {
+            self.sync_handout(lesson);
         }
-        let export = if quiz.is_none() { self.export.as_ref() } else { None };
-        lesson.handout = export.and_then(|export| match export.get() {
+        lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(quiz, beat, count), options));
+        self.most_of_one_address = self.ballot.most_of_one_address(round_number(quiz, page.beat, count));
+    }
+
+    fn sync_handout(&self, lesson: &mut LessonState) {
+        lesson.has_reached_ending |= lesson.is_on_ending();
+        self.has_reached_summary.store(lesson.has_reached_ending, Ordering::Relaxed);
+        lesson.handout = self.export.as_ref().and_then(|export| match export.get() {
             None => Some(HandoutStatus::Preparing),
             Some(true) => Some(HandoutStatus::Ready),
             Some(false) => None,
         });
-        lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(quiz, beat, count), options));
-        self.most_of_one_address = self.ballot.most_of_one_address(round_number(quiz, page.beat, count));
     }
 }
 

@@ -16,6 +16,13 @@ pub enum WorkshopQuiz {
 
 impl WorkshopQuiz {
     pub(crate) const BOTH: [Self; 2] = [Self::Before, Self::After];
+
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Before => "Quiz before",
+            Self::After => "Quiz after",
+        }
+    }
 }
 
 /// The numbers of the voting rounds of a quiz, or with `None` of the lesson. They do not overlap, so one room can keep the

@@ -52,6 +52,8 @@ impl Workshop {
 
     fn open(&mut self, part: Part) {
         self.press(KeyCode::Char('m'));
+        // This selects the first row.
+        self.press(KeyCode::Left);
         (0..part as usize).for_each(|_| self.press(KeyCode::Down));
         self.press(KeyCode::Enter);
     }
@@ -154,6 +156,9 @@ fn each_part_keeps_its_own_place_and_votes() {
     room.answer(&[true, true]);
     for (part, activity) in [(Part::Levels, "levels"), (Part::Lesson, "talk"), (Part::QuizAfter, "vote")] {
         room.open(part);
+        // The menu opens on the current part.
+        room.press(KeyCode::Char('m'));
+        room.press(KeyCode::Enter);
         assert_eq!(room.get("/room")["activity"], activity);
         assert!(room.get("/question")["mine"].is_null());
         room.press(KeyCode::Home);
@@ -164,7 +169,31 @@ fn each_part_keeps_its_own_place_and_votes() {
     }
     room.press(KeyCode::Home);
     room.press(KeyCode::Home);
-    assert!(unsaved_quizzes(&room.app).is_empty());
+    room.assert_shows("first save it with Ctrl-S");
+    assert_eq!(unsaved_quizzes(&room.app).len(), 1);
+
+    let mut runtime = Runtime::new(room.app, |_, _| Ok("Saved.".to_owned()));
+    runtime.key(KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL));
+    for is_cleared in [false, true] {
+        runtime.key(KeyCode::Home.into());
+        assert_eq!(room.phone.ask("GET", "/question", "", "").body.contains("\"mine\":null"), is_cleared);
+    }
+}
+
+#[test]
+fn undoing_a_jump_to_the_end_takes_the_lessons_file_back() {
+    let mut room = Workshop::new(two_slides());
+    for (key, is_offered) in [
+        (KeyCode::Enter, false),
+        (KeyCode::End, true),
+        (KeyCode::Esc, false),
+        (KeyCode::End, true),
+        (KeyCode::Home, true),
+        (KeyCode::Home, false),
+    ] {
+        room.press(key);
+        assert_eq!(room.is_lesson_offered(), is_offered, "{key}");
+    }
 }
 
 #[test]

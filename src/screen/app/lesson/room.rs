@@ -1,7 +1,5 @@
 //! Keeps the phones of a room in step with the lesson.
 
-use std::sync::atomic::Ordering;
-
 use crate::app::{App, Overlay};
 use crate::lesson::state::PageKind;
 use crate::lesson::voting::Phones;
@@ -32,12 +30,10 @@ impl App {
 
     /// Clears the votes on the open lesson or quiz. The other parts of a workshop keep theirs.
     pub(super) fn forget_votes(&mut self) {
-        let Some(phones) = &mut self.analysis.phones else { return };
-        let Some(workshop) = &mut self.workshop else { return phones.ballot.forget() };
-        let quiz = self.talk.lesson.workshop_quiz;
-        workshop.server.forget_rounds(rounds_of(quiz));
-        if quiz.is_none() {
-            phones.has_reached_summary.store(false, Ordering::Relaxed);
+        if let Some(workshop) = &mut self.workshop {
+            workshop.server.forget_rounds(rounds_of(self.talk.lesson.workshop_quiz));
+        } else if let Some(phones) = &mut self.analysis.phones {
+            phones.ballot.forget();
         }
     }
 

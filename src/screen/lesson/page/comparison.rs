@@ -14,7 +14,7 @@ use crate::lesson::state::LessonState;
 use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
-use crate::widgets::lines::LineBuilder;
+use crate::widgets::lines::{LineBuilder, wrapped};
 use crate::widgets::text_block::{Priority, TextBlock};
 
 /// The width of `  100 % `, which stands before each bar.
@@ -71,5 +71,9 @@ impl<'a> Comparison<'a> {
             rows.push(row.line());
         }
         text.add_spaced(rows);
+        if self.scores.iter().flatten().any(|score| score.of == 0) {
+            let remark = "The totals count only topics with votes in both quizzes.";
+            text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, remark, columns));
+        }
     }
 }

@@ -7,6 +7,7 @@ use super::{NOTE_ROWS, notes_below, question, score};
 use crate::frame::chrome;
 use crate::lesson::input::PageInput;
 use crate::lesson::state::PageKind;
+use crate::lesson::workshop::WorkshopQuiz;
 use crate::theme::StyleRole;
 use crate::widgets::geometry;
 use crate::widgets::lines::{columns_in, indented, lower, write_all};
@@ -36,7 +37,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, screen: Rect, input: &PageInput<'_>) {
     let (text, area) = compose(screen, input);
     write_all(frame, area, text.lines());
     input.view.add_buttons(area, &text);
-    let body = chrome::page(frame, screen, input.view, &input.lesson.title(), "");
+    let quiz = input.lesson.workshop_quiz.map_or("", WorkshopQuiz::name);
+    let body = chrome::page(frame, screen, input.view, &input.lesson.title(), quiz);
     notes_below(frame, body, input, NOTE_ROWS);
 }
 
