@@ -156,7 +156,8 @@ async function scrollLevels({ listener }) {
 /** @param {Room} room */
 async function takeThingsHome({ listener }) {
   await tap(listener, 'advice');
-  await tap(listener, 'get advice');
+  // Advice insists on one answer, the service's retention.
+  for (const button of ['get advice', 'other answer', 'get advice']) await tap(listener, button);
   await listener.waitForSelector('#copy');
   await checkLegible('the advice', listener);
   await listener.tap('#copy');

@@ -55,6 +55,10 @@ pub(super) fn of(app: &App) -> Vec<SeatButton> {
     };
     buttons.extend(groups.main.iter().map(of_key).filter(|button| button.is_enabled));
     buttons.extend(groups.other.iter().map(|button| SeatButton { is_main: false, ..of_key(button) }));
+    if app.overlay.is_none() && app.next_escape() == Some(Escape::Back(View::Levels)) {
+        // Esc leads there too.
+        buttons.retain(|button| Some(button.caption.as_str()) != keys::key_of(Action::Challenges));
+    }
     buttons
 }
 

@@ -211,7 +211,9 @@ impl Challenges {
             // Without latency, no message can be stopped, and only the editor can inject a fault.
             && !first.is_over()
         {
-            self.games.insert(self.choice, GameState::new(first, self.new_tricks()));
+            // A file may offer no trick that can be played, and must still be solvable.
+            let tricks_before_claim = usize::from(!self.is_own);
+            self.games.insert(self.choice, GameState::new(first, self.new_tricks(), tricks_before_claim));
         }
         self.shows_all_fields = false;
     }

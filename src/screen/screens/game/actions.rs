@@ -42,6 +42,9 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
         Action::Play if state.fix().is_none() => "There is no fix to watch.",
         Action::PageForward if !state.is_solved() => "This challenge is not solved yet. Press j for the list.",
         Action::Hint | Action::Check if state.is_solved() => "This challenge is solved.",
+        Action::Check if !state.has_finished() && state.tricks_before_claim == 0 => {
+            "Try first: play one game to its end."
+        }
         Action::Check if !state.has_finished() => "Try first: make a trick, and play that game to its end.",
         _ => return None,
     })

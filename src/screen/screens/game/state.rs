@@ -12,8 +12,9 @@ pub(crate) struct GameState {
     phase: Phase,
     /// The remedy for the harm of a game that is won.
     fix: Option<RunFix>,
-    /// Whether the player has played a game to its end, in a level with a trick. Only then can they claim that none wins.
+    /// Whether the player has played a game to its end, with enough tricks. Only then can they claim that none wins.
     has_finished: bool,
+    pub(super) tricks_before_claim: usize,
     /// The tricks that no earlier challenge of the list has, and that the player has not tried yet.
     new_tricks: Vec<Trick>,
 }
@@ -35,10 +36,17 @@ pub(crate) enum Phase {
 }
 
 impl GameState {
-    pub(crate) fn new(first: Game, new_tricks: Vec<Trick>) -> Self {
+    pub(crate) fn new(first: Game, new_tricks: Vec<Trick>, tricks_before_claim: usize) -> Self {
         let positions = vec![Position { game: first, reached_by: None }];
-        let mut state =
-            Self { positions, current: 0, phase: Phase::Playing, fix: None, has_finished: false, new_tricks };
+        let mut state = Self {
+            positions,
+            current: 0,
+            phase: Phase::Playing,
+            fix: None,
+            has_finished: false,
+            tricks_before_claim,
+            new_tricks,
+        };
         state.go_to(0);
         state
     }
@@ -124,7 +132,7 @@ impl GameState {
         } else {
             Phase::Lost
         };
-        self.has_finished |= game.is_over() && (game.tricks() > 0 || !game.challenge().rules().is_level());
+        self.has_finished |= game.is_over() && game.tricks() >= self.tricks_before_claim;
 
         let has_harm = self.phase == Phase::Won && !game.trace().worst().is_honest();
         self.fix = if has_harm { fix::find(game.trace().spec()) } else { None };
