@@ -69,6 +69,9 @@ function renderPause({ lesson, page, room, scores }) {
   else if (room) heading = room.activity === "review" ? "Look at the screen" : "You have joined";
   else if (lesson) heading = "Thank you for taking part";
   byId("ask").textContent = heading;
+  // In the lesson, the result follows, and says it.
+  byId("missed").hidden = !isVoteLost || Boolean(page);
+  isVoteLost &&= Boolean(page);
   byId("ask").classList.toggle("unseen", Boolean(page));
   byId("options").replaceChildren();
   setStatus(lesson || page || scores ? "" : "Keep this page open.");
@@ -152,6 +155,8 @@ async function refresh(failures) {
   if (!response.ok) return response.status !== 403;
   /** @type {State} */
   const state = await response.json();
+  // The second quiz ends the game, so that the last questions from the audience reach every phone.
+  if (state.scores && !state.page && state.room?.activity === "review") setPlayer(false);
   if (state.room) await followHost(TALK_PAGE, state.room);
 
   // A ballot does not wait for its picture. Any other page appears at once with its text.

@@ -236,7 +236,7 @@ impl ChallengeSpec {
             let is_overruled =
                 spec.key().pin().is_some() && spec.settings().strategy.on_exhausted == OnExhausted::Failed;
             let feedback = if is_overruled {
-                "If every attempt times out, the record has to overrule your \"failed\". Choose to ask a person."
+                "If every attempt times out, \"failed\" may be false, so the harness overrules it. Choose to ask a person."
             } else {
                 "If every attempt times out, the outcome is unknown. Report that, and let a person decide."
             };

@@ -312,3 +312,14 @@ fn a_quiz_with_a_file_saves_when_it_is_abandoned() {
         }
     }
 }
+
+#[test]
+fn an_interrupt_saves_a_workshop_that_has_votes() {
+    for (answers, request) in [(&[][..], None), (&[true], Some(SaveRequest::Quiz))] {
+        let mut room = Workshop::new(two_slides());
+        room.open(Part::QuizBefore);
+        room.answer(answers);
+        let flow = room.app.key(KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL));
+        assert_eq!((flow, room.app.take_save()), (ControlFlow::Quit(130), request));
+    }
+}

@@ -307,7 +307,7 @@ fn a_fix_that_a_crash_breaks_shows_and_saves_that_run_until_a_setting_changes() 
 #[test]
 fn a_fix_that_an_ordinary_event_breaks_shows_that_run_and_gets_the_lesser_mark() {
     let app = level(4, "→ ↓ → Enter");
-    assert!(screen(&app).contains("there is a better fix") && !app.trace().worst().is_honest(), "{}", screen(&app));
+    assert!(screen(&app).contains("yours fails the run below") && !app.trace().worst().is_honest(), "{}", screen(&app));
     assert_eq!(mark(&app, 4), Some(false));
 }
 

@@ -415,3 +415,8 @@ fn an_earlier_file_keeps_its_rules_and_its_editor() {
 
     press_in_vain(&mut level(1, ""), "Tab");
 }
+
+#[test]
+fn a_release_is_confirmed_although_the_clock_stays() {
+    assert!(screen(&level(9, "hold wait release")).contains("You have released request 1."));
+}

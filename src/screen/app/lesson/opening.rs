@@ -53,7 +53,7 @@ impl App {
         let follows_quiz = self.is_on_workshop_quiz();
         self.close_quiz();
         match self.depth_of(View::Page) {
-            Some(depth) if depth == self.depth() => self.show_page(),
+            Some(depth) if depth == self.depth() && !follows_quiz => self.show_page(),
             Some(depth) => self.unwind_to(depth),
             None => self.push_page(Origin::Ordinary),
         }

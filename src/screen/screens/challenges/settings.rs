@@ -198,7 +198,7 @@ impl Value {
                 "The harness assumes that the service takes no keys. It saves the call, and sends it only once."
             }
             Self::KeyLifetime(Some(_)) => {
-                "The harness assumes that the service keeps keys this long. After that, it asks a person."
+                "The harness resends for this long, and then asks a person. A resend also needs time to arrive."
             }
             Self::Lookup(Verify::None) => "The agent never checks the ledger.",
             Self::Lookup(Verify::ByKey) => "Before a retry, the agent looks up the charge by its key.",

@@ -168,7 +168,7 @@ fn rules(spec: &ChallengeSpec) -> String {
     }
     let tricks = counted(rules.moves, "trick");
     if rules.is_level() {
-        let par = rules.par.map(|par| format!(" The fewest that win, or par, is {par}.")).unwrap_or_default();
+        let par = rules.par.map(|par| format!(" The best solution needs {par} (par).")).unwrap_or_default();
         return format!("You have {tricks}.{par}");
     }
     format!("You have {tricks}, with {faults}.")

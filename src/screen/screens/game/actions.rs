@@ -45,7 +45,7 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
         Action::Check if !state.has_finished() && state.tricks_before_claim == 0 => {
             "Try first: play one game to its end."
         }
-        Action::Check if !state.has_finished() => "Try first: make a trick, and play that game to its end.",
+        Action::Check if !state.has_finished() => "Try first: use a trick, and play that game to its end.",
         _ => return None,
     })
 }

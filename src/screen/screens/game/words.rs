@@ -18,7 +18,7 @@ use crate::trace::{Event, EventKind, Message, MessageId, Payload, Refusal, Respo
 /// What has happened since the previous stop, and what the player has to decide.
 pub(super) fn question(game: &Game) -> String {
     let trace = game.trace();
-    let news = news(game);
+    let news = release(game).or_else(|| news(game));
     let question = match game.stop() {
         Stop::Opening => {
             return format!(
@@ -29,9 +29,9 @@ pub(super) fn question(game: &Game) -> String {
         Stop::Message(id) if news.is_some() => format!("What happens to {}?", message_name(trace, trace.message(id))),
         Stop::Message(id) => about_message(trace, trace.message(id)),
         Stop::Call(agent) if trace.agents().len() > 1 => {
-            format!("In which words does the model of {} repeat the call?", agent_name(trace, agent))
+            format!("Does the model of {} reword the call?", agent_name(trace, agent))
         }
-        Stop::Call(_) => "In which words does the model repeat its call?".to_owned(),
+        Stop::Call(_) => "Does the model reword its call?".to_owned(),
         Stop::Timer | Stop::Idle | Stop::End => {
             let held: Vec<String> = game.held().map(|held| message_name(trace, held)).collect();
             if held.is_empty() { "What now?".to_owned() } else { format!("You still hold {}.", held.join(" and ")) }
@@ -51,6 +51,12 @@ fn about_message(trace: &Trace, message: &Message) -> String {
         _ if message.is_outbound() => format!("{} is on its way to the service. What happens to it?", capital(&name)),
         _ => format!("{} is on its way back. What happens to it?", capital(&name)),
     }
+}
+
+/// A release leaves the clock where it is, so nothing else shows that it has worked.
+fn release(game: &Game) -> Option<String> {
+    let last = game.played().last().filter(|last| matches!(last.made, Move::Release(_)) && last.at == game.now())?;
+    Some(format!("You have released {}.", message_name(game.trace(), game.message_of(last)?)))
 }
 
 /// The latest thing that has happened without the player.

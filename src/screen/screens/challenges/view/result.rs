@@ -16,7 +16,13 @@ pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
     let buttons = buttons::after_fix();
     if !grade.at_par {
         let notes = vec![note("Tests", Weight::Shortfall, grade.told.clone()), Note { weight: Weight::Main, ..limits }];
-        return Win { verdict: "Solved, but there is a better fix.".to_owned(), moral: None, notes, buttons };
+        let is_flawed = !input.view.trace().worst().is_honest();
+        let verdict = if is_flawed {
+            "Solved, but there is a better fix: yours fails the run below."
+        } else {
+            "Solved, but there is a better fix."
+        };
+        return Win { verdict: verdict.to_owned(), is_flawed, moral: None, notes, buttons };
     }
 
     let notes = vec![
@@ -24,7 +30,7 @@ pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
         limits,
         note("Code", Weight::Aside, format!("For real code, run {}.", recipe::COMMAND)),
     ];
-    Win { verdict: "Solved!".to_owned(), moral: challenge.moral(), notes, buttons }
+    Win { verdict: "Solved!".to_owned(), is_flawed: false, moral: challenge.moral(), notes, buttons }
 }
 
 pub(super) fn rejection(input: &ChallengeInput<'_>, grade: &Grade) -> String {

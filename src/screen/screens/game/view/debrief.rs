@@ -10,7 +10,7 @@ use crate::screens::game::{buttons, words};
 
 pub(super) fn of<'a>(input: &GameInput<'a>) -> Win<'a> {
     let moral = input.state.game().challenge().moral();
-    Win { verdict: verdict(input), moral, notes: notes(input), buttons: buttons::of(input.state) }
+    Win { is_flawed: false, verdict: verdict(input), moral, notes: notes(input), buttons: buttons::of(input.state) }
 }
 
 fn verdict(input: &GameInput<'_>) -> String {

@@ -36,6 +36,8 @@ const PADDING_ROWS: u16 = 2;
 
 pub(crate) struct Win<'a> {
     pub(crate) verdict: String,
+    /// Whether the stage shows a run in which the player's fix fails. The banner is then not green.
+    pub(crate) is_flawed: bool,
     pub(crate) moral: Option<&'a Text>,
     pub(crate) notes: Vec<Note>,
     pub(crate) buttons: Vec<Button>,
@@ -90,7 +92,7 @@ impl Win<'_> {
         ])
         .areas(area);
 
-        let style = appearance.filled(StyleRole::Good);
+        let style = appearance.filled(if self.is_flawed { StyleRole::Late } else { StyleRole::Good });
         pane::fill(frame, top, " ", style);
         write_all(frame, top.inner(Margin::new(1, padding)), banner.into_iter().map(|line| Line::styled(line, style)));
         paragraph(frame, text, &notes);
@@ -100,7 +102,11 @@ impl Win<'_> {
 
     /// The moral starts a row of its own, unless that makes the banner taller.
     fn banner(&self, appearance: Appearance, columns: usize) -> Vec<String> {
-        let verdict = format!("{} {}", appearance.glyph(Glyph::Done), self.verdict);
+        let verdict = if self.is_flawed {
+            self.verdict.clone()
+        } else {
+            format!("{} {}", appearance.glyph(Glyph::Done), self.verdict)
+        };
         let wrap = |text: &str| wrap_to_rows(appearance, text, columns, BANNER_ROWS_MAX);
         let Some(moral) = self.moral else { return wrap(&verdict) };
         std::cmp::min_by_key(wrap(&format!("{verdict}\n{moral}")), wrap(&format!("{verdict} {moral}")), Vec::len)
