@@ -20,6 +20,7 @@ use retryscope_screen::internal::announce_handout;
 use serde_json::{Value, json};
 
 use super::{Phone, Response, room};
+use crate::support::effort::is_thorough;
 
 const PATH: &str = "/lesson.html";
 
@@ -151,7 +152,10 @@ fn a_quiz_offers_nothing_on_any_page() {
 fn two_hundred_downloads_lose_no_vote_and_do_not_stall_the_talk() {
     const DOWNLOADS: usize = 200;
     const VOTERS: usize = 100;
-    let mut session = Session::new(LessonState::built_in());
+    // Exporting all pages takes seconds. The first four include a question.
+    let mut opening = LessonState::built_in().lesson;
+    opening.beats.truncate(4);
+    let mut session = Session::new(if is_thorough() { LessonState::built_in() } else { LessonState::new(opening) });
     while !session.app.lesson_state().is_at_end() {
         session.assert_nothing_is_offered();
         session.press(Action::PageForward);
