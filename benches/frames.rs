@@ -98,7 +98,7 @@ fn longest(bencher: Bencher, size: (u16, u16)) {
 }
 
 /// One move of a game and the next frame. The levels have a held message, two agents, and a win with its fix.
-#[divan::bench(args = [("jv\n", "2"), ("j9vvv\n7", "2"), ("j\n\n1", "\n")])]
+#[divan::bench(args = [("jv\n", "2"), ("j9vvvv\n7", "2"), ("j\n\n1", "\n")])]
 fn game_move(bencher: Bencher, (opening, key): (&str, &str)) {
     let mut canvas = Canvas::new((120, 40));
     let mut app = app();
