@@ -94,7 +94,7 @@ pub(crate) mod menu {
 pub(crate) mod run {
     pub(crate) mod actions;
     mod agreement;
-    pub(crate) mod banner;
+    pub(crate) mod fix;
     pub(crate) mod state;
     pub(crate) mod trail;
     pub(crate) mod view;

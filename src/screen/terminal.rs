@@ -181,7 +181,7 @@ fn event_loop<P: Program>(
         }
         let page = (extensions.page)(program);
         if std::mem::replace(&mut last_page, page) != page {
-            screen.repaint();
+            screen.overwrite();
         }
         screen.capture_mouse(program.wants_mouse()).map_err(cannot(WRITE))?;
         screen.draw(size, |frame| (extensions.draw)(program, frame)).map_err(cannot(WRITE))?;

@@ -62,8 +62,7 @@ impl App {
 
         let area = Rect::from((Position::ORIGIN, screen));
         let view = self.view_input(area);
-        let shows_bar =
-            self.picture() == View::Run && run::view::shows_bar(area, &self.run_input(&self.page_input(&view)));
+        let shows_bar = self.picture() == View::Run && run::view::shows_bar(&self.run_input(&self.page_input(&view)));
         let before = if shows_bar { TypeSize::Normal } else { self.type_size(screen) };
         self.big = Some(true);
         self.big = Some(self.type_size(screen) != before);

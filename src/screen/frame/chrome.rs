@@ -48,19 +48,29 @@ pub(crate) fn page(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, tit
     if input.medium == Medium::Page {
         return area;
     }
-    let [top, body, keys] = parts(area, input);
-    // The error message disappears at the next key, so the title keeps a reminder.
-    let is_stale = input.is_file_stale;
-    let mark = if is_stale { format!("saved file not shown{GAP}") } else { String::new() };
-    bar(frame, top, input.appearance, &(mark + title), status);
-    match message(input, area) {
-        message if message.is_empty() => key_bar::draw(frame, keys, input.appearance, &input.key_hints),
-        message => {
-            pane::fill(frame, keys, " ", input.appearance.background());
-            paragraph(frame, keys, &message);
-        }
-    }
+    let [top, body, _] = parts(area, input);
+    title_bar(frame, top, input, title, status);
+    footer(frame, area, input);
     body
+}
+
+/// Draws the title bar of a screen.
+pub(crate) fn title_bar(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, title: &str, status: &str) {
+    // The error message disappears at the next key, so the title keeps a reminder.
+    let mark = if input.is_file_stale { format!("saved file not shown{GAP}") } else { String::new() };
+    bar(frame, row, input.appearance, (mark + title).trim_end(), status);
+}
+
+/// Draws the key bar, or a message in its place, at the bottom of a screen.
+pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>) {
+    let message = message(input, area);
+    let rows = lower(area, usize::from(area.height).saturating_sub(message.len().max(1)));
+    if message.is_empty() {
+        key_bar::draw(frame, rows, input.appearance, &input.key_hints);
+    } else {
+        pane::fill(frame, rows, " ", input.appearance.background());
+        paragraph(frame, rows, &message);
+    }
 }
 
 /// Draws a screen's point at the top of an area, and returns the rest. There is a blank row below it, and one above it,
@@ -120,7 +130,7 @@ pub(crate) fn rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, tit
 }
 
 fn fill(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, glyph: Glyph) {
-    pane::fill(frame, area, appearance.glyph(glyph), appearance.style(StyleRole::Dim));
+    pane::fill(frame, area, appearance.glyph(glyph), appearance.border());
 }
 
 /// Splits an area for a list and its description: side by side, or stacked if it is narrow.

@@ -143,7 +143,7 @@ pub(crate) enum Playback {
 pub(crate) struct Presentation<'a> {
     pub(crate) staging: &'a Staging,
     pub(crate) page_end: Option<Time>,
-    pub(crate) beliefs: bool,
+    pub(crate) is_question: bool,
     pub(crate) mentions_keys: bool,
     pub(crate) evidence: Option<Pane>,
 }

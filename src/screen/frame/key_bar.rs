@@ -62,7 +62,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, hin
         line = if *is_suggested {
             line.styled_text(format!("{key} {label}"), appearance.filled(StyleRole::Key)).text(StyleRole::Text, gap)
         } else {
-            line.text(StyleRole::Key, key.clone()).text(StyleRole::Text, format!(" {label}{gap}"))
+            line.text(StyleRole::Key, key.clone()).text(StyleRole::Dim, format!(" {label}{gap}"))
         };
     }
     write(frame, row, &line.line());

@@ -15,12 +15,11 @@ pub(crate) fn run_name(appearance: Appearance, trace: &Trace) -> String {
     format!("{} {} {}", names::of_client(trace), appearance.glyph(Glyph::Times), trace.scenario().fault.name)
 }
 
-/// The right side of the title bar: the contract, unless it is the default or unknown, and the clock.
+/// The right side of the title bar: the contract, unless it is the default or unknown, and the state of playback.
 pub(crate) fn status(input: &ViewInput<'_>, columns: u16) -> String {
-    let clock = clock(input);
     match contract_label(input, columns) {
-        Some(contract) => format!("{contract}  {clock}"),
-        None => clock,
+        Some(contract) => format!("{contract}  {}", playback(input)).trim_end().to_owned(),
+        None => playback(input),
     }
 }
 
@@ -36,18 +35,17 @@ pub(crate) fn contract_label(input: &ViewInput<'_>, columns: u16) -> Option<Stri
     Some(format!("{label}{}", cut(input.appearance, &wording::service(contract), usize::from(columns / 4))))
 }
 
-/// The clock and the playback state: `00:37 ▮▮ paused`.
-pub(crate) fn clock(input: &ViewInput<'_>) -> String {
+/// The state of playback, such as `▮▮ paused`. The time is on the stage's axis.
+pub(crate) fn playback(input: &ViewInput<'_>) -> String {
     let glyph = |glyph| input.appearance.glyph(glyph);
     let plays = glyph(Glyph::Playing);
-    let state = match input.clock.playback {
-        Playback::Still => return input.clock.at.to_string(),
+    match input.clock.playback {
+        Playback::Still => String::new(),
         Playback::NextPageIn(left) => format!("{plays}auto, next in {} s", left.as_millis().div_ceil(1_000)),
         Playback::Live => format!("{plays}live"),
         Playback::Frozen => format!("{} frozen", glyph(Glyph::Paused)),
         Playback::Playing { speed_factor } => format!("{plays}{speed_factor}x"),
         Playback::Paused => format!("{} paused", glyph(Glyph::Paused)),
         Playback::Ended => format!("{}end", glyph(Glyph::AtEnd)),
-    };
-    format!("{}  {state}", input.clock.at)
+    }
 }

@@ -13,6 +13,8 @@ pub(crate) struct PageInput<'a> {
     pub(crate) is_kiosk: bool,
     /// Whether the clock is still moving to the answer of a question.
     pub(crate) is_playing_answer: bool,
+    /// Whether the run waits at the page's stop.
+    pub(crate) is_at_stop: bool,
     /// Whether the user has stepped the clock away from the page's moment.
     pub(crate) is_stepped: bool,
     /// The setup or the stop's sentence, which replaces the page's text until its run has ended.

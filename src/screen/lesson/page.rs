@@ -28,8 +28,14 @@ pub(crate) use score::lines as score;
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
 pub(crate) const NOTE_ROWS: usize = 4;
 
-/// Adds the text of the current page of the run screen.
-pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
+/// Adds the text of the current page of the run screen, with at most `sentences_max` of its sentences.
+pub(crate) fn add_text(
+    text: &mut TextBlock,
+    input: &PageInput<'_>,
+    scene: &Scene<'_>,
+    columns: usize,
+    sentences_max: usize,
+) {
     let lesson = input.lesson;
     match (lesson.page().kind, &lesson.beat().question) {
         (PageKind::Answer, Some(question)) if !input.is_playing_answer => {
@@ -38,28 +44,31 @@ pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
         }
         (PageKind::Question | PageKind::Answer, Some(question)) => question::ask(text, input, question, columns),
         _ => {
-            narration(text, input, columns);
+            add_narration(text, input, columns, sentences_max);
             ending(text, input, columns, Priority::Required);
         }
     }
     add_stepped_caption(text, input, scene, columns);
-    if input.shows_code {
-        text.add_space();
-    }
 }
 
-/// The text that stands in for the page's own while its run plays. Its headline starts in the same row.
+/// The line that says how to vote on the open question, if there is anything to say.
+pub(crate) fn voting_line(input: &PageInput<'_>, columns: usize) -> Option<Line<'static>> {
+    let question = input.lesson.beat().question.as_ref().filter(|_| input.lesson.page().kind == PageKind::Question)?;
+    Some(question::instructions_line(input, question, columns)).filter(|line| line.width() > 0)
+}
+
+/// The text that stands in for the page's own while its run plays.
 pub(crate) fn interim_text(
-    finished: &TextBlock,
+    is_tall: bool,
     input: &PageInput<'_>,
     scene: &Scene<'_>,
     columns: usize,
 ) -> Option<TextBlock> {
     let sentence = input.interim_sentence?;
     let mut text = TextBlock::default();
-    text.is_tall = finished.is_tall;
-    text.add(Priority::High, finished.lines().take_while(|line| line.spans.is_empty()).cloned());
-    headline::add(&mut text, input.view.appearance, sentence, columns);
+    text.is_tall = is_tall;
+    let add = if input.is_at_stop { headline::add } else { headline::add_quiet };
+    add(&mut text, input.view.appearance, sentence, columns);
     text.add_space();
     add_stepped_caption(&mut text, input, scene, columns);
     Some(text)
@@ -89,9 +98,14 @@ pub(crate) fn add_headline(text: &mut TextBlock, input: &PageInput<'_>, columns:
 
 /// Adds the page's headline, its sentences and its source.
 pub(crate) fn narration(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
+    add_narration(text, input, columns, usize::MAX);
+}
+
+fn add_narration(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, sentences_max: usize) {
     let lesson = input.lesson;
+    let sentences = lesson.narration();
     let role = if add_headline(text, input, columns) { StyleRole::Text } else { StyleRole::Title };
-    add_sentences(text, input, lesson.narration(), role, columns);
+    add_sentences(text, input, &sentences[..sentences.len().min(sentences_max)], role, columns);
     if let Some(source) = &lesson.staging().source {
         text.add(Priority::Required, slide::link_lines(input.view.appearance, source, columns));
     }

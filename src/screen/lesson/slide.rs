@@ -32,7 +32,7 @@ const SLIDE_MIN: u16 = 12;
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, slide: &Slide) {
     let bars = bars(input.lesson.staging());
     let status = match slide {
-        _ if input.is_kiosk => titles::clock(input.view),
+        _ if input.is_kiosk => titles::playback(input.view),
         // Large type is a picture, which a screen reader cannot read.
         _ if !bars.is_empty() => bars.iter().map(Bar::value).collect::<Vec<_>>().join(", "),
         Slide::Text { title: Some(title), .. } => cut(input.view.appearance, title, usize::from(area.width / 2)),

@@ -11,14 +11,16 @@ pub struct Pace {
     pub(super) message: Duration,
     /// A wait, however long it is.
     pub(super) wait: Duration,
-    /// The hold at any event.
-    pub(super) event: Duration,
-    /// The hold at a timeout, a report or a person's decision.
+    /// The hold at a turning point, such as a timeout, a retry, a report or a person's decision.
     pub(super) turning_point: Duration,
+    /// The hold at an effect, or at a repeat that the service recognises.
+    pub(super) effect: Duration,
     /// The hold at a duplicate effect.
     pub(super) duplicate: Duration,
-    /// The time for reading an event's caption. Zero if the screen has no captions.
+    /// The hold for reading the caption of a turning point. Zero if the screen has no captions.
     pub(super) caption: Duration,
+    /// The hold after a stop, just before a request with a key arrives, so that people can compare that key.
+    pub(super) comparison: Duration,
     /// The hold at the end.
     pub(super) lead_out: Duration,
     /// A run that would take less moves more slowly, down to half its speed.
@@ -48,10 +50,11 @@ impl Pace {
         lead_in: Duration::ZERO,
         message: ms(600),
         wait: ms(2_000),
-        event: Duration::ZERO,
         turning_point: Duration::ZERO,
+        effect: Duration::ZERO,
         duplicate: Duration::ZERO,
         caption: Duration::ZERO,
+        comparison: Duration::ZERO,
         lead_out: Duration::ZERO,
         shortest: Duration::ZERO,
         longest: ms(60_000),
@@ -59,17 +62,19 @@ impl Pace {
     };
 
     /// The run screen and Compare.
-    pub const RUN: Self = Self { duplicate: ms(1_800), caption: ms(1_200), ..Self::WITHOUT_HOLDS };
+    pub const RUN: Self =
+        Self { message: ms(800), wait: ms(2_400), effect: ms(600), caption: ms(1_700), ..Self::WITHOUT_HOLDS };
 
     /// A lesson page, whose words do not change while it plays.
     pub const PAGE: Self = Self {
-        lead_in: ms(600),
-        event: ms(150),
-        turning_point: ms(600),
+        lead_in: ms(700),
+        turning_point: ms(700),
         duplicate: ms(700),
+        caption: Duration::ZERO,
+        comparison: ms(1_000),
         shortest: ms(2_000),
-        longest: ms(9_000),
-        ..Self::WITHOUT_HOLDS
+        longest: ms(14_000),
+        ..Self::RUN
     };
 
     /// A page with a chat. The request is typed during the lead-in, and the reply during the lead-out.

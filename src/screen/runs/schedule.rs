@@ -4,11 +4,11 @@
 //!
 //! | Playing time | Simulated time | Segment |
 //! |---|---|---|
-//! | 0.0 to 0.6 s | 00:00 | a hold, to read the caption |
-//! | 0.6 to 1.2 s | 00:00 to 00:02 | the request crosses |
-//! | 1.2 to 1.8 s | 00:02 | a hold |
-//! | 1.8 to 2.4 s | 00:02 to 00:04 | the response leaves, and is lost |
-//! | 2.4 to 4.4 s | 00:04 to 00:30 | the wait for the timeout, hurried |
+//! | 0.0 to 1.7 s | 00:00 | a hold, to read the caption |
+//! | 1.7 to 2.5 s | 00:00 to 00:02 | the request crosses |
+//! | 2.5 to 4.2 s | 00:02 | a hold, to read the next caption |
+//! | 4.2 to 5.0 s | 00:02 to 00:04 | the response leaves, and is lost |
+//! | 5.0 to 7.4 s | 00:04 to 00:30 | the wait for the timeout, hurried |
 //!
 //! Building a schedule takes time in proportion to the events in its span. Every query is a binary search.
 
@@ -118,7 +118,7 @@ impl Schedule {
             at: segment.map_or(motion, |segment| tick_at_or_before(motion).max(segment.instant)),
             motion,
             is_hurried: segment.is_some_and(|segment| segment.kind == SegmentKind::Hurried),
-            caption: segment.and(caption).and_then(|caption| caption.instant),
+            caption: segment.and(caption).map(|caption| caption.instant),
             event_limit: stop.and_then(|stop| stop.event_limit),
             played,
             left: self.duration().saturating_sub(played),

@@ -4,16 +4,17 @@ use retryscope_core::internal::Argument;
 use retryscope_core::internal::names::{Vocabulary, headline_in};
 use retryscope_core::internal::steps;
 
+use super::opening;
 use super::scene::Scene;
 use super::sequence::key_name;
 use crate::explain::causes::{Explanation, History};
-use crate::explain::wording::{agent_name, operation_of};
+use crate::explain::wording::{agent_name, message_name, operation_of};
 use crate::model::text::capital;
 use crate::model::{AgentId, Time};
 use crate::theme::StyleRole;
 use crate::trace::world::{Activity, Gap};
-use crate::trace::{Belief, EventKind, Key, Snapshot};
-use crate::widgets::lines::{self, sentences, time_left, wrap};
+use crate::trace::{Belief, Delivery, EventKind, Key, Payload, Snapshot};
+use crate::widgets::lines::{self, sentences, wrap};
 use crate::widgets::outcome::{WITH_CAVEAT, outcome_style};
 
 pub(crate) struct Caption {
@@ -28,11 +29,16 @@ pub(crate) struct Caption {
 pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     let Scene { trace, world, .. } = scene;
     let history = History { trace, world };
+    if world.at == Time::ZERO && !world.ended && !is_recorded(scene) && scene.page_end.is_none() {
+        let headline = [opening::job(trace), opening::fault(trace)].join(" ").trim_end().to_owned();
+        return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy(trace)] };
+    }
+
     let (role, text) = if world.ended && trace.incomplete_outcome().is_none() {
         let Explanation { headline, detail, .. } = history.explain();
         let is_about_keys = world.is_duplicate() && !scene.mentions_keys;
         let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
-        (style.role, vec![headline, if is_about_keys { String::new() } else { detail }])
+        (style.role, vec![headline, if is_about_keys { String::new() } else { closing(scene, detail) }])
     } else if world.ended && !world.is_duplicate() {
         (StyleRole::Unknown, vec![history.explain().headline, event(scene)])
     } else if let Some(agent) = turned_wrong(scene) {
@@ -51,6 +57,75 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     Caption { role, headline: sentences.next().unwrap_or_default(), details: sentences.collect() }
 }
 
+/// The sentence below the outcome. After a duplicate, it names the request that took effect last, which may be the
+/// original and not its retry. `reason` says why the service did not recognise it.
+fn closing(scene: &Scene<'_>, reason: String) -> String {
+    let Scene { trace, world, .. } = scene;
+    let Some(duplicate) = world.ledger.iter().rfind(|effect| effect.nth > 1) else { return reason };
+    let Some((request, original)) = duplicate.request.zip(History { trace, world }.original_of(duplicate)) else {
+        return reason;
+    };
+    let name = capital(&message_name(trace, trace.message(request)));
+    let noun = &trace.task_of(duplicate.agent).effect().noun;
+    let result = if duplicate.nth == 2 { format!("a second {noun}") } else { format!("another {noun}") };
+
+    let is_plain = !is_recorded(scene) && trace.scenario().contract.stores_keys();
+    match (original.key, duplicate.key) {
+        (None, None) if is_plain => format!("{name} had no key to mark it as a repeat, so it made {result}."),
+        (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if is_plain && original.key != duplicate.key => {
+            format!("{name} had a different key, so it made {result}.")
+        }
+        _ => format!("{reason} {name} made {result}."),
+    }
+}
+
+/// Plainer words than those of a text report, for the turning points of a run with one simulated agent.
+fn turning_point(scene: &Scene<'_>) -> Option<String> {
+    let Scene { trace, world, .. } = scene;
+    let events = trace.events_at(world.at);
+    let noun = &trace.scenario().task.effect().noun;
+    let has = |is_wanted: fn(EventKind) -> bool| events.iter().any(|event| is_wanted(event.what));
+
+    let replay = events.iter().find_map(|event| match event.what {
+        EventKind::Replayed { charge: Some(charge), request } => Some((charge, trace.message(request))),
+        _ => None,
+    });
+    if let Some((charge, request)) = replay.filter(|_| !has(|what| matches!(what, EventKind::Committed { .. }))) {
+        let (name, id) = (message_name(trace, request), trace.effect_id(charge));
+        return Some(format!(
+            "The service has seen the key of {name} before. It returns {id}, and makes no new {noun}."
+        ));
+    }
+    if is_recorded(scene) || trace.agents().len() > 1 {
+        return None;
+    }
+
+    let is_response_lost = has(
+        |what| matches!(what, EventKind::Sent(sent) if sent.delivery == Delivery::Lost && matches!(sent.payload, Payload::Response { .. })),
+    );
+    if is_response_lost && world.charged() == 1 && has(|what| matches!(what, EventKind::Committed { .. })) {
+        return Some(format!("The {noun} exists, but the agent does not know. The response is lost."));
+    }
+
+    let mut attempts = world.attempts().rev();
+    let retry = attempts.next().filter(|attempt| attempt.started_at == world.at && attempt.ended.is_none())?;
+    let with_key = match (attempts.next()?.key, retry.key) {
+        (_, None) => "",
+        (Some(earlier), Some(key)) if trace.key_text(earlier) == trace.key_text(key) => ", with the same key",
+        (_, Some(_)) => ", with a new key",
+    };
+    let found_nothing = events.iter().any(|event| {
+        matches!(event.what, EventKind::Arrived(id) if matches!(trace.message(id).payload, Payload::Finding { found: None, .. }))
+    });
+    let has_restarted = has(|what| matches!(what, EventKind::HarnessResumed { .. }));
+    let start = match (found_nothing, has_restarted) {
+        (true, _) => "The lookup found nothing, so the agent",
+        (false, true) => "The agent starts over, and",
+        (false, false) => "The agent",
+    };
+    Some(format!("{start} tries again{with_key}."))
+}
+
 /// What happens at the clock's time or, between events, what the agent is doing.
 fn event(scene: &Scene<'_>) -> String {
     let Scene { trace, world, .. } = scene;
@@ -58,6 +133,9 @@ fn event(scene: &Scene<'_>) -> String {
         trace.agents().find_map(|agent| steps::decision(trace, agent, world.at).filter(|step| step.at == world.at));
     if let Some(clause) = decision.and_then(|step| step.clause(trace)) {
         return format!("{}.", capital(&clause));
+    }
+    if let Some(words) = turning_point(scene) {
+        return words;
     }
     let happening = trace.events_at(world.at);
     // The client's last action is more informative than the end of the recording.
@@ -124,13 +202,7 @@ fn between_events(scene: &Scene<'_>) -> String {
     let agent = trace.agents().find(|agent| !idle(agent)).unwrap_or_default();
     let name = capital(&agent_name(trace, agent));
     match world.doing_of(agent) {
-        Activity::Attempting(number) => {
-            let until = world.last_attempt_of(agent).and_then(|attempt| attempt.times_out_at);
-            // During playback, a countdown would change the headline in every frame.
-            let until = if scene.position.is_some() { None } else { until };
-            let more = until.map(|until| format!(", for up to {} more", time_left(until.since(world.at))));
-            format!("{name} waits for a response to request {number}{}.", more.unwrap_or_default())
-        }
+        Activity::Attempting(number) => format!("{name} waits for a response to request {number}."),
         Activity::Pausing { until } => format!("{name} backs off until {until}."),
         Activity::LookingUp(_) => format!("{name} is waiting for the result of its lookup."),
         Activity::Reported => match world.report_of(agent) {

@@ -18,7 +18,7 @@ use crate::widgets::headline;
 use crate::widgets::lines::{best_fit, columns_in, paragraph, styled};
 use crate::widgets::text_block::{Priority, TextBlock};
 
-/// The rows that the 16 runs need, with the Timeline.
+/// The rows that the 16 runs need, with the progress bar.
 const PICTURE_ROWS: u16 = 19;
 const JUMP_HINT: &str = "] skips the wait.";
 

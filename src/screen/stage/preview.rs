@@ -52,6 +52,6 @@ pub(crate) fn draw_current(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>)
     let height = area.height - u16::from(area.height >= WITH_STATUS);
     let stage = Stage::new(Rect { height, ..area }, scene);
     if stage.draw(frame) {
-        status::draw(frame, lower(area, height.into()), stage.columns(), scene);
+        status::draw(frame, lower(area, height.into()), stage.columns(), scene, status::Emphasis::Bar);
     }
 }

@@ -8,7 +8,12 @@ pub(super) fn set(upper: u16) -> String {
     format!("\u{1b}[{};1H\u{1b}#3\u{1b}[{};1H\u{1b}#4", upper + 1, upper + 2)
 }
 
-/// Returns both rows to normal size, and clears the screen. That also resets them if a resize has moved them.
+/// Returns both rows to normal size.
 pub(super) fn reset(upper: u16) -> String {
-    format!("\u{1b}[{};1H\u{1b}#5\u{1b}[{};1H\u{1b}#5\u{1b}[2J", upper + 1, upper + 2)
+    format!("\u{1b}[{};1H\u{1b}#5\u{1b}[{};1H\u{1b}#5", upper + 1, upper + 2)
+}
+
+/// The same, and clears the screen. That also resets the rows if a resize has moved them.
+pub(super) fn reset_and_clear(upper: u16) -> String {
+    reset(upper) + "\u{1b}[2J"
 }

@@ -54,7 +54,7 @@ pub(crate) fn restore() {
     *active = false;
     let _ = system::leave_raw_mode();
     // A terminal without an alternate screen would keep the line for the shell.
-    let normal_size = DOUBLED_ROW.lock().take().map(double_lines::reset).unwrap_or_default();
+    let normal_size = DOUBLED_ROW.lock().take().map(double_lines::reset_and_clear).unwrap_or_default();
     let mut bytes = Vec::new();
     // A frame may have been cut short, hence the end of the update and of the attributes.
     let _ = queue!(
@@ -136,6 +136,8 @@ pub(crate) fn size() -> io::Result<Size> {
 pub(crate) struct Screen {
     /// The previous frame, or `None` if the terminal's contents are unknown.
     canvas: Option<Canvas>,
+    /// Whether the next frame writes every cell, although they should be known.
+    overwrites: bool,
     captures_mouse: bool,
 }
 
@@ -175,9 +177,14 @@ impl Screen {
         Ok(())
     }
 
-    /// Makes the next frame a full redraw.
+    /// Makes the next frame erase the screen and draw everything.
     pub(crate) fn repaint(&mut self) {
         self.canvas = None;
+    }
+
+    /// Makes the next frame write every cell. That removes stray output too, without the flicker of an erased screen.
+    pub(crate) const fn overwrite(&mut self) {
+        self.overwrites = true;
     }
 
     /// Writes the changed cells as one synchronized update. Does nothing while the terminal is restored.
@@ -188,17 +195,17 @@ impl Screen {
             return Ok(());
         }
         let doubled_before = *DOUBLED_ROW.lock();
-        let mut update = self.update(size, &paint);
+        let Update { mut text, is_full, doubled_row } = self.update(size, &paint);
         // A row that changes its size may lose its text.
-        if update.doubled_row != doubled_before && !update.is_full {
-            self.repaint();
-            update = self.update(size, &paint);
+        let is_resized = doubled_row != doubled_before;
+        if let Some(canvas) = self.canvas.as_ref().filter(|_| !is_full && (self.overwrites || is_resized)) {
+            text = canvas.overwrite(doubled_row.filter(|_| !is_resized));
         }
-        let Update { mut text, is_full, doubled_row } = update;
+        self.overwrites = false;
         if text.is_empty() {
             return Ok(());
         }
-        if is_full {
+        if is_full || is_resized {
             text.insert_str(0, &doubled_before.map(double_lines::reset).unwrap_or_default());
             text += &doubled_row.map(double_lines::set).unwrap_or_default();
         }

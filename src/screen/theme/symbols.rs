@@ -27,6 +27,7 @@ impl Appearance {
             (Stroke::Heavy, sides) if sides == UP | LEFT => ("┛", "'"),
             (Stroke::Heavy, sides) if sides == UP | RIGHT => ("┗", "'"),
             (Stroke::Dashed, sides) if sides == LEFT | RIGHT => ("╌", "~"),
+            (Stroke::Dashed, sides) if sides == UP | DOWN => ("┊", ":"),
             _ => return self.junction(sides),
         };
         if self.ascii { ascii } else { unicode }
@@ -46,9 +47,19 @@ impl Appearance {
         if matches!(stroke, Stroke::Heavy) && !self.ascii { "┰" } else { self.junction(LEFT | RIGHT | DOWN) }
     }
 
-    /// A thin line at the left edge of a cell.
-    pub(crate) const fn left_edge(self) -> &'static str {
-        if self.ascii { "|" } else { "▏" }
+    /// One cell of the bar that an effect draws down the Ledger pane.
+    pub(crate) const fn effect_bar(self) -> &'static str {
+        if self.ascii { "#" } else { "▌" }
+    }
+
+    /// The mark beside the clock while playback hurries through a wait.
+    pub(crate) const fn hurry(self) -> &'static str {
+        if self.ascii { ">" } else { "»" }
+    }
+
+    /// The mark of an effect on the progress bar.
+    pub(crate) const fn effect_mark(self) -> &'static str {
+        if self.ascii { "#" } else { "■" }
     }
 
     /// An empty box in a checklist.

@@ -82,8 +82,8 @@ fn styles(appearance: Appearance) -> Vec<(String, Style)> {
     for role in StyleRole::iter() {
         styles.push((format!("{role:?}"), appearance.style(role)));
         styles.push((format!("filled {role:?}"), appearance.filled(role)));
-        if appearance.theme.tint(role).is_some() {
-            styles.push((format!("tinted {role:?}"), appearance.tinted(role)));
+        if appearance.theme.band().is_some() {
+            styles.push((format!("{role:?} on the band"), appearance.on_band(appearance.style(role))));
         }
     }
     styles.into_iter().map(|(name, style)| (name, appearance.background().patch(style))).collect()
@@ -108,6 +108,15 @@ fn illegible(theme: Theme, terminals: &[Terminal]) -> Vec<String> {
 fn every_style_of_the_painted_themes_is_legible_in_any_terminal() {
     for theme in [Theme::Light, Theme::Dark, Theme::HighContrast] {
         assert_eq!(illegible(theme, &TERMINALS), [""; 0], "{theme:?}");
+    }
+}
+
+#[test]
+fn the_text_of_earlier_steps_has_a_contrast_of_7() {
+    for theme in [Theme::Light, Theme::Dark, Theme::HighContrast] {
+        let appearance = Appearance { theme, ..Appearance::default() };
+        let contrast = TERMINALS[0].contrast(appearance.background().patch(appearance.style(StyleRole::Dim)));
+        assert!(contrast >= 7.0, "{theme:?}: {contrast}");
     }
 }
 
@@ -138,7 +147,8 @@ fn a_duplicate_is_white_on_strong_red() {
 #[test]
 fn cascadia_mono_has_every_glyph() {
     let has = |symbol: char| matches!(symbol, ' '..='ÿ' | '─'..='◿') || "†‡•…←↑→↓↔↕↲≈≠≡≤≥✓".contains(symbol);
-    assert!(Appearance::default().left_edge().chars().all(has));
+    let appearance = Appearance::default();
+    assert!([appearance.effect_bar(), appearance.hurry(), appearance.effect_mark()].concat().chars().all(has));
     for glyph in Glyph::ALL {
         assert!(glyph.forms().0.chars().all(has), "{glyph:?}");
     }

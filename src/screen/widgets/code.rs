@@ -19,7 +19,7 @@ use crate::theme::{Appearance, Glyph, StyleRole};
 /// changes or a line gets marked.
 pub(crate) const GENERATED_COLUMNS: u16 = 49;
 /// The columns of the rule and the markers.
-const MARKER_COLUMNS: usize = 4;
+pub(crate) const MARKER_COLUMNS: usize = 4;
 /// The columns around the words of a flaw.
 const FLAW_MARGINS: usize = 6;
 
@@ -94,7 +94,7 @@ pub(crate) fn with_text(words: LineBuilder, line: &CodeLine, columns: u16) -> Li
     with_flaw(highlight(words, line), line)
 }
 
-/// Breaks a statement that is wider than `columns` after its condition, or before an `and`. A comment that wide is left out.
+/// Breaks a statement that is wider than `columns` after its condition, or before an `and` or an `else`. A comment that wide is left out.
 pub(crate) fn fold(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
     let statement = split_comment(&line.text).0.trim_end();
     if statement.is_empty() && width(&line.text) > columns {
@@ -109,6 +109,8 @@ pub(crate) fn fold(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
         vec![format!("{condition}:"), format!("{indent}  {body}")]
     } else if let Some((first, second)) = statement.split_once(" and ") {
         vec![format!("{first} \\"), format!("{indent}    and {second}")]
+    } else if let Some((first, second)) = statement.split_once(" else ") {
+        vec![format!("{first} \\"), format!("{indent}    else {second}")]
     } else {
         vec![statement.to_owned()]
     };

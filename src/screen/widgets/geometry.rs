@@ -6,7 +6,7 @@ use ratatui::layout::{Margin, Rect};
 pub(crate) const NARROW: u16 = 70;
 /// A narrower screen is laid out for a phone that is upright.
 pub(crate) const PHONE_BELOW: u16 = 58;
-/// The height from which blank rows surround the Timeline, and a lesson's headline is three rows tall.
+/// The height from which a lesson's headline is three rows tall.
 pub(crate) const SPACED_FROM: u16 = 36;
 /// Beyond this width, the eye loses its row between the Agent and the Ledger.
 const WIDTH_MAX: u16 = 160;

@@ -2,12 +2,16 @@
 
 pub(crate) mod double;
 
+use ratatui::style::Style;
 use ratatui::text::Line;
 
 use super::lines::wrap;
 use super::text_block::{Priority, TextBlock};
 use crate::model::text::width;
 use crate::theme::{Appearance, StyleRole};
+
+/// The rows that a headline gains on a tall screen.
+pub(crate) const TALL_MARGIN_ROWS: u16 = 2;
 
 pub(crate) fn lines(appearance: Appearance, headline: &str, columns: usize) -> Vec<Line<'static>> {
     let lines = wrap(&headline.replace('`', ""), columns.saturating_sub(2));
@@ -16,7 +20,16 @@ pub(crate) fn lines(appearance: Appearance, headline: &str, columns: usize) -> V
 
 /// Adds a headline or a question. On a tall screen, its background gets a margin. It may be drawn in [`double`] size.
 pub(crate) fn add(text: &mut TextBlock, appearance: Appearance, words: &str, columns: usize) {
-    let style = appearance.filled(StyleRole::Title).add_modifier(double::MARK);
+    add_in_style(text, appearance, words, columns, appearance.filled(StyleRole::Title));
+}
+
+/// Adds a sentence in a headline's place, but without its background, so that the eye stays on a moving picture.
+pub(crate) fn add_quiet(text: &mut TextBlock, appearance: Appearance, words: &str, columns: usize) {
+    add_in_style(text, appearance, words, columns, appearance.style(StyleRole::Title));
+}
+
+fn add_in_style(text: &mut TextBlock, appearance: Appearance, words: &str, columns: usize, style: Style) {
+    let style = style.add_modifier(double::MARK);
     let compact: Vec<_> = lines(appearance, words, columns).into_iter().map(|line| line.style(style)).collect();
     if !text.is_tall {
         return text.add(Priority::Required, compact);

@@ -3,12 +3,10 @@
 use std::fmt::Display;
 
 use ratatui::style::{Modifier, Style};
-use retryscope_core::internal::Currency;
 use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::judgement::Judgement;
 
 use super::lines::LineBuilder;
-use crate::model::task::Args;
 use crate::theme::{Appearance, Glyph, StyleRole, Theme};
 use crate::trace::{Belief, OutcomeKind, Report, Trace};
 
@@ -67,12 +65,6 @@ pub(crate) fn label_with_caveat(
 ) -> LineBuilder {
     let OutcomeStyle { role, glyph } = if caveat.is_some() { WITH_CAVEAT } else { outcome_style(kind) };
     LineBuilder::new(appearance).glyph(role, glyph).text(role, format!(" {text}"))
-}
-
-/// The mark of an effect on the Timeline: the sign of its currency, if it has an amount and the terminal has that sign.
-pub(crate) fn effect_symbol(appearance: Appearance, args: &Args) -> &'static str {
-    let sign = args.amount_cents().and_then(|_| Currency::of(args).sign());
-    sign.filter(|sign| sign.is_ascii() || !appearance.ascii).unwrap_or(appearance.glyph(Glyph::Fresh))
 }
 
 /// The final count for each task.

@@ -29,7 +29,8 @@ impl<'a> Border<'a> {
             return Rect { height: 0, ..area };
         }
         let appearance = self.appearance;
-        let style = appearance.style(if self.is_highlighted { StyleRole::Key } else { self.role });
+        let role = if self.is_highlighted { StyleRole::Key } else { self.role };
+        let style = if role == StyleRole::Dim { appearance.border() } else { appearance.style(role) };
         let height = area.height - 2;
         let inner = Rect::new(area.x + 1, area.y + 1, area.width - 2, height);
         edge(frame, area, appearance, DOWN, style);

@@ -116,6 +116,21 @@ impl Canvas {
         before.reset();
         update
     }
+
+    /// The escape sequences that write every cell of the last frame again, without erasing the screen first.
+    ///
+    /// In the two rows from `doubled_row`, only the left half is written, because the rest would wrap.
+    pub(crate) fn overwrite(&self, doubled_row: Option<u16>) -> String {
+        let (columns, rows) = self.size();
+        let cells = (0..rows).flat_map(|y| {
+            let is_doubled = doubled_row.is_some_and(|upper| (upper..=upper + 1).contains(&y));
+            let end = if is_doubled { columns / 2 } else { columns };
+            let placed =
+                self.shown.cells(y).scan(0, move |x, (width, cell)| Some((std::mem::replace(x, *x + width), y, cell)));
+            placed.take_while(move |(x, ..)| *x < end)
+        });
+        encode(cells)
+    }
 }
 
 const CLEAR: &str = "\u{1b}[2J";

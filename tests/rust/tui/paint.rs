@@ -187,6 +187,9 @@ pub(crate) fn drawn((columns, rows): (u16, u16), draw: impl FnOnce(&mut Frame<'_
     std::mem::take(terminal.current_buffer_mut())
 }
 
+/// The borders of the dark and the light theme. WCAG asks a contrast of 3 for lines.
+const BORDER_COLOURS: [Color; 2] = [Color::Indexed(242), Color::Indexed(245)];
+
 /// Checks for control characters, overflow at the right edge, overlapping characters, and violations of the theme.
 fn assert_sound(buffer: &Buffer, appearance: Appearance) {
     let mut colours = None;
@@ -218,8 +221,10 @@ fn assert_sound(buffer: &Buffer, appearance: Appearance) {
         // A block shows colours, not text.
         if !["▀", "█"].contains(&symbol) && !is_top_margin_of_chip(buffer, n) {
             let least = rgb(fg).zip(rgb(bg)).map_or(f64::MAX, |(text, ground)| contrast(text, ground));
-            assert!(!is_painted || least >= 4.5, "{:?}: {fg} on {bg}: {least}", appearance.theme);
-            colours = Some((fg, bg));
+            let is_border = BORDER_COLOURS.contains(&fg) && !symbol.contains(char::is_alphanumeric);
+            let needed = if is_border { 3.0 } else { 4.5 };
+            assert!(!is_painted || least >= needed, "{:?}: {fg} on {bg}: {least}", appearance.theme);
+            colours = (!is_border).then_some((fg, bg));
         }
     }
 }

@@ -80,7 +80,7 @@ fn without_colours_only_a_wrong_run_has_a_solid_status() {
     for (name, scenario) in gallery::cases().chain(Scenario::presets().map(|preset| ("a preset", preset))) {
         let app = mono_at_end(&scenario);
         let buffer = paint(&app, (80, 24));
-        let y = Stage::on(&buffer).status_row(&buffer);
+        let y = Stage::on(&buffer).bottom + 1;
         let is_solid = (0..80).any(|x| is_reversed(&buffer, x, y));
         assert_eq!(is_solid, !app.trace().worst().is_honest(), "{name}\n{}", text(&buffer));
     }

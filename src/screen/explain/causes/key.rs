@@ -59,6 +59,9 @@ impl History<'_> {
             (Some(Key::Run(..)), Some(Key::Run(..))) => {
                 "the repeated turn made a new key, so it looked like a new task"
             }
+            _ if duplicate.request < original.request => {
+                "the first request had another key than the retry, so it looked new"
+            }
             _ => "the retry had a new key, so the service could not spot the repeat",
         }
     }

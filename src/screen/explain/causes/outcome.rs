@@ -145,13 +145,13 @@ impl<'a> History<'a> {
                 EventKind::Replayed { charge: Some(charge), .. }
                     if *trace.spec().key_of(agent) == KeySource::Hashed =>
                 {
-                    format!("equal arguments gave an equal hash, so the service replayed {}", trace.effect_id(charge))
+                    format!("equal arguments gave an equal hash, so the service returned {}", trace.effect_id(charge))
                 }
                 EventKind::Replayed { charge: Some(charge), .. } => {
-                    format!("another task had used the key, so the service replayed {}", trace.effect_id(charge))
+                    format!("another task had used the key, so the service returned {}", trace.effect_id(charge))
                 }
                 EventKind::Replayed { charge: None, .. } => {
-                    format!("the service had saved the key without the {noun}, and replayed a success")
+                    format!("the service had saved the key without the {noun}, and returned a success")
                 }
                 EventKind::Read { found: Some(charge), .. } if is_own(charge) => {
                     format!("the lookup found {}, so a retry was not needed", trace.effect_id(charge))

@@ -100,7 +100,7 @@ impl<'a> History<'a> {
         let (problem, clause) = match answer {
             Response::Success { .. } => return None,
             Response::Error { replayed: true } => {
-                (Problem::StoredError, format!("the service replayed a stored error for {name}"))
+                (Problem::StoredError, format!("the service returned a stored error for {name}"))
             }
             Response::Error { .. } if committed => {
                 (Problem::ErrorAfterEffect, format!("the service ran {name} but returned an error"))

@@ -34,11 +34,18 @@ pub(super) fn ask(text: &mut TextBlock, input: &PageInput<'_>, question: &Resolv
     if !say.is_empty() {
         text.add(Priority::High, [Line::default()]);
     }
-    ask_alone(text, input, question, columns);
+    add_options(text, input, question, columns);
 }
 
-/// The question and its options, without the sentences before them.
+/// The question, its options and how to vote, on a page without a picture.
 pub(super) fn ask_alone(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
+    add_options(text, input, question, columns);
+    let priority = if input.lesson.room { Priority::Required } else { Priority::Low };
+    text.add(priority, [instructions_line(input, question, columns)]);
+}
+
+/// The question and its options.
+fn add_options(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
     let selected = if lesson.room { lesson.poll().choice } else { lesson.poll().picked };
@@ -55,10 +62,10 @@ pub(super) fn ask_alone(text: &mut TextBlock, input: &PageInput<'_>, question: &
         };
         text.add_button(with_votes(words, lesson, index, columns), Action::Nth(index));
     }
-    let instructions =
-        if input.is_playing_answer { String::new() } else { instructions(input, question.options.len()) };
-    let priority = if lesson.room { Priority::Required } else { Priority::Low };
-    text.add(priority, [hint(appearance, &instructions, columns)]);
+}
+
+pub(super) fn instructions_line(input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) -> Line<'static> {
+    hint(input.view.appearance, &instructions(input, question.options.len()), columns)
 }
 
 /// The page's point, the right option, and the chosen one with its feedback below it. The others appear only if they

@@ -1,4 +1,4 @@
-//! How the current page plays: its start, its setup sentence, its stop and its lanes.
+//! How the current page plays: its start, its setup sentence, its stop and its progress bar.
 
 use std::time::Duration;
 
@@ -38,15 +38,9 @@ impl LessonState {
         }
     }
 
-    /// Whether the page asks for the Timeline's lanes.
+    /// Whether the page asks for the progress bar, which a lesson file calls `lanes`.
     pub(crate) fn has_lanes(&self) -> bool {
         lesson::has_lanes(self.staging())
-    }
-
-    /// Whether the page is a question whose answer asks for the lanes.
-    pub(crate) fn answer_has_lanes(&self) -> bool {
-        let beat = self.staging.get(self.page().beat);
-        self.page().kind == PageKind::Question && beat.is_some_and(|beat| lesson::has_lanes(&beat.answer))
     }
 
     /// The time from which the page plays. It continues the previous page's run, unless that would skip its stop.

@@ -2,10 +2,9 @@
 
 use std::sync::LazyLock;
 
-use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
 use retryscope_core::internal::lesson::{self, Step, answer_note, bars, decisions, steps, tried_fix};
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
-use retryscope_core::lesson::{Code, Pane, Slide, Staging, View};
+use retryscope_core::lesson::{Code, Pane, Slide, Staging};
 
 use super::{LessonState, Page, PageKind};
 use crate::explain::code::CodeView;
@@ -151,30 +150,6 @@ impl LessonState {
         let spec = self.staging.get(page.beat).and_then(lesson::answer_run).cloned();
         let own = spec.or_else(|| question.reveal_run.clone().map(RunSpec::of));
         (own.unwrap_or_else(|| self.run_of_beat(page.beat)), question.reveal_at)
-    }
-
-    /// Whether the model writes the retry of a page's run, and not the harness alone.
-    pub(crate) fn shows_retry_of_model(&self, page: Page) -> bool {
-        self.staging_of(page).model.len() > 1 || self.run_of(page).0.rewording().is_some()
-    }
-
-    /// The runs of the earlier pages that meet the same trouble as this one, in order, each with its moment. The trouble
-    /// is the fault and the circumstances, including whether the model retries too.
-    pub(crate) fn earlier_runs_in_same_trouble(&self) -> impl Iterator<Item = (RunSpec, Time)> {
-        let trouble = |page: Page| {
-            let (run, _) = self.run_of(page);
-            let mut kinds: Vec<CircumstanceKind> = run.circumstances().iter().map(Circumstance::kind).collect();
-            kinds.retain(|kind| *kind != CircumstanceKind::Rewording);
-            (run.plain().fault.plan.clone(), kinds, self.shows_retry_of_model(page))
-        };
-        let own_trouble = trouble(self.page());
-        let shows_run =
-            |page: &&Page| self.lesson.beats[page.beat].screen == View::Run && self.staging_of(**page).slide.is_none();
-        self.pages[..self.open]
-            .iter()
-            .filter(shows_run)
-            .filter(move |page| trouble(**page) == own_trouble)
-            .map(|page| self.run_of(*page))
     }
 
     /// The earlier pages that name a fix and show their ledger, in order: the name, the run and its moment.

@@ -11,11 +11,10 @@ const READING_MIN: Duration = Duration::from_secs(1);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Caption {
     pub(super) start: Duration,
-    /// `None` describes the wait in progress.
-    pub(super) instant: Option<Time>,
+    pub(super) instant: Time,
 }
 
-/// The captions in order. An event's caption gives way to that of a hurried wait once `reading` has passed.
+/// The captions of the turning points, in order. There are none if the pace has no time for `reading`.
 pub(super) fn of(segments: &[Segment], reading: Duration) -> Vec<Caption> {
     if reading.is_zero() {
         return Vec::new();
@@ -23,18 +22,13 @@ pub(super) fn of(segments: &[Segment], reading: Duration) -> Vec<Caption> {
     let duration = segments.last().map_or(Duration::ZERO, Segment::end);
 
     let mut captions: Vec<Caption> = Vec::new();
-    for group in segments.chunk_by(|one, other| one.instant == other.instant) {
-        let has = |kind| group.iter().any(|segment| segment.kind == kind);
+    let mut turning_points = segments.iter().filter(|segment| segment.kind == SegmentKind::Caption).peekable();
+    while let Some(segment) = turning_points.next() {
         let earliest = captions.last().map_or(Duration::ZERO, |previous| previous.start + READING_MIN);
-        let start = group[0].start.max(earliest);
-        let end = group[group.len() - 1].end();
-        if !has(SegmentKind::Hold) || start >= end || start + READING_MIN > duration {
-            continue;
-        }
-
-        captions.push(Caption { start, instant: Some(group[0].instant) });
-        if has(SegmentKind::Hurried) && start + reading + READING_MIN <= end {
-            captions.push(Caption { start: start + reading, instant: None });
+        let start = segment.start.max(earliest);
+        let is_outdated = turning_points.peek().is_some_and(|next| next.start <= start);
+        if !is_outdated && start + READING_MIN <= duration {
+            captions.push(Caption { start, instant: segment.instant });
         }
     }
     captions

@@ -11,29 +11,45 @@ use crate::trace::event::{agent_event, any_event, attempt_event, ledger_event, s
 use crate::trace::{Event, EventKind, Payload, Trace};
 
 #[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct Instant {
     pub(super) at: Time,
     /// The longest hold that one of its events asks for. `None` if it has no event, like a start in mid-wait.
     pub(super) hold: Option<Duration>,
+    /// Whether it gets a caption during playback.
+    pub(super) is_turning_point: bool,
     pub(super) has_departure: bool,
     pub(super) has_arrival: bool,
+    /// Whether a request with a key reaches the service.
+    pub(super) has_arrival_of_key: bool,
 }
 
 impl Instant {
     const fn empty(at: Time) -> Self {
-        Self { at, hold: None, has_departure: false, has_arrival: false }
+        Self {
+            at,
+            hold: None,
+            is_turning_point: false,
+            has_departure: false,
+            has_arrival: false,
+            has_arrival_of_key: false,
+        }
     }
 
     fn of_event(run: &Trace, event: &Event, pace: &Pace) -> Self {
         let is_duplicate = |index: usize| run.ledger().get(index).is_some_and(|effect| effect.nth > 1);
         let hold = match event.what {
             EventKind::Committed { charge, .. } if is_duplicate(charge.index()) => pace.duplicate,
+            any_event!(Committed | Replayed) => pace.effect,
             any_event!(TimedOut | LookupTimedOut | Reported) => pace.turning_point,
-            _ => pace.event,
+            _ => Duration::ZERO,
         };
         Self {
             at: event.at,
             hold: Some(hold),
+            is_turning_point: is_turning_point(event),
+            has_arrival_of_key: matches!(event.what, EventKind::Arrived(id)
+                if matches!(run.message(id).payload, Payload::Request { key: Some(_), .. })),
             has_departure: matches!(event.what, EventKind::Sent(_)),
             has_arrival: matches!(event.what, any_event!(Arrived | ArrivedToNobody)),
         }
@@ -43,6 +59,8 @@ impl Instant {
         Self {
             at: self.at,
             hold: self.hold.max(other.hold),
+            is_turning_point: self.is_turning_point || other.is_turning_point,
+            has_arrival_of_key: self.has_arrival_of_key || other.has_arrival_of_key,
             has_departure: self.has_departure || other.has_departure,
             has_arrival: self.has_arrival || other.has_arrival,
         }
@@ -62,8 +80,9 @@ pub(super) fn of(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> {
         // A harness or a person can act at a time that has no event.
         for step in steps::all(run).iter().filter(|step| (span.start..=span.end).contains(&step.at)) {
             let is_decision = matches!(step.what, StepKind::PersonDecides { .. });
-            let hold = if is_decision { pace.turning_point } else { pace.event };
-            instants.push(Instant { hold: Some(hold), ..Instant::empty(step.at) });
+            let hold = if is_decision { pace.turning_point } else { Duration::ZERO };
+            let is_turning_point = is_decision || matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
+            instants.push(Instant { hold: Some(hold), is_turning_point, ..Instant::empty(step.at) });
         }
     }
 
@@ -71,6 +90,18 @@ pub(super) fn of(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> {
     instants.sort_by_key(|instant| instant.at);
     let groups = instants.chunk_by(|one, other| one.at == other.at);
     groups.filter_map(|group| group.iter().copied().reduce(Instant::merged)).collect()
+}
+
+/// Whether the story changes course. A message that merely leaves or arrives does not.
+fn is_turning_point(event: &Event) -> bool {
+    match event.what {
+        EventKind::Sent(message) => message.arrives_at().is_none() || matches!(message.payload, Payload::Lookup { .. }),
+        any_event!(Arrived | ArrivedToNobody | Ended | Paused | Read | Stood) => false,
+        attempt_event!() | any_event!(NothingToRead | Remembered | Resending | HarnessCrashed | HarnessResumed) => true,
+        any_event!(Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed) => {
+            true
+        }
+    }
 }
 
 fn is_seen_by_agent(run: &Trace, event: &Event) -> bool {

@@ -33,6 +33,8 @@ pub(super) enum SegmentKind {
     Stop,
     /// The hold at an event. Its length may be zero.
     Hold,
+    /// The hold in which a turning point's caption is read.
+    Caption,
     /// Time passes at a message's pace.
     Steady,
     Hurried,
@@ -99,15 +101,20 @@ pub(super) fn of(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segment> {
         }
         let Some(next) = instants.get(index + 1) else { break };
 
-        let movements = movements(instant, next, pace, latency);
+        let mut movements = movements(instant, next, pace, latency);
         if let Some(hold) = instant.hold {
             // The viewer has had time for the first picture, and for a stop that showed its whole instant.
             let is_seen = stop.map_or(index == 0, |stop| stop.event_limit.is_none());
-            // A caption can be read while one message crosses.
-            let moving: Duration = movements.iter().map(|movement| movement.length).sum();
-            let reading = pace.caption.saturating_sub(moving.min(pace.message));
-            let length = if is_seen { reading } else { reading.max(hold) };
-            segments.push(Segment::still(SegmentKind::Hold, instant.at, length));
+            let hold = if is_seen { Duration::ZERO } else { hold };
+            segments.push(if instant.is_turning_point {
+                Segment::still(SegmentKind::Caption, instant.at, hold.max(pace.caption))
+            } else {
+                Segment::still(SegmentKind::Hold, instant.at, hold)
+            });
+        }
+        // A stop in mid-flight has shown the key already.
+        if stop.is_some() && instant.hold.is_some() && next.has_arrival_of_key {
+            hold_before_arrival(&mut movements, pace.comparison);
         }
         segments.extend(movements);
     }
@@ -135,13 +142,24 @@ fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuratio
     vec![steady(instant.at, wait_from), hurried, steady(wait_to, next.at)]
 }
 
+/// Stops the last movement a little before its end, for `length`.
+fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
+    let Some(last) = movements.pop_if(|last| last.from < last.to && !length.is_zero()) else { return };
+    let near_end = last.from + SimDuration::ms(last.to.since(last.from).as_ms() * 3 / 4);
+    movements.extend([
+        Segment { to: near_end, length: last.length * 3 / 4, ..last },
+        Segment { instant: last.instant, ..Segment::still(SegmentKind::Hold, near_end, length) },
+        Segment { from: near_end, length: last.length / 4, ..last },
+    ]);
+}
+
 /// Scales the segments to the limits of the pace, and gives each its start.
 fn fit(segments: &mut [Segment], pace: &Pace) {
     let total = |kinds: &[SegmentKind]| -> Duration {
         segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
     };
     let fixed = total(&[SegmentKind::Lead, SegmentKind::Stop]);
-    let holding = total(&[SegmentKind::Hold]);
+    let holding = total(&[SegmentKind::Hold, SegmentKind::Caption]);
     let moving = total(&[SegmentKind::Steady, SegmentKind::Hurried]);
 
     // Holds give way first, but keep a fifth of the time, so that a long run still has a rhythm.
@@ -155,7 +173,9 @@ fn fit(segments: &mut [Segment], pace: &Pace) {
         segment.start = start;
         segment.length = match segment.kind {
             SegmentKind::Lead | SegmentKind::Stop => segment.length,
-            SegmentKind::Hold => scaled(segment.length, fitted_holding.as_nanos(), holding.as_nanos()),
+            SegmentKind::Hold | SegmentKind::Caption => {
+                scaled(segment.length, fitted_holding.as_nanos(), holding.as_nanos())
+            }
             SegmentKind::Steady | SegmentKind::Hurried => {
                 scaled(segment.length, fitted_moving.as_nanos(), moving.as_nanos())
             }

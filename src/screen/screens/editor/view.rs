@@ -32,7 +32,7 @@ const PANEL_ROWS: u16 = 3;
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewInput<'_>) {
     let appearance = input.appearance;
     let title = format!("Editor  {}", titles::run_name(appearance, input.trace()));
-    let body = chrome::page(frame, area, input, &title, &format!("{}{}", edit_count(edit), titles::clock(input)));
+    let body = chrome::page(frame, area, input, &title, &format!("{}{}", edit_count(edit), titles::playback(input)));
     let body = chrome::headline(frame, body, appearance, &outcome(input, columns_in(body) - 2), ROWS_MIN);
 
     let [list, stage] = list_and_stage(body, 50);

@@ -209,7 +209,7 @@ pub(super) fn near_miss(trace: &Trace) -> Option<String> {
             let id = trace.effect_id(first.id);
             let contract = &trace.scenario().contract;
             Some(if contract.lock.holds(contract.processing) {
-                format!("{} had the same key as {id}, so the service replayed that.", name(request))
+                format!("{} had the same key as {id}, so the service returned that.", name(request))
             } else {
                 format!("{} arrived {} after {id} was finished.", name(request), event.at.since(first.at).human())
             })

@@ -8,13 +8,11 @@ use crate::trace::{Snapshot, Trace};
 
 #[derive(Debug, Default)]
 pub(crate) struct RunState {
-    /// Whether the code is shown although the terminal has no room to spare for it.
+    /// Whether the user or the lesson's page has asked for the code.
     pub(crate) shows_code: bool,
     pub(crate) code: CodeSubject,
     /// The second run of a lesson page.
     pub(crate) versus: Option<Trace>,
-    /// Whether the lesson page is the first to survive its fault, which earns it a banner.
-    pub(crate) is_first_fix: bool,
     /// The fixes of the lesson's earlier pages.
     pub(crate) trail: Trail,
 }

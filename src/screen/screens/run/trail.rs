@@ -1,7 +1,7 @@
 //! The fixes that the lesson has tried so far, for the title row: `× naive retry  × hashed key  ✓ pinned key`.
 //!
 //! A page names its fix, and the runs decide the mark. A fix has a cross once the room has seen it go wrong, and a tick
-//! if it has only been right so far. While a page is still testing it, it has no tick.
+//! if it has only been right so far. While a page is still testing it, it has no tick. Only the page's own fix has a colour.
 
 use retryscope_core::internal::lesson::tried_fix;
 use retryscope_core::lesson::Pane;
@@ -57,8 +57,8 @@ impl Trail {
                 Agreement::Agree => (StyleRole::Good, Glyph::Done),
                 Agreement::Unknown | Agreement::Open => (StyleRole::Title, Glyph::Chosen),
             };
-            let name_role = if name == current { role } else { StyleRole::Text };
-            line.text(StyleRole::Text, " ").glyph(role, glyph).text(name_role, format!(" {name} "))
+            let role = if name == current { role } else { StyleRole::Dim };
+            line.text(StyleRole::Text, " ").glyph(role, glyph).text(role, format!(" {name} "))
         };
         let mut lines =
             (0..trail.0.len()).map(|first| trail.0[first..].iter().fold(LineBuilder::new(page.view.appearance), add));

@@ -1,19 +1,20 @@
 //! The words of the Agent column. It shows only what the agent can know.
 
+use ratatui::Frame;
 use ratatui::style::Style;
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::{names, steps};
+use retryscope_core::lesson::Pane;
 
 use super::Stage;
-use super::diagram::{Activity, AgentEntry, Cell, Emphasis, Origin, Row, RowKind, Wait, longest_pause};
+use super::diagram::{Activity, AgentEntry, Cell, Emphasis, Origin, Row, Wait, longest_pause};
 use super::label::{Label, Rank};
 use crate::model::key::fingerprint;
 use crate::model::text::width;
 use crate::model::{AgentId, Time};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::event::any_event;
-use crate::trace::{Belief, EventKind, Key, MessageId, Payload, Report, Response, Trace};
-use crate::widgets::lines::{approximately, time_left};
+use crate::trace::{EventKind, Key, MessageId, Payload, Report, Response, Trace};
+use crate::widgets::lines::{approximately, time_left, write};
 use crate::widgets::outcome::reported;
 
 /// The length of a key's short name.
@@ -46,6 +47,10 @@ impl Stage<'_> {
 
     /// Adds a key as a chip. Successive keys alternate in colour.
     pub(super) fn with_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
+        label.with_styled(rank, self.chip_style(key), self.chip_forms(key))
+    }
+
+    pub(super) fn chip_forms(&self, key: Key) -> impl Iterator<Item = String> {
         let trace = self.scene.trace;
         let name = key_name(trace, key);
         // People know their own keys by sight.
@@ -53,7 +58,7 @@ impl Stage<'_> {
         let own = is_own.then(|| trace.key_text(key)).filter(|text| width(text) <= FULL_KEY_MAX);
         let forms =
             own.map(|text| format!(" key {text} ")).into_iter().chain([format!(" key {name} "), format!(" {name} ")]);
-        label.with_styled(rank, self.chip_style(key), forms.chain(self.columns.is_for_phone.then_some(name)))
+        forms.chain(self.columns.is_for_phone.then_some(name))
     }
 
     pub(super) fn chip_style(&self, key: Key) -> Style {
@@ -68,19 +73,57 @@ impl Stage<'_> {
         if is_beside_ids { self.scene.appearance.filled(StyleRole::Late) } else { self.scene.appearance.chip(number) }
     }
 
-    pub(super) fn agent_label(&self, row: &Row) -> Option<Label> {
-        match (row.agent, row.kind) {
-            (Some(cell), _) if cell.at <= self.scene.revealed() => self.entry_label(cell),
-            (None, RowKind::Wait(wait)) if wait.is_labelled && wait.until <= self.scene.revealed() => {
-                self.wait_label(wait)
+    pub(super) fn draw_agent(&self, frame: &mut Frame<'_>) {
+        let column = self.columns.agent_text();
+        for (index, row) in self.rows() {
+            if let Some(label) = self.agent_label(index, row) {
+                let label = self.toned(label, index);
+                if !self.draw_record_row(frame, index, row, &label) {
+                    let label = self.numbered(label, index, Pane::Agent);
+                    write(frame, self.line_of(column, index), &self.with_countdown(label, index, column.width).line());
+                }
+            } else if let Some(label) = self.indented_label(index, row) {
+                let line = self.beside_wait_bars(index);
+                write(frame, line, &label.fit(line.width).line());
             }
-            _ => None,
         }
     }
 
+    /// The label of a row's own entry.
+    fn agent_label(&self, index: usize, row: &Row) -> Option<Label> {
+        let cell = row.agent.filter(|cell| cell.at <= self.scene.revealed())?;
+        let is_numbered = self.number_in(index, Pane::Agent).is_some();
+        if self.only_repeats_arrow(cell) && !is_numbered { None } else { self.entry_label(row, cell) }
+    }
+
+    fn only_repeats_arrow(&self, cell: Cell<AgentEntry>) -> bool {
+        let AgentEntry::Received(id) = cell.entry else { return false };
+        let trace = self.scene.trace;
+        let is_plain =
+            matches!(trace.message(id).payload, Payload::Finding { more: false, .. } | Payload::Notice { .. });
+        // With several agents, the entry also says who receives the message.
+        is_plain && self.shows(Pane::Wire) && trace.agents().len() == 1
+    }
+
+    /// The label beside a wait's bar: the second line of the attempt above, or the length of the wait.
+    fn indented_label(&self, index: usize, row: &Row) -> Option<Label> {
+        let above = self.diagram.rows.get(index.checked_sub(1)?)?;
+        if let Some((args, cell)) = above.resent_arguments().zip(above.agent) {
+            let is_sent = cell.at <= self.scene.revealed();
+            return is_sent.then(|| self.toned(self.saved_arguments_label(cell.agent, args), index - 1));
+        }
+        let wait = row.wait().filter(|wait| wait.is_labelled && wait.until <= self.scene.revealed())?;
+        Some(self.wait_label(wait, row.agents.activity)?.faded())
+    }
+
+    pub(super) fn has_agent_text(&self, index: usize) -> bool {
+        let row = self.diagram.rows.get(index);
+        row.is_some_and(|row| self.agent_label(index, row).is_some() || self.indented_label(index, row).is_some())
+    }
+
     /// What the agent did during a wait that is over.
-    fn wait_label(&self, wait: Wait) -> Option<Label> {
-        let (verb, since) = match wait.activity {
+    fn wait_label(&self, wait: Wait, activity: Activity) -> Option<Label> {
+        let (verb, since) = match activity {
             Activity::Idle => return None,
             Activity::Waiting { since } => ("waits", since),
             Activity::BackingOff { since } => ("backs off", since),
@@ -102,14 +145,13 @@ impl Stage<'_> {
     /// An event in the service ends a wait, but the agent goes on for as long as the next rows are too brief to be one.
     fn end_of_activity(&self, wait: Wait) -> Time {
         let later = self.diagram.rows.iter().skip_while(|row| row.at < wait.until);
-        let mut brief = later.take_while(|row| !matches!(row.kind, RowKind::Wait(_)));
-        let next = brief
-            .find(|row| row.kind == RowKind::Event && row.agent.is_some_and(|cell| !cell.entry.is_end_of_record()));
+        let next = later.take_while(|row| row.wait().is_none()).find(|row| row.agent.is_some());
         next.map_or(wait.until, |row| row.at)
     }
 
-    fn entry_label(&self, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
+    fn entry_label(&self, row: &Row, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
         let label = self.label_of(agent);
+        let has_key = !self.has_key_on_arrow(row);
         Some(match entry {
             AgentEntry::Call { call, previous } if self.scene.trace.observed().is_some() => {
                 self.call_label(label, agent, call.args, previous)
@@ -124,12 +166,14 @@ impl Stage<'_> {
             AgentEntry::SkippedOperation => self.operation_label(agent, entry),
             AgentEntry::Attempt { .. } if self.is_operation(entry) => self.operation_label(agent, entry),
             AgentEntry::Attempt { origin: Origin::Record { is_new, .. }, key, .. } => {
-                self.sending_label(label, key, is_new)
+                self.with_key(self.sending_label(label, is_new), key, has_key && !is_new && key.is_some())
             }
             AgentEntry::Attempt { number, key, origin } => {
-                self.with_operation(self.attempt_label(label, number, key, origin), agent)
+                // The words of a pinned attempt say if it has no key.
+                let has_key = has_key && (key.is_some() || !matches!(origin, Origin::Pinned { .. }));
+                self.with_operation(self.with_key(self.attempt_label(label, number, key, origin), key, has_key), agent)
             }
-            AgentEntry::Sent(id) => self.sent_label(label, id),
+            AgentEntry::Sent(id) => self.sent_label(label, id, has_key),
             AgentEntry::Received(id) => self.received_label(label, id),
             AgentEntry::Event(event @ EventKind::TimedOut { attempt, .. })
                 if self.model_retries_after(agent, attempt) && !self.is_about_record() =>
@@ -144,7 +188,6 @@ impl Stage<'_> {
             }
             AgentEntry::Event(event) => self.event_label(label, event),
             AgentEntry::PersonLooks(_) | AgentEntry::PersonDecides { .. } => return self.person_in_agent_column(entry),
-            AgentEntry::Belief => return self.belief_label(self.label(), agent, at),
         })
     }
 
@@ -162,30 +205,28 @@ impl Stage<'_> {
             _ if self.source_of_key(number, key).is_some() => label.with(StyleRole::Title, ["harness"]),
             _ => label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["sends it"]),
         };
-        match self.source_of_key(number, key) {
-            Some(forms) => label.with_optional(Rank::High, StyleRole::Text, forms.iter().copied()),
-            None => self.with_key(label, key),
-        }
+        let source = self.source_of_key(number, key).unwrap_or_default();
+        label.with_optional(Rank::High, StyleRole::Text, source.iter().copied())
     }
 
-    fn with_key(&self, label: Label, key: Option<Key>) -> Label {
+    /// Adds the key of a request or the lack of one, if this column has to show that.
+    fn with_key(&self, label: Label, key: Option<Key>, is_shown: bool) -> Label {
         match key {
-            Some(_) if self.has_keys_on_arrows() => label,
-            Some(key) => self.with_chip(label, Rank::High, key),
-            None if self.scene.mentions_keys => {
-                label.with_optional(Rank::High, StyleRole::Text, ["no idempotency key", "no key"])
+            Some(key) if is_shown => self.with_chip(label, Rank::High, key),
+            None if is_shown && self.scene.mentions_keys => {
+                label.with_optional(Rank::High, StyleRole::Text, ["no key"])
             }
-            None => label,
+            _ => label,
         }
     }
 
-    fn sent_label(&self, label: Label, id: MessageId) -> Label {
+    fn sent_label(&self, label: Label, id: MessageId, has_key: bool) -> Label {
         let trace = self.scene.trace;
         let message = trace.message(id);
         match message.payload {
             Payload::Request { key, .. } => {
                 let retry = self.with_glyph(Glyph::More, ["the SDK retries", "SDK retry", "SDK"]);
-                self.with_key(label.with(StyleRole::Title, retry), key)
+                self.with_key(label.with(StyleRole::Title, retry), key, has_key)
             }
             Payload::Lookup { .. } => {
                 let noun = &trace.task_of(message.agent).effect().noun;
@@ -230,7 +271,9 @@ impl Stage<'_> {
             EventKind::Reported(report) => {
                 let (role, glyph) = reported(report);
                 let forms = match report {
-                    Report::UnknownEscalate => vec!["reports: unknown".to_owned(), "unknown".to_owned()],
+                    Report::UnknownEscalate => {
+                        ["unknown: asks a person", "reports: unknown", "unknown"].map(str::to_owned).into()
+                    }
                     Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
                     // An operation ID can take most of a narrow column.
                     Report::Completed if self.operation_name(AgentId::default()).is_some() => {
@@ -241,12 +284,10 @@ impl Stage<'_> {
                 return label.with(role, self.with_glyph(glyph, forms.iter().map(String::as_str)));
             }
             // The meaning of a timeout could be the answer to a question.
-            EventKind::TimedOut { .. } if !self.scene.beliefs => (StyleRole::Unknown, Glyph::TimedOut, &["timed out"]),
-            EventKind::TimedOut { .. } => (
-                StyleRole::Unknown,
-                Glyph::TimedOut,
-                &["timed out: outcome unknown", "timed out: unknown", "timed out"],
-            ),
+            EventKind::TimedOut { .. } if self.scene.is_question => {
+                (StyleRole::Unknown, Glyph::TimedOut, &["timed out"])
+            }
+            EventKind::TimedOut { .. } => (StyleRole::Unknown, Glyph::TimedOut, &["timed out: unknown", "timed out"]),
             EventKind::LookupTimedOut { .. } => {
                 (StyleRole::Unknown, Glyph::TimedOut, &["lookup timed out", "timed out"])
             }
@@ -260,34 +301,6 @@ impl Stage<'_> {
             _ => (StyleRole::Title, Glyph::Resumed, &["restarts"]),
         };
         label.with(role, self.with_glyph(glyph, forms.iter().copied()))
-    }
-
-    /// The conclusion that the agent draws from its own observations, true or not.
-    fn belief_label(&self, label: Label, agent: AgentId, at: Time) -> Option<Label> {
-        let trace = self.scene.trace;
-        let (_, (belief, _)) = *trace.beliefs(agent, at).last().filter(|_| self.scene.beliefs)?;
-        // The shared record can complete an operation although this agent got no response.
-        let is_completed = matches!(self.scene.world.report_of(agent), Some((since, Report::Completed)) if since <= at);
-        if belief == Belief::Unknown && is_completed && trace.spec().key_of(agent).pin().is_some() {
-            return None;
-        }
-
-        let believed = match belief {
-            Belief::Waiting => return None,
-            _ if matches!(self.scene.world.report_of(agent), Some((since, Report::UnknownEscalate)) if since == at) => {
-                return Some(label.with(StyleRole::Text, ["asks a person to check", "asks a person"]));
-            }
-            Belief::Unknown => return Some(label.with(StyleRole::Text, ["cannot know the outcome", "cannot know"])),
-            // A count would read as that of all tasks together.
-            Belief::Done if self.scene.world.charged_each().len() > 1 => "done".to_owned(),
-            Belief::Done | Belief::Several => trace.believed_done(agent, belief),
-            Belief::Refused => format!("no {}", trace.task_of(agent).effect().noun),
-        };
-        // A noun of several words, such as "purchase order", keeps its last word for as long as possible.
-        let words: Vec<&str> = believed.split(' ').collect();
-        let brief = if let [count, _, .., noun] = words[..] { Some(format!("believes: {count} {noun}")) } else { None };
-        let shortest = [format!("believes: {}", words[0]), believed.clone()];
-        Some(label.with(StyleRole::Text, [format!("believes: {believed}")].into_iter().chain(brief).chain(shortest)))
     }
 
     /// Puts a glyph before each form. As a last resort, the shortest goes without.

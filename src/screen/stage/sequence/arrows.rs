@@ -8,13 +8,13 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 
 use super::Stage;
-use super::diagram::{Activity, Emphasis, Lane, Row, RowKind, Wire};
+use super::diagram::{Lane, Wire};
 use super::label::Label;
 use crate::model::Time;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::trace::Message;
-use crate::widgets::lines::{approximately, extent, put, time_left, write};
+use crate::trace::{Message, Trace};
+use crate::widgets::lines::{extent, put, time_left, write};
 
 /// The columns that the lanes leave for labels. Further lanes share the last track.
 const LABEL_COLUMNS: u16 = 12;
@@ -37,6 +37,12 @@ impl Track<'_> {
     }
 }
 
+/// When a message starts across the row in which it arrives.
+pub(super) fn turns_at(trace: &Trace, message: &Message) -> Time {
+    let arrival = message.arrives_at().unwrap_or(message.sent_at);
+    arrival.back(trace.scenario().network.latency).max(message.sent_at)
+}
+
 /// The part of a line to the right of the tracks that pass it.
 fn beside_tracks(line: Rect, passing: &[&Track<'_>]) -> Rect {
     let x = passing.iter().map(|track| track.x + 2).max().unwrap_or(line.x + 1).min(line.right());
@@ -52,7 +58,7 @@ impl Stage<'_> {
             let label_area = beside_tracks(line, &passing);
             let row = self.diagram.rows.get(index);
             let has_arrow = row.is_some_and(|row| self.draw_horizontal(frame, line, label_area, index, row));
-            if !has_arrow && let Some(label) = self.remark(index, row, &passing) {
+            if !has_arrow && let Some(label) = self.remark(index, &passing) {
                 write(frame, label_area, &label.whole_or_nothing().fit(label_area.width).line());
             }
             let turning = row.and_then(|row| row.wire).and_then(|wire| self.lane_of(wire)).filter(|_| has_arrow);
@@ -68,10 +74,10 @@ impl Stage<'_> {
 
     /// The part of a row of the In flight column that is free for words, if the row has neither an arrow nor a remark.
     pub(super) fn free_part(&self, index: usize) -> Option<Rect> {
-        let row = self.diagram.rows.get(index).filter(|row| row.wire.is_none() && self.in_view().contains(&index))?;
+        self.diagram.rows.get(index).filter(|row| row.wire.is_none() && self.in_view().contains(&index))?;
         let tracks = self.tracks(|lane| self.track_x(lane));
         let passing: Vec<&Track<'_>> = tracks.iter().filter(|track| track.passes(index)).collect();
-        let is_free = self.remark(index, Some(row), &passing).is_none();
+        let is_free = self.remark(index, &passing).is_none();
         is_free.then(|| beside_tracks(self.line_of(self.columns.in_flight_rows(), index), &passing))
     }
 
@@ -113,7 +119,8 @@ impl Stage<'_> {
                 continue;
             }
             let has_turned = lane.bottom.is_some_and(|bottom| self.has_turned(message, bottom));
-            let end = if has_turned { lane.bottom.unwrap_or(self.front) } else { self.front };
+            let head = self.reach().max(lane.top.map_or(0, |top| top + 1));
+            let end = lane.bottom.filter(|_| has_turned).unwrap_or(head);
             let track = Track { lane, x: x_of(lane), end, has_turned };
             let is_covered = |other: &Track<'_>| {
                 other.x == track.x && other.passes(in_view.start) && other.end >= in_view.end.min(end + 1)
@@ -125,16 +132,10 @@ impl Stage<'_> {
         tracks
     }
 
-    /// When a message that comes down a lane starts across its last row.
-    fn turns_at(&self, message: &Message) -> Time {
-        let arrival = message.arrives_at().unwrap_or(message.sent_at);
-        arrival.back(self.scene.trace.scenario().network.latency).max(message.sent_at)
-    }
-
     fn has_turned(&self, message: &Message, bottom: usize) -> bool {
         let rows_between = self.diagram.rows.get(self.front..bottom).unwrap_or_default();
-        let is_next = rows_between.iter().all(|row| row.kind != RowKind::Event);
-        bottom < self.front || (is_next && self.turns_at(message) < self.scene.revealed_smoothly())
+        let is_next = rows_between.iter().all(|row| !row.is_event());
+        bottom < self.front || (is_next && turns_at(self.scene.trace, message) < self.scene.revealed_smoothly())
     }
 
     pub(super) fn lane_style(&self, lane: &Lane) -> (StyleRole, Stroke) {
@@ -160,46 +161,28 @@ impl Stage<'_> {
         put(frame, (track.x, line.y), symbol, 1, style);
     }
 
-    /// The words for a row without an arrow: how long a wait or a delay has lasted.
-    fn remark(&self, index: usize, row: Option<&Row>, passing: &[&Track<'_>]) -> Option<Label> {
+    /// How long a delayed message has been in flight. The count stays in the first free row beside its lane.
+    fn remark(&self, index: usize, passing: &[&Track<'_>]) -> Option<Label> {
+        let is_free = |row: &usize| self.diagram.rows.get(*row).is_none_or(|row| row.wire.is_none());
+        let mut taken = Vec::new();
+        let track = passing.iter().filter(|track| track.lane.is_delayed).find(|track| {
+            let below_top = track.lane.top.map_or(0, |top| top + 1).max(self.top);
+            let row = (below_top..=index).filter(is_free).find(|row| !taken.contains(row));
+            taken.extend(row);
+            row == Some(index)
+        })?;
+
+        let message = self.scene.trace.message(track.lane.message);
         let now = self.scene.revealed();
-        let label = self.label();
-        let is_held = |track: &Track<'_>| self.scene.held.contains(&track.lane.message);
-        let slow = if self.scene.is_game { "was held" } else { "delayed" };
-        let word = |track: &Track<'_>| if is_held(track) { "held" } else { slow };
-        let mut delayed = passing.iter().filter(|track| track.lane.is_delayed);
-        if index == self.front
-            && let Some(track) = delayed.clone().find(|track| !track.has_turned)
-        {
-            let age = now.since(self.scene.trace.message(track.lane.message).sent_at);
-            if age.is_zero() {
-                return Some(label.with(StyleRole::Late, [word(track)]));
-            }
-            let age = time_left(age);
-            let forms = if is_held(track) {
-                vec![format!("held for {age}"), "held".to_owned()]
-            } else if self.scene.is_game {
-                vec!["released".to_owned()]
-            } else {
-                vec![format!("in flight for {age}"), format!("{age} in flight"), format!("{age} so far"), age]
-            };
-            return Some(label.with(StyleRole::Late, forms));
-        }
-        match row?.kind {
-            // The rows of a wait hold a comparison, or the person's own wait.
-            RowKind::Wait(wait) if self.emphasis == Emphasis::Arguments || self.person_waits_at(wait.from) => None,
-            RowKind::Wait(wait) if wait.activity == Activity::Idle && wait.from < now => {
-                let is_shown = if now < wait.until { index == self.front } else { wait.is_labelled };
-                let passed = now.min(wait.until).since(wait.from);
-                let exact = time_left(passed);
-                // A wait that is still running must change at every tick, so it is not rounded.
-                let short = if now < wait.until { exact.clone() } else { format!("{} later", approximately(passed)) };
-                is_shown.then(|| label.with(StyleRole::Text, [format!("{exact} later"), short]))
-            }
-            _ => {
-                let starts_above = |track: &&&Track<'_>| track.lane.top.is_some_and(|top| top + 1 == index);
-                delayed.find(starts_above).map(|track| label.with(StyleRole::Late, [word(track)]))
-            }
-        }
+        let duration = message.arrives_at().map_or(now, |arrival| arrival.min(now)).since(message.sent_at);
+        let age = time_left(duration);
+        let forms = match (self.scene.held.contains(&message.id), self.scene.is_game) {
+            (true, _) if duration.is_zero() => vec!["held".to_owned()],
+            (true, _) => vec![format!("held for {age}"), "held".to_owned()],
+            (false, true) => vec![if track.has_turned { "was held" } else { "released" }.to_owned()],
+            (false, false) if duration.is_zero() => return None,
+            (false, false) => vec![format!("{age} in flight"), age],
+        };
+        Some(self.label().with(StyleRole::Late, forms))
     }
 }

@@ -15,24 +15,26 @@ use crate::widgets::lines::{centered, extent, lower, put};
 use crate::widgets::pane::Border;
 
 /// The width from which text keeps its distance from the right border too.
-const PADDED_FROM: u16 = 30;
+const PADDED_FROM: u16 = 34;
 /// The columns that a title takes on a top border.
 const TITLE_COLUMNS: u16 = 13;
 
-/// The columns that the Agent and the Ledger get together before In flight takes its larger share.
-const SIDES_COLUMNS: u16 = 64;
-
-/// The width of an Agent column that holds `model reads "Error: timed out"`, and what the other two then need.
-const WORDING_COLUMNS: u16 = 34;
+/// The width from which every run has the same columns, which have room for the model's words and for large keys.
+const UNIFORM_FROM: u16 = 100;
+/// The width of an Agent column that holds `model reads "Error: timed out"`.
+const WORDING_COLUMNS: u16 = 33;
+/// The least that the other two columns get beside the model's words, and beside a record.
 const BESIDE_WORDING_MIN: u16 = 38;
-
-/// The least that the other two columns get beside a record, and the Agent column's share of a wide stage, in 32nds.
 const BESIDE_RECORD_MIN: u16 = 27;
-const RECORD_SHARE: u16 = 14;
-
-/// The width of an In flight column that holds a large key with both ends of its arrow, and what the others then need.
-const CARD_LANE_COLUMNS: u16 = 33;
-const BESIDE_CARDS_MIN: u16 = 58;
+/// The width of an In flight column that holds a large key with both ends of its arrow.
+pub(super) const CARD_LANE_COLUMNS: u16 = 31;
+/// The width of a Ledger column that holds `ch_2 $49 DUPLICATE 00:33`, and what the Agent column keeps beside it.
+const DUPLICATE_COLUMNS: u16 = 28;
+const AGENT_COLUMNS_MIN: u16 = 24;
+/// In a narrower Ledger column, the text starts directly after the bars that are there.
+const FIXED_BARS_FROM: u16 = 26;
+/// The width of a Ledger column that has room for a third bar.
+const THREE_BARS_FROM: u16 = 44;
 
 /// The fewest and the most columns of the person, and what the others need together with the time axis.
 const PERSON_COLUMNS: std::ops::RangeInclusive<u16> = 13..=28;
@@ -59,31 +61,34 @@ pub(crate) struct Columns {
 impl Columns {
     pub(crate) fn new(area: Rect, gutter_columns: u16) -> Self {
         let [_, rest] = split(area, gutter_columns);
-        // In flight gets its larger share gradually, so that a wider stage never narrows the other two columns.
+        let is_uniform = area.width >= UNIFORM_FROM;
         let in_flight_columns =
-            rest.width.saturating_sub(SIDES_COLUMNS).clamp(rest.width * 9 / 32, rest.width * 10 / 32);
-        let [agent, rest] = split(rest, (rest.width - in_flight_columns) / 2);
+            if is_uniform { CARD_LANE_COLUMNS.max(rest.width * 10 / 32) } else { rest.width * 9 / 32 };
+        let sides = rest.width.saturating_sub(in_flight_columns);
+        let agent_columns = if is_uniform {
+            (sides / 2).max(WORDING_COLUMNS.min(sides.saturating_sub(DUPLICATE_COLUMNS - 2)))
+        } else {
+            (sides / 2).min(sides.saturating_sub(DUPLICATE_COLUMNS).max(AGENT_COLUMNS_MIN))
+        };
+
+        let [agent, rest] = split(rest, agent_columns);
         let [in_flight, ledger] = split(rest, in_flight_columns);
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: false }
     }
 
     /// The columns for a run that quotes the model. The Agent column takes room from the others, if they can spare it.
-    pub(super) fn for_wording(area: Rect, gutter_columns: u16) -> Self {
+    pub(super) fn for_wording(area: Rect, gutter_columns: u16, has_record: bool) -> Self {
         let usual = Self::new(area, gutter_columns);
         let [_, rest] = split(area, gutter_columns);
-        if usual.agent.width >= WORDING_COLUMNS || rest.width < WORDING_COLUMNS + BESIDE_WORDING_MIN {
+        let beside = if has_record { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
+        let agent_columns = WORDING_COLUMNS.min(rest.width.saturating_sub(beside));
+        if agent_columns <= usual.agent.width || area.width >= UNIFORM_FROM {
             return usual;
         }
-        Self::with_agent(area, rest, WORDING_COLUMNS)
-    }
 
-    /// The columns for a run with a saved record, which says more than the other two columns do.
-    pub(super) fn for_record(area: Rect, gutter_columns: u16) -> Self {
-        let usual = Self::new(area, gutter_columns);
-        let [_, rest] = split(area, gutter_columns);
-        let wanted = (rest.width * RECORD_SHARE / 32).max(WORDING_COLUMNS);
-        let agent_columns = wanted.min(rest.width.saturating_sub(BESIDE_RECORD_MIN));
-        if agent_columns <= usual.agent.width { usual } else { Self::with_agent(area, rest, agent_columns) }
+        let [agent, rest] = split(rest, agent_columns);
+        let [in_flight, ledger] = split(rest, rest.width * 14 / 32);
+        Self { agent, in_flight, ledger, ..usual }
     }
 
     /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart.
@@ -97,16 +102,6 @@ impl Columns {
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: true }
     }
 
-    /// The columns for large keys, if their cards fit between the other two.
-    pub(super) fn for_cards(area: Rect, gutter_columns: u16) -> Option<Self> {
-        let [_, rest] = split(area, gutter_columns);
-        let in_flight_columns = (rest.width * 10 / 32).max(CARD_LANE_COLUMNS);
-        let sides = rest.width.checked_sub(in_flight_columns).filter(|sides| *sides >= BESIDE_CARDS_MIN)?;
-        let [agent, rest] = split(rest, (sides * 17 / 32).max(WORDING_COLUMNS));
-        let [in_flight, ledger] = split(rest, in_flight_columns);
-        Some(Self { area, agent, in_flight, ledger, person: None, is_for_phone: false })
-    }
-
     /// The columns with one for a person on the right, if there is room for it.
     pub(super) fn with_person(area: Rect, gutter_columns: u16) -> Option<Self> {
         let person_columns = (area.width * 7 / 32).clamp(*PERSON_COLUMNS.start(), *PERSON_COLUMNS.end());
@@ -116,13 +111,6 @@ impl Columns {
         let [others, rest] = split(area, others);
         let [_, person] = split(rest, gap);
         Some(Self { area, person: Some(person), ..Self::new(others, gutter_columns) })
-    }
-
-    /// Divides `columns`, which is the area without its time axis.
-    fn with_agent(area: Rect, columns: Rect, agent_columns: u16) -> Self {
-        let [agent, rest] = split(columns, agent_columns);
-        let [in_flight, ledger] = split(rest, rest.width * 14 / 32);
-        Self { area, agent, in_flight, ledger, person: None, is_for_phone: false }
     }
 
     /// The rows between the borders, across the whole stage.
@@ -138,12 +126,22 @@ impl Columns {
         text_area(self.agent)
     }
 
-    pub(crate) fn ledger_text(&self) -> Rect {
-        text_area(self.ledger)
+    /// The columns at the left of the Ledger pane that can hold the bars of effects.
+    pub(super) fn effect_bars(&self) -> Rect {
+        split(self.ledger.inner(Margin::new(1, 1)), if self.ledger.width >= THREE_BARS_FROM { 3 } else { 2 })[0]
     }
 
-    pub(super) const fn ledger_inside(&self) -> Rect {
-        self.ledger.inner(Margin::new(1, 1))
+    /// The text of the Ledger pane, in rows at which there are this many effects.
+    pub(super) fn ledger_text(&self, effects: usize) -> Rect {
+        let bars = self.effect_bars().width;
+        let indent = if self.ledger.width >= FIXED_BARS_FROM { bars } else { extent(effects).clamp(1, bars.max(1)) };
+        let [_, text] = split(self.ledger.inner(Margin::new(1, 1)), indent);
+        text.inner(Margin::new(self.ledger_padding(), 0))
+    }
+
+    /// The blank columns on either side of the Ledger pane's text.
+    pub(super) fn ledger_padding(&self) -> u16 {
+        u16::from(self.ledger.width >= DUPLICATE_COLUMNS + 2)
     }
 
     pub(crate) const fn in_flight_rows(&self) -> Rect {
@@ -193,7 +191,7 @@ impl Columns {
     }
 }
 
-pub(super) fn text_area(column: Rect) -> Rect {
+pub(crate) fn text_area(column: Rect) -> Rect {
     let inside = column.inner(Margin::new(1, 1));
     let padding = 1 + u16::from(column.width >= PADDED_FROM);
     Rect { x: inside.x + 1, width: inside.width.saturating_sub(padding), ..inside }

@@ -1,108 +1,127 @@
-//! The ledger entry of an effect. All entries show the same fields, so that a duplicate looks like its original.
+//! The ledger entry of an effect. An effect and its key are one entry, in one line or in two.
 //!
 //! ```text
-//! │ ch_1 $49.00       00:02 │      │ ch_1 $49.00       00:37 │
-//! │ ch_2 $49.00       00:33 │      │ ch_2 $49.00 DUPLICATE   │
-//! │ × DUPLICATE  no key     │      │ no key, so it looks new │
+//! │▌ ch_1 acme $49, key 25D8    00:02 │      │▌ ch_1 acme $49.00   00:02│
+//! │▌                                  │      │▌ with key 6E9C           │
+//! │▌▌ch_2 acme $49.00 DUPLICATE 00:33 │      │▌▌ch_2 $49 DUPLICATE 00:33│
 //! ```
-//!
-//! A duplicate's flag goes into the row below if the entry needs the room for its time.
+
+use ratatui::style::Modifier;
+use retryscope_core::internal::Argument;
 
 use super::Stage;
-use super::diagram::{LedgerEntry, Row};
+use super::diagram::LedgerEntry;
 use super::label::{Label, Rank, argument_forms};
+use super::ledger::Entry;
 use crate::model::task::Args;
 use crate::model::text::width;
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::EventKind;
 use crate::trace::world::Charge;
+use crate::trace::{EventKind, Key};
 use crate::widgets::lines::{cut, extent};
-use retryscope_core::internal::Argument;
 
 const FLAG: &str = "DUPLICATE";
-/// The columns of the flag with the space before it, and of a usual time.
-const FLAG_COLUMNS: u16 = 10;
-const TIME_COLUMNS: u16 = 5;
-/// The columns that the values of most effects need.
-const VALUE_COLUMNS: u16 = 10;
-/// The columns of the fraction of a second in a time.
-const FRACTION_COLUMNS: u16 = 4;
+const SHORT_FLAG: &str = "DUP";
+/// How many earlier effects are searched for one with the same key.
+const HISTORY: usize = 16;
 
 impl Stage<'_> {
-    pub(super) fn effect_label(&self, charge: &Charge) -> Label {
-        let role = if charge.nth == 0 { StyleRole::Text } else { StyleRole::Good };
-        let label = self.label().with(role, [self.identity(charge)]);
+    /// The entry of an effect in `columns`, of which its own time would take `time_columns`.
+    pub(super) fn effect_entry(&self, index: usize, charge: &Charge, columns: u16, time_columns: u16) -> Entry {
+        let beside_time = columns.saturating_sub(time_columns);
+        let second = charge.key.map(|key| self.key_line(index, charge, key));
         match charge.nth {
-            0 => label.with_optional(Rank::High, StyleRole::Text, ["(an earlier operation)", "(earlier)", "(old)"]),
-            2.. if self.has_flag_in_entry(charge) => label.with(StyleRole::Alarm, [FLAG]),
-            _ => label,
+            0 => {
+                let label = self.label().with(StyleRole::Text, [self.identity(charge, beside_time.saturating_sub(6))]);
+                let age = ["(an earlier operation)", "(earlier)", "(old)"];
+                Entry::short(label.with_optional(Rank::High, StyleRole::Text, age))
+            }
+            1 => {
+                let first = self.label().with(StyleRole::Good, [self.identity(charge, beside_time)]);
+                self.entry_in_one_line(index, charge, beside_time).unwrap_or(Entry { second, ..Entry::short(first) })
+            }
+            2.. => {
+                let is_time_below = self.duplicate_line(charge, beside_time, FLAG).is_none();
+                let room = if is_time_below { columns } else { beside_time };
+                let text = [FLAG, SHORT_FLAG].into_iter().find_map(|flag| self.duplicate_line(charge, room, flag));
+                // A cross after an amount would read as a multiplication sign.
+                let cross = self.scene.appearance.glyph(Glyph::Failed);
+                let text = text.unwrap_or_else(|| format!("{cross} {}", self.identity(charge, room.saturating_sub(2))));
+                Entry { first: self.label().with(StyleRole::Alarm, [text]), second, is_time_below }
+            }
         }
     }
 
-    /// The row below a duplicate. `None` if it has nothing to add.
-    pub(super) fn duplicate_remark(&self, charge: &Charge) -> Option<Label> {
+    /// An effect with its key beside it, if that still leaves room to say what the effect is.
+    fn entry_in_one_line(&self, index: usize, charge: &Charge, columns: u16) -> Option<Entry> {
+        let key = charge.key.filter(|_| self.is_key_honoured())?;
+        let key_columns = self.with_chip(self.label(), Rank::Required, key).fit(u16::MAX).width() + ", ".len();
+        let room = columns.checked_sub(extent(key_columns))?;
+        let id_columns = extent(width(&self.scene.trace.effect_id(charge.id))) + 1;
+        if !self.identifies(&self.usual_values(charge), room.checked_sub(id_columns)?) {
+            return None;
+        }
+        let label = self.label().with(StyleRole::Good, [self.identity(charge, room) + ","]);
+        Some(Entry::short(self.with_stored_key(label, index, key)))
+    }
+
+    fn is_key_honoured(&self) -> bool {
+        !self.scene.trace.knows_contract() || self.scene.trace.scenario().contract.stores_keys()
+    }
+
+    /// The second line of an effect, such as `with key 25D8`. It also says why a duplicate was not recognised.
+    fn key_line(&self, index: usize, charge: &Charge, key: Key) -> Label {
         let trace = self.scene.trace;
-        // A recording may simply not include keys.
-        let explains_lack_of_key = self.scene.mentions_keys && trace.observed().is_none();
-        let has_reason = if charge.key.is_some() { trace.knows_contract() } else { explains_lack_of_key };
-        match (self.has_flag_in_entry(charge), has_reason) {
-            (true, true) => Some(self.with_key_remark(self.label(), charge)),
-            // Why puts a number there.
-            (true, false) => (!self.scene.causes.is_empty()).then(|| self.label()),
-            (false, true) => Some(self.with_key_remark(self.flag(charge), charge)),
-            (false, false) => Some(self.flag(charge)),
+        let earlier = trace.ledger()[..charge.id.index()].iter().rev().take(HISTORY);
+        let is_repeated = earlier.into_iter().any(|other| other.key == Some(key));
+        let is_new = charge.nth > 1 && !is_repeated && trace.knows_contract() && self.is_key_honoured();
+        let start: &[&str] = if is_new { &["with new", "with"] } else { &["with"] };
+        let label = self.label().with_optional(Rank::Medium, StyleRole::Text, start.iter().copied());
+
+        let label = self.with_stored_key(label, index, key);
+        match (self.is_key_honoured(), is_repeated) {
+            (false, _) => label.with_optional(Rank::Low, StyleRole::Text, ["ignored"]),
+            (true, true) => label.with_optional(Rank::Low, StyleRole::Text, ["again"]),
+            (true, false) => label,
         }
     }
 
-    /// Whether a row holds a duplicate or its flag.
-    pub(super) fn is_flagged(&self, row: &Row) -> bool {
-        let ledger = self.scene.trace.ledger();
-        match row.ledger.map(|cell| cell.entry) {
-            Some(LedgerEntry::Event(EventKind::Committed { charge, .. })) => ledger[charge.index()].nth > 1,
-            Some(LedgerEntry::Duplicate(charge)) => !self.has_flag_in_entry(&ledger[charge.index()]),
+    /// Adds the key of an entry. It is a solid chip while its row is lit, and again once the service has recognised it.
+    fn with_stored_key(&self, label: Label, index: usize, key: Key) -> Label {
+        let is_recognised = self.rows().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
+            LedgerEntry::Event(EventKind::Replayed { request, .. } | EventKind::Refused { request, .. }) => {
+                cell.at <= self.scene.revealed() && self.key_of(request) == Some(key)
+            }
             _ => false,
-        }
+        });
+        let chip = self.chip_style(key);
+        let is_solid = is_recognised || (self.is_lit(index) && !self.scene.is_finished());
+        let style = if is_solid { chip } else { chip.remove_modifier(Modifier::REVERSED) };
+        label.with_styled(Rank::High, style, self.chip_forms(key))
     }
 
-    pub(super) fn has_flag_in_entry(&self, charge: &Charge) -> bool {
-        let is_entry = |row: &&Row| matches!(row.ledger.map(|cell| cell.entry), Some(LedgerEntry::Event(EventKind::Committed { charge: id, .. })) if id == charge.id);
-        let rows = &self.diagram.rows;
-        let entry = rows[..rows.partition_point(|row| row.at <= charge.at)].iter().rfind(is_entry);
-        let time = entry.and_then(|row| self.own_time(row)).map_or(0, |time| extent(time.len()) + self.time_margins());
-        extent(width(&self.identity(charge))) + FLAG_COLUMNS + time <= self.columns.ledger_text().width
+    /// A duplicate with its flag in `columns`. It drops its other values, and then the cents, but keeps its amount.
+    fn duplicate_line(&self, charge: &Charge, columns: u16, flag: &str) -> Option<String> {
+        let room = columns.checked_sub(extent(flag.len()) + 1)?;
+        let id = self.scene.trace.effect_id(charge.id);
+        let values = self.own_values(charge);
+        let Some(amount) = amount_in(&values) else {
+            return (width(&id) <= room.into()).then(|| format!("{} {flag}", self.identity(charge, room)));
+        };
+
+        let amounts = &values[amount].forms;
+        let whole = Some(self.identity(charge, room)).filter(|identity| identity.ends_with(&amounts[0]));
+        let mut identities = whole.into_iter().chain(amounts.iter().map(|amount| format!("{id} {amount}")));
+        identities.find(|identity| width(identity) <= room.into()).map(|identity| format!("{identity} {flag}"))
     }
 
-    /// The blank columns beside a time, within the column's text.
-    fn time_margins(&self) -> u16 {
-        1 + self.columns.ledger_text().right() - self.times_right()
-    }
-
-    /// The flag at the start of the row below its entry.
-    fn flag(&self, charge: &Charge) -> Label {
-        let time = extent(self.time_text(charge.at).len()) + self.time_margins();
-        let number = if self.scene.causes.is_empty() { 0 } else { 4 };
-        let is_tiny = self.columns.ledger_text().width < extent(FLAG.len()) + time + number;
-        let forms = self.with_glyph(Glyph::Failed, [FLAG]).into_iter().chain(is_tiny.then(|| "DUP".to_owned()));
-        self.label().with(StyleRole::Alarm, forms)
-    }
-
-    /// The ID and the values that say what the effect is, such as `ch_1 acme $49.00`.
-    fn identity(&self, charge: &Charge) -> String {
-        let trace = self.scene.trace;
-        let effect = trace.task_of(charge.agent).effect();
-        let values = |args: &Args| self.values(Argument::all(effect, args), args);
+    /// The ID and the values that say what the effect is, such as `ch_1 acme $49.00`, in at most `columns`.
+    fn identity(&self, charge: &Charge, columns: u16) -> String {
+        let id = self.scene.trace.effect_id(charge.id);
+        let room = columns.saturating_sub(extent(width(&id)) + 1);
         // The task's own call decides which values are shown, whatever a retry has changed.
-        let (_, first_call) = trace.tool_call_of(charge.agent);
-        let usual = values(first_call);
-        let id = trace.effect_id(charge.id);
-        let columns = self.columns.ledger_text().width.saturating_sub(extent(width(&id)) + 1);
-        // The flag gets room beside the time if that leaves enough for the values, or else in place of it.
-        let time = TIME_COLUMNS + self.time_margins() + if self.has_fractions() { FRACTION_COLUMNS } else { 0 };
-        let beside_time = columns.checked_sub(time + FLAG_COLUMNS).filter(|room| *room >= VALUE_COLUMNS);
-        let instead_of_time = columns.checked_sub(FLAG_COLUMNS.max(time));
-        let mut rooms = beside_time.into_iter().chain(instead_of_time);
-        let room = rooms.find(|room| self.identifies(&usual, *room)).unwrap_or(columns.saturating_sub(time));
-        let mut own = values(trace.args_of(charge));
+        let usual = self.usual_values(charge);
+        let mut own = self.own_values(charge);
         if !self.identifies(&usual, room) {
             own = self.with_short_name(own, room);
         } else if own.len() == usual.len() {
@@ -110,7 +129,17 @@ impl Stage<'_> {
             own.retain(|_| shown.next() == Some(true));
         }
         let words = self.label_for(&own).fit(room).line().to_string();
-        [id, words].join(" ").split_whitespace().collect::<Vec<_>>().join(" ")
+        format!("{id} {words}").trim_end().to_owned()
+    }
+
+    fn usual_values(&self, charge: &Charge) -> Vec<Value> {
+        let (_, first_call) = self.scene.trace.tool_call_of(charge.agent);
+        self.values(Argument::all(self.scene.trace.task_of(charge.agent).effect(), first_call), first_call)
+    }
+
+    fn own_values(&self, charge: &Charge) -> Vec<Value> {
+        let args = self.scene.trace.args_of(charge);
+        self.values(Argument::all(self.scene.trace.task_of(charge.agent).effect(), args), args)
     }
 
     fn label_for(&self, values: &[Value]) -> Label {

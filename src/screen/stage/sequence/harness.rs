@@ -44,11 +44,7 @@ impl Stage<'_> {
             (true, Some(_)) => &["saves and sends", "saves"],
             (false, _) => &["finds it, resends", "resends"],
         };
-        let label = self.harness(label).with(ROLE, forms.iter().copied());
-        match key {
-            Some(key) if !self.has_keys_on_arrows() => self.with_chip(label, Rank::High, key),
-            _ => label,
-        }
+        self.harness(label).with(ROLE, forms.iter().copied())
     }
 
     /// A step after which the harness sends nothing, at least for now.

@@ -1,11 +1,9 @@
-//! The keys on a page that compares them. Each rides on its request's arrow, and a statement stands between two.
+//! The keys on the arrows of requests. On a page that compares them, a statement stands between two.
 //!
 //! ```text
-//! │      request 1      │
-//! ├───── key 6E9C ─────▶│
+//! ├─── req 1  6E9C ────▶│
 //! │   a different key   │
-//! │      request 2      │
-//! ├───── key 5180 ─────▶│
+//! ├─── req 2  5180 ────▶│
 //! ```
 //!
 //! If there is room, a key is a card in large type. A question that stops as a request leaves withholds its key.
@@ -19,7 +17,8 @@ use retryscope_core::lesson::Pane;
 
 use super::Stage;
 use super::agent::key_name;
-use super::diagram::{CARD_MARGIN, Emphasis, SIGN_ROWS};
+use super::columns::CARD_LANE_COLUMNS;
+use super::diagram::{CARD_MARGIN, Emphasis, Row, SIGN_ROWS};
 use super::label::{Label, Rank};
 use crate::model::text::width;
 use crate::runs::schedule::FRAME;
@@ -35,6 +34,8 @@ use crate::widgets::pane::{Border, fill};
 const CARD_COLUMNS: u16 = 27;
 /// The width of an In flight column in which a request's name fits on the arrow beside its key.
 const NAME_BESIDE_KEY_FROM: u16 = 30;
+/// The width of an In flight column that holds `req 1 no key` beside a lane.
+const KEYS_FROM: u16 = 19;
 const WITHHELD: &str = "just leaving";
 
 /// A row in which a request with a key crosses, leaves or lands.
@@ -46,31 +47,47 @@ struct KeyRow<'a> {
 }
 
 impl Stage<'_> {
-    pub(super) fn has_keys_on_arrows(&self) -> bool {
+    pub(super) fn compares_keys(&self) -> bool {
         self.emphasis != Emphasis::None && self.shows(Pane::Wire)
     }
 
-    pub(super) fn key_on_arrow(&self, message: &Message) -> Option<Key> {
+    /// The key of a request on a page that compares keys.
+    pub(super) fn compared_key(&self, message: &Message) -> Option<Key> {
         match message.payload {
-            Payload::Request { key, .. } if self.has_keys_on_arrows() => key,
+            Payload::Request { key, .. } if self.compares_keys() => key,
             _ => None,
         }
+    }
+
+    /// Whether the arrow of a request shows its key, or that it has none. Otherwise the Agent column does.
+    pub(super) fn carries_key(&self, message: &Message) -> bool {
+        let trace = self.scene.trace;
+        let has_other_words =
+            message.arrives_at().is_none() || trace.agents().len() > 1 || self.diagram.lanes.len() > 1;
+        let needed = if has_other_words { NAME_BESIDE_KEY_FROM } else { KEYS_FROM };
+        // A real client's key is too long for an arrow.
+        let has_room = self.columns.in_flight.width >= needed && trace.observed().is_none();
+        matches!(message.payload, Payload::Request { .. }) && (has_room || self.compared_key(message).is_some())
+    }
+
+    pub(super) fn has_key_on_arrow(&self, row: &Row) -> bool {
+        self.diagram.message_in(row).is_some_and(|id| self.carries_key(self.scene.trace.message(id)))
     }
 
     /// Whether a request leaves at the moment of a question, to which its key would be the answer.
     pub(super) fn is_withheld(&self, message: &Message) -> bool {
         // Earlier requests leave while the page plays towards its question.
-        let is_at_question = !self.scene.beliefs && self.scene.position.is_none_or(|position| position.left < FRAME);
-        is_at_question && message.sent_at == self.scene.revealed() && self.key_on_arrow(message).is_some()
+        let is_at_question = self.scene.is_question && self.scene.position.is_none_or(|position| position.left < FRAME);
+        is_at_question && message.sent_at == self.scene.revealed() && self.compared_key(message).is_some()
     }
 
     pub(super) fn withholds_a_key(&self) -> bool {
-        self.has_keys_on_arrows() && self.key_rows().any(|row| self.is_withheld(row.message))
+        self.compares_keys() && self.key_rows().any(|row| self.is_withheld(row.message))
     }
 
     /// How the harness makes the key of an attempt. The Agent column says this if the key itself is on the arrow.
     pub(super) fn source_of_key(&self, attempt: u32, key: Option<Key>) -> Option<&'static [&'static str]> {
-        match key.filter(|_| self.has_keys_on_arrows())? {
+        match key.filter(|_| self.compares_keys())? {
             Key::Attempt(..) if attempt == 1 => Some(&["makes a key", "new key"]),
             Key::Attempt(..) => Some(&["makes a new key", "new key"]),
             Key::Intent(_) | Key::Given(_) if self.scene.trace.spec().key().is_hashed() => {
@@ -80,28 +97,36 @@ impl Stage<'_> {
         }
     }
 
-    /// The label of a request's arrow. A card covers the arrow instead, and a caption names the request above it.
-    pub(super) fn keyed_label(&self, message: &Message, key: Key, role: StyleRole) -> Label {
+    /// The label of a request's arrow with its key. A card covers the arrow instead, and names the request itself.
+    pub(super) fn keyed_label(&self, label: Label, message: &Message, key: Key, role: StyleRole) -> Label {
         if self.emphasis == Emphasis::LargeKeys {
             return self.label();
         }
-        let is_crowded = self.is_about_record() && self.columns.in_flight.width < NAME_BESIDE_KEY_FROM;
-        let mut name = if self.has_captions() || is_crowded { Vec::new() } else { self.message_words(message) };
+        let is_crowded = self.compares_keys() && self.columns.in_flight.width < KEYS_FROM;
+        let mut name = if is_crowded { Vec::new() } else { self.message_words(message) };
         if !name.is_empty() && matches!(message.payload, Payload::Request { copy_of: Some(_), .. }) {
             // An abbreviation such as `1c` means nothing to an audience.
             name.retain(|form| form.contains("copy"));
             name.push("copy".to_owned());
         }
-        self.with_chip(self.label().with_optional(Rank::High, role, name), Rank::Required, key)
+        // An abbreviation such as `1` says less than `req 1`, for which the chip can drop its word.
+        let name_columns = name.iter().map(|form| width(form)).filter(|columns| *columns >= 4).min().unwrap_or(0);
+        name.retain(|form| width(form) >= name_columns);
+        let label = label.with_optional(Rank::High, role, name);
+        // The key gets its room first, but only in its short form until the name is whole.
+        let has_room = is_crowded || self.columns.in_flight.width >= NAME_BESIDE_KEY_FROM;
+        let forms = self.chip_forms(key).skip(usize::from(!has_room));
+        label.with_styled(Rank::Required, self.chip_style(key), forms)
     }
 
     /// Whether the page has several keys to compare, and its whole picture is in view.
     pub(super) fn has_room_for_cards(&self) -> bool {
-        self.top == 0 && self.rows_with_cards().is_some_and(|rows| rows <= self.in_view().len())
+        let is_wide = self.columns.in_flight.width >= CARD_LANE_COLUMNS;
+        is_wide && self.top == 0 && self.rows_with_cards().is_some_and(|rows| rows <= self.in_view().len())
     }
 
     /// The rows of the picture with its cards. `None` if there are no keys to compare, or cards would hide a lane.
-    pub(super) fn rows_with_cards(&self) -> Option<usize> {
+    fn rows_with_cards(&self) -> Option<usize> {
         let end = self.scene.page_end.unwrap_or(self.scene.until);
         let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
         let is_copy = |row: &KeyRow<'_>| matches!(row.message.payload, Payload::Request { copy_of: Some(_), .. });
@@ -111,13 +136,12 @@ impl Stage<'_> {
     }
 
     pub(super) fn draw_keys(&self, frame: &mut Frame<'_>) {
-        let has_captions = self.has_captions();
         let mut previous: Option<KeyRow<'_>> = None;
         for row in self.key_rows().filter(|row| self.diagram.rows[row.index].at <= self.scene.revealed()) {
             if self.emphasis == Emphasis::LargeKeys {
                 self.draw_card(frame, row);
             } else {
-                self.draw_caption(frame, row, has_captions);
+                self.draw_withheld_key(frame, row);
             }
             // A slow request has two rows.
             let is_new = self
@@ -125,7 +149,7 @@ impl Stage<'_> {
                 .find(|first| first.message.id == row.message.id)
                 .is_some_and(|first| first.index == row.index);
             if let Some(previous) = previous.filter(|_| is_new && !self.is_withheld(row.message)) {
-                self.draw_statement(frame, previous, row, has_captions);
+                self.draw_statement(frame, previous, row);
             }
             previous = Some(row);
         }
@@ -134,33 +158,14 @@ impl Stage<'_> {
     fn key_rows(&self) -> impl Iterator<Item = KeyRow<'_>> {
         self.rows().filter_map(|(index, row)| {
             let message = self.scene.trace.message(self.diagram.message_in(row)?);
-            Some(KeyRow { index, message, key: self.key_on_arrow(message)? })
+            Some(KeyRow { index, message, key: self.compared_key(message)? })
         })
     }
 
-    /// Whether each request is named in the row above its arrow, which leaves the whole arrow to the key.
-    fn has_captions(&self) -> bool {
-        let is_free = |index: usize| {
-            self.in_view().contains(&index)
-                && self.diagram.rows[index].wire.is_none()
-                && self.diagram.rows[index].ledger.is_none()
-        };
-        self.columns.in_flight.width < NAME_BESIDE_KEY_FROM
-            && !self.is_about_record()
-            && self.diagram.lanes.is_empty()
-            && self.key_rows().all(|row| {
-                !names::is_repeat(self.scene.trace, row.message.id) && row.index.checked_sub(1).is_some_and(is_free)
-            })
-    }
-
-    /// Draws the request's name above its arrow or, if its key is withheld, a question mark in place of that arrow.
-    fn draw_caption(&self, frame: &mut Frame<'_>, KeyRow { index, message, .. }: KeyRow<'_>, has_caption: bool) {
+    /// Draws a question mark in place of an arrow whose key is withheld.
+    fn draw_withheld_key(&self, frame: &mut Frame<'_>, KeyRow { index, message, .. }: KeyRow<'_>) {
         let appearance = self.scene.appearance;
         let column = self.columns.in_flight_rows();
-        if has_caption {
-            let name = best_fit(appearance, &self.message_words(message), column.width.into());
-            centered(frame, self.line_of(column, index - 1), &name, appearance.line_style(self.message_role(message)));
-        }
         if self.is_withheld(message) {
             let line = self.line_of(column, index);
             let mark = best_fit(appearance, &["[ key ? ]", "[?]"], line.width.saturating_sub(2).into());
@@ -215,7 +220,7 @@ impl Stage<'_> {
     }
 
     /// Says whether two requests have the same key, in the middle of the free rows between them.
-    fn draw_statement(&self, frame: &mut Frame<'_>, first: KeyRow<'_>, second: KeyRow<'_>, has_captions: bool) {
+    fn draw_statement(&self, frame: &mut Frame<'_>, first: KeyRow<'_>, second: KeyRow<'_>) {
         let appearance = self.scene.appearance;
         let is_same = self.scene.trace.key_text(first.key) == self.scene.trace.key_text(second.key);
         let forms: &[&str] =
@@ -228,7 +233,7 @@ impl Stage<'_> {
         let between = if is_large {
             first.index + CARD_MARGIN + 1..second.index - CARD_MARGIN
         } else {
-            first.index + 1..second.index - usize::from(has_captions)
+            first.index + 1..second.index
         };
         let free: Vec<Rect> = between.filter_map(|index| self.free_part(index)).collect();
         if is_large && let Some(rows) = middle(free.windows(SIGN_ROWS).filter(|rows| is_block(rows))) {

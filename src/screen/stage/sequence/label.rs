@@ -20,6 +20,8 @@ struct Field {
     /// Longest first. One replaces the forms, but only if a required field would otherwise be cut.
     last_resorts: Vec<String>,
     style: Style,
+    /// Whether it turns grey in a row that is not lit.
+    fades: bool,
     rank: Rank,
 }
 
@@ -61,18 +63,25 @@ impl Label {
         forms: impl IntoIterator<Item: Into<String>>,
     ) -> Self {
         let style = self.appearance.line_style(role);
-        self.with_styled(rank, style, forms)
+        let fades = matches!(role, StyleRole::Text | StyleRole::Title | StyleRole::Request | StyleRole::Response);
+        self.with_field(rank, style, fades, forms)
     }
 
-    pub(super) fn with_styled(
+    /// Adds a field that keeps its style in every row.
+    pub(super) fn with_styled(self, rank: Rank, style: Style, forms: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.with_field(rank, style, false, forms)
+    }
+
+    fn with_field(
         mut self,
         rank: Rank,
         style: Style,
+        fades: bool,
         forms: impl IntoIterator<Item: Into<String>>,
     ) -> Self {
         let forms: Vec<String> = forms.into_iter().map(Into::into).filter(|form| !form.is_empty()).collect();
         if !forms.is_empty() {
-            self.fields.push(Field { forms, last_resorts: Vec::new(), style, rank });
+            self.fields.push(Field { forms, last_resorts: Vec::new(), style, fades, rank });
         }
         self
     }
@@ -81,6 +90,14 @@ impl Label {
     pub(super) fn or_as_last_resort(mut self, text: impl Into<String>) -> Self {
         if let Some(field) = self.fields.last_mut() {
             field.last_resorts.push(text.into());
+        }
+        self
+    }
+
+    /// The label of an earlier step.
+    pub(super) fn faded(mut self) -> Self {
+        for field in self.fields.iter_mut().filter(|field| field.fades) {
+            field.style = self.appearance.style(StyleRole::Dim);
         }
         self
     }
@@ -95,7 +112,7 @@ impl Label {
 
     /// For each field, whether it is shown in this width.
     pub(super) fn shown_in(&self, columns: u16) -> Vec<bool> {
-        self.choose(columns.into()).0.iter().map(Option::is_some).collect()
+        self.choose(columns.into()).iter().map(Option::is_some).collect()
     }
 
     /// As many fields as fit, each as long as possible. Only a required field is ever cut.
@@ -108,15 +125,12 @@ impl Label {
                 }
             }
         }
-        let (chosen, spare) = self.choose(columns);
-        let shown = chosen.iter().flatten().count();
-        // Two spaces separate fields better, if there is room to spare.
-        let separator = if spare >= 2 * shown { "  " } else { " " };
+        let chosen = self.choose(columns);
         let mut line = LineBuilder::new(self.appearance);
         for (mut field, form) in self.fields.into_iter().zip(chosen) {
             let Some(form) = form else { continue };
             if line.width() > 0 {
-                line = line.text(StyleRole::Text, separator);
+                line = line.text(StyleRole::Text, " ");
             }
             let room = columns.saturating_sub(line.width());
             let text = field.forms.swap_remove(form);
@@ -133,8 +147,8 @@ impl Label {
         shortest.map(|text| width(text) + 1).sum::<usize>().saturating_sub(1)
     }
 
-    /// The index of each field's form, and the columns that remain.
-    fn choose(&self, columns: usize) -> (Vec<Option<usize>>, usize) {
+    /// The index of each field's form.
+    fn choose(&self, columns: usize) -> Vec<Option<usize>> {
         let mut order: Vec<usize> = (0..self.fields.len()).collect();
         order.sort_by_key(|index| self.fields[*index].rank);
         let mut chosen = vec![None; self.fields.len()];
@@ -156,7 +170,7 @@ impl Label {
             *form = forms.iter().position(|text| width(text) <= room).unwrap_or(*form);
             spare = room - width(&forms[*form]);
         }
-        (chosen, spare)
+        chosen
     }
 }
 
@@ -191,9 +205,9 @@ mod tests {
 
     #[test]
     fn fields_are_dropped_whole_before_they_lose_their_meaning() {
-        assert_eq!(fitted(50), "sm_1  Your parcel arrives today  +15550100");
+        assert_eq!(fitted(50), "sm_1 Your parcel arrives today +15550100");
         assert_eq!(fitted(28), "sm_1 Your parcel… +15550100");
-        assert_eq!(fitted(18), "sm_1  +15550100");
+        assert_eq!(fitted(18), "sm_1 +15550100");
         assert_eq!(fitted(12), "sm_1");
     }
 }

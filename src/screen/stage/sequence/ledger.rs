@@ -7,49 +7,76 @@ use retryscope_core::lesson::Pane;
 
 use super::Stage;
 use super::diagram::{Cell, LedgerEntry, Row, Wire};
-use super::gutter::whole_seconds;
 use super::label::{Label, Rank};
-use crate::model::Time;
+use super::numbers::NUMBER_COLUMNS;
 use crate::model::contract::StoredOutcomes;
 use crate::model::number::counted;
 use crate::model::text::width;
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::world::Charge;
-use crate::trace::{ChargeId, EventKind, Expiry, Key, MessageId, Payload};
+use crate::trace::{EventKind, Expiry, Key, MessageId, Payload};
 use crate::widgets::lines::{extent, put, replacing, write};
 
-/// How many earlier effects are searched for one with the same key.
-const HISTORY: usize = 16;
 /// A narrower column shows fractions of a second only if the axis does.
-const FRACTIONS_FROM: u16 = 30;
-const MARGIN_FROM: u16 = 20;
+const FRACTIONS_FROM: u16 = 36;
+/// The width of `25D8 seen before` with its chip.
+const SEEN_BEFORE_COLUMNS: u16 = 18;
+
+/// The text of an entry, in one or two lines.
+pub(super) struct Entry {
+    pub(super) first: Label,
+    pub(super) second: Option<Label>,
+    /// Whether its own time goes into the second line, for lack of room in the first.
+    pub(super) is_time_below: bool,
+}
+
+impl Entry {
+    pub(super) const fn short(first: Label) -> Self {
+        Self { first, second: None, is_time_below: false }
+    }
+}
 
 impl Stage<'_> {
     pub(super) fn draw_ledger(&self, frame: &mut Frame<'_>) {
-        let appearance = self.scene.appearance;
-        let column = self.columns.ledger_text();
-        for (index, row) in self.rows() {
-            let Some(label) = self.ledger_label(row) else { continue };
-            let label = self.numbered(label, index, Pane::Ledger);
-            let line = self.line_of(column, index);
-            let mut room = line.width;
-            if let Some(time) = self.own_time(row) {
-                let right = self.times_right();
-                let is_too_long = label.required_columns() + 1 + time.len() > usize::from(right.saturating_sub(line.x));
-                let time = if is_too_long && !is_effect(row) { self.only_seconds(time) } else { time };
-                let x = right.saturating_sub(extent(width(&time))).max(line.x);
-                put(frame, (x, line.y), &time, right.saturating_sub(x).into(), appearance.style(StyleRole::Dim));
-                room = (x - line.x).saturating_sub(1);
-            }
-            let words = label.fit(room).line();
+        // The second line of an entry above the view may still be in it.
+        for index in self.top.saturating_sub(1)..self.in_view().end {
+            let Some(Entry { first, second, is_time_below }) = self.ledger_entry(index) else { continue };
+            let row = &self.diagram.rows[index];
+            let line = self.ledger_line(index);
+            let below = self.line_of(self.columns.ledger_text(self.effects_until(index)), index + 1);
+            let (time_beside, time_below) =
+                if is_time_below { (None, self.own_time(row)) } else { (self.own_time(row), None) };
+
+            let first = self.numbered(self.toned(first, index), index, Pane::Ledger);
+            let room = self.draw_own_time(frame, line, time_beside, first.required_columns());
+            let words = first.fit(room).line();
             write(frame, Rect { width: room, ..line }, &words);
-            if self.is_flagged(row) {
-                let inside = self.columns.ledger_inside();
-                let style = replacing(appearance.style(StyleRole::Alarm));
-                frame.buffer_mut().set_style(Rect { x: inside.x, width: inside.width, ..line }, style);
+            if self.is_duplicate(row) && !line.is_empty() {
+                let padding = self.columns.ledger_padding();
+                let slab = Rect { x: line.x - padding, width: line.width + 2 * padding, ..line };
+                frame.buffer_mut().set_style(slab, replacing(self.scene.appearance.style(StyleRole::Alarm)));
                 self.restore_number(frame, line, &words, index);
             }
+
+            let room = self.draw_own_time(frame, below, time_below, 0);
+            if let Some(second) = second {
+                write(frame, Rect { width: room, ..below }, &self.toned(second, index).fit(room).line());
+            }
         }
+    }
+
+    /// The text area of a row of the Ledger column.
+    pub(super) fn ledger_line(&self, index: usize) -> Rect {
+        self.line_of(self.columns.ledger_text(self.effects_until(index)), index)
+    }
+
+    /// Draws a time at the right end of a line, and returns the columns that remain before it.
+    fn draw_own_time(&self, frame: &mut Frame<'_>, line: Rect, time: Option<String>, needed: usize) -> u16 {
+        let Some(time) = time else { return line.width };
+        let is_too_long = needed + 1 + time.len() > usize::from(line.width);
+        let time = if is_too_long { self.only_seconds(time) } else { time };
+        let x = line.right().saturating_sub(extent(width(&time))).max(line.x);
+        put(frame, (x, line.y), &time, (line.right() - x).into(), self.scene.appearance.style(StyleRole::Dim));
+        (x - line.x).saturating_sub(1)
     }
 
     /// Shortens a time with hours to its seconds, as in `…:00.003`, and on a phone any time. The axis shows the rest.
@@ -61,45 +88,66 @@ impl Stage<'_> {
         }
     }
 
-    /// Where the entries' own times end. They keep a distance from the border, unless the column is very narrow.
-    pub(super) fn times_right(&self) -> u16 {
-        let text = self.columns.ledger_text();
-        if text.width < MARGIN_FROM { text.right() } else { text.right().min(self.columns.ledger_inside().right() - 1) }
+    /// The time of a row's ledger entry, if it is later than the row.
+    ///
+    /// It is never less precise than the axis, or an effect could seem to precede its request.
+    fn own_time(&self, row: &Row) -> Option<String> {
+        let at = row.ledger.map(|cell| cell.at).filter(|at| *at != row.at)?;
+        Some(if self.columns.ledger.width >= FRACTIONS_FROM { at.to_string() } else { self.time_text(at) })
     }
 
-    /// The time of a row's ledger entry, unless the axis shows that time.
-    pub(super) fn own_time(&self, row: &Row) -> Option<String> {
-        let at = row.ledger?.at;
-        if row.has_time() && row.at == at {
+    pub(super) fn is_duplicate(&self, row: &Row) -> bool {
+        row.effect().is_some_and(|effect| self.scene.trace.ledger()[effect.index()].nth > 1)
+    }
+
+    /// The second line of the entry in a row.
+    pub(super) fn second_line(&self, index: usize) -> Option<Label> {
+        let entry = self.ledger_entry(index)?;
+        entry.second.or_else(|| entry.is_time_below.then(|| self.label()))
+    }
+
+    /// Whether a row holds the second line of the entry above it.
+    pub(super) fn has_second_line_in(&self, index: usize) -> bool {
+        index > 0 && self.diagram.rows[index - 1].has_long_entry && self.second_line(index - 1).is_some()
+    }
+
+    fn ledger_entry(&self, index: usize) -> Option<Entry> {
+        let row = self.diagram.rows.get(index)?;
+        let Some(cell) = row.ledger else { return self.unobserved_label(row).map(Entry::short) };
+        if cell.at > self.scene.revealed() {
             return None;
         }
-        Some(self.time_text(at))
+
+        let number_columns = self.number_in(index, Pane::Ledger).map_or(0, |_| NUMBER_COLUMNS + 1);
+        let columns = self.columns.ledger_text(self.effects_until(index)).width.saturating_sub(number_columns);
+        let time_columns = self.own_time(row).map_or(0, |time| extent(time.len()) + 1);
+        match cell.entry {
+            LedgerEntry::Event(EventKind::Stood { charge } | EventKind::Committed { charge, .. }) => {
+                let charge = self.scene.trace.ledger().get(charge.index())?;
+                Some(self.effect_entry(index, charge, columns, time_columns))
+            }
+            LedgerEntry::Event(event @ EventKind::Replayed { charge: Some(_), .. }) => {
+                let noun = &self.scene.trace.task_of(cell.agent).effect().noun;
+                let forms = [&*format!("no new {noun}"), "nothing new", "not new", "same"];
+                Some(Entry {
+                    first: self.decision_label(event),
+                    second: Some(self.label().with(StyleRole::Good, forms)),
+                    is_time_below: time_columns > 0 && columns < SEEN_BEFORE_COLUMNS + time_columns,
+                })
+            }
+            _ => self.ledger_label(row).map(Entry::short),
+        }
     }
 
-    /// It is never less precise than the axis, or an effect could seem to precede its request.
-    pub(super) fn time_text(&self, at: Time) -> String {
-        let is_exact = self.has_fractions() || self.columns.ledger_text().width >= FRACTIONS_FROM;
-        if is_exact { at } else { whole_seconds(at) }.to_string()
-    }
-
+    /// The words of an entry that is not an effect.
     pub(super) fn ledger_label(&self, row: &Row) -> Option<Label> {
         let Some(Cell { at, agent, entry }) = row.ledger else { return self.unobserved_label(row) };
         if at > self.scene.revealed() {
             return None;
         }
         let label = self.label();
-        let charge = |id: ChargeId| self.scene.trace.ledger().get(id.index());
         Some(match entry {
-            LedgerEntry::Event(EventKind::Stood { charge: id } | EventKind::Committed { charge: id, .. }) => {
-                self.effect_label(charge(id)?)
-            }
             LedgerEntry::Event(event) => self.decision_label(event),
-            LedgerEntry::KeyOf(id) => self.with_key_remark(label, charge(id)?),
-            LedgerEntry::Duplicate(id) => self.duplicate_remark(charge(id)?)?,
-            LedgerEntry::NoNewEffect => {
-                let noun = &self.scene.trace.task_of(agent).effect().noun;
-                label.with(StyleRole::Text, [&*format!("no new {noun}"), "nothing new", "not new", "same"])
-            }
             LedgerEntry::Seen(Some(id)) => {
                 let id = self.scene.trace.effect_id(id);
                 label.with(StyleRole::Text, [format!("shows {id}"), id])
@@ -133,39 +181,7 @@ impl Stage<'_> {
         )
     }
 
-    /// Adds what the service did with the key of an effect, which also explains a duplicate.
-    pub(super) fn with_key_remark(&self, label: Label, charge: &Charge) -> Label {
-        let trace = self.scene.trace;
-        // The word DUPLICATE may stand before the remark, and needs its room first.
-        let rank = if charge.nth > 1 { Rank::High } else { Rank::Required };
-        let Some(key) = charge.key else {
-            let forms =
-                ["no key, so it looks like a new one", "no key, so it looks new", "no key: looks new", "no key"];
-            return label.with_optional(rank, StyleRole::Text, forms);
-        };
-        if !trace.scenario().contract.stores_keys() {
-            return self.with_chip(label.with_optional(rank, StyleRole::Text, ["ignores"]), Rank::High, key);
-        }
-        if charge.nth == 1 {
-            return self.with_chip(label.with(StyleRole::Text, ["saves"]), Rank::High, key);
-        }
-        let mut earlier = trace.ledger()[..charge.id.index()].iter().rev().take(HISTORY);
-        let is_repeated = earlier.any(|other| other.key == Some(key));
-        // A slow service checked the key when it started, not at the time of this remark.
-        if !trace.scenario().contract.processing.is_zero() {
-            let words = if is_repeated { ["the same key again", "same key"] } else { ["a different key", "new key"] };
-            return label.with_optional(rank, StyleRole::Text, words);
-        }
-        if !self.has_flag_in_entry(charge) {
-            let words = if is_repeated { ["key not found", "same key"] } else { ["the key is new", "new key"] };
-            return label.with_optional(rank, StyleRole::Text, words);
-        }
-        let words =
-            if is_repeated { ["was not in the store", "not found"] } else { ["is new, so it runs again", "is new"] };
-        self.with_chip(label, Rank::High, key).with(StyleRole::Text, words)
-    }
-
-    fn key_of(&self, request: MessageId) -> Option<Key> {
+    pub(super) fn key_of(&self, request: MessageId) -> Option<Key> {
         match self.scene.trace.message(request).payload {
             Payload::Request { key, .. } => key,
             _ => None,
@@ -186,14 +202,13 @@ impl Stage<'_> {
             label.with(StyleRole::Lost, self.with_glyph(glyph, forms.iter().copied()))
         };
         match event {
-            EventKind::Replayed { charge: Some(charge), request } => {
-                let id = trace.effect_id(charge);
-                let is_tiny = self.columns.ledger_text().width < 14;
-                let forms = [format!("replays {id}"), if is_tiny { "known" } else { "replays" }.to_owned()];
-                self.label_with_key(request).with(StyleRole::Good, forms)
+            EventKind::Replayed { charge: Some(_), request } => {
+                let is_tiny = self.columns.ledger.width < SEEN_BEFORE_COLUMNS;
+                self.label_with_key(request)
+                    .with(StyleRole::Good, if is_tiny { ["seen before", "seen"] } else { ["seen before"; 2] })
             }
             EventKind::Replayed { charge: None, request } => {
-                trouble(self.label_with_key(request), Glyph::Trouble, &["replays a false success", "empty replay"])
+                trouble(self.label_with_key(request), Glyph::Trouble, &["returns a false success", "empty success"])
             }
             EventKind::Refused { refusal, .. } => trouble(label, Glyph::Trouble, &names::of_refusal(refusal).forms()),
             EventKind::Began { request, .. } => match self.key_of(request).filter(|_| trace.knows_contract()) {
@@ -210,7 +225,7 @@ impl Stage<'_> {
                 self.label_with_key(request).with(StyleRole::Text, forms)
             }
             EventKind::Failed { request, replayed: true } => {
-                trouble(self.label_with_key(request), Glyph::Trouble, &["replays the error", "old error"])
+                trouble(self.label_with_key(request), Glyph::Trouble, &["returns the old error", "old error"])
             }
             EventKind::Failed { request, .. } => {
                 let is_stored =
@@ -264,13 +279,4 @@ impl Stage<'_> {
             _ => label,
         }
     }
-}
-
-/// An effect keeps its whole time, and shortens its other fields instead.
-const fn is_effect(row: &Row) -> bool {
-    let Some(Cell { entry, .. }) = row.ledger else { return false };
-    matches!(
-        entry,
-        LedgerEntry::Event(EventKind::Stood { .. } | EventKind::Committed { .. }) | LedgerEntry::Duplicate(_)
-    )
 }

@@ -3,20 +3,40 @@
 use retryscope_core::internal::names::{self, Names};
 
 use super::Stage;
-use super::agent::key_name;
 use super::diagram::{AgentEntry, Origin, Wire};
 use super::label::{Label, Rank};
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
-use crate::trace::{Key, Message, Payload, Response};
+use crate::trace::{Key, Message, Payload, Response, Trace};
+
+/// Whether a message is the error that a request gets if its connection is refused.
+pub(super) const fn is_connection_refusal(message: &Message) -> bool {
+    matches!(message.payload, Payload::Response { answer: Response::Broken { refused: true }, .. })
+}
+
+/// Whether a message vanishes on its way. A request whose connection is refused never arrives either, but is not lost.
+pub(super) fn is_lost(trace: &Trace, message: &Message) -> bool {
+    if message.arrives_at().is_some() || trace.is_unseen(message.id) {
+        return false;
+    }
+    let mut at_same_time = trace.sent_since(message.sent_at).take_while(|other| other.sent_at == message.sent_at);
+    !at_same_time.any(|other| other.answers() == Some(message.id) && is_connection_refusal(other))
+}
 
 impl Stage<'_> {
-    /// The colour of a message that is not delayed.
+    /// The colour of a message that is not delayed. An ordinary one turns grey once it is in the past.
     pub(super) fn message_role(&self, message: &Message) -> StyleRole {
+        match self.own_role(message) {
+            StyleRole::Request | StyleRole::Response if !self.is_message_lit(message) => StyleRole::Dim,
+            role => role,
+        }
+    }
+
+    fn own_role(&self, message: &Message) -> StyleRole {
         match message.payload {
             _ if self.scene.trace.is_unseen(message.id) && message.arrives_at().is_none() => StyleRole::Request,
             _ if message.arrives_at().is_none() => StyleRole::Lost,
-            _ if self.is_unread(message) => StyleRole::Text,
+            _ if self.is_unread(message) => StyleRole::Dim,
             Payload::Request { copy_of: Some(_), .. } => StyleRole::Late,
             Payload::Response { answer: Response::Success { .. }, .. } => StyleRole::Response,
             Payload::Response { .. } | Payload::LookupFailed { .. } => StyleRole::Lost,
@@ -34,7 +54,6 @@ impl Stage<'_> {
 
     /// The label of a message in one row. `has_sender` is false if the row does not show its agent.
     pub(super) fn message_label(&self, message: &Message, wire: Wire, role: StyleRole, has_sender: bool) -> Label {
-        let trace = self.scene.trace;
         let is_marked = self.scene.marked == Some(message.id);
         let role = if is_marked { StyleRole::Cursor } else { role };
         // Each agent counts its own requests, so only the agent's name makes the name of one unique.
@@ -44,24 +63,24 @@ impl Stage<'_> {
             Some(id) if has_sender => self.label().with_optional(Rank::High, StyleRole::Text, [id]),
             _ => self.label_of(message.agent),
         };
-        if let Some(key) = self.key_on_arrow(message) {
-            return self.keyed_label(message, key, role);
+        if let Payload::Request { key: Some(key), .. } = message.payload
+            && self.carries_key(message)
+        {
+            return self.keyed_label(label, message, key, role);
         }
         if let Some(key) = self.key_in_place_of_name(message) {
             return self.with_chip(label, Rank::Required, key);
         }
         let words = if self.is_unread(message) && !matches!(wire, Wire::Departure(_)) {
-            ["nobody reads the response", "response unread", "unread"].map(str::to_owned).into()
+            ["response unread", "unread"].map(str::to_owned).into()
         } else {
             self.message_words(message)
         };
-        let label = label.with(role, words);
-        match message.payload {
-            Payload::Request { key: Some(key), .. } if self.columns.in_flight.width >= 30 => {
-                label.with_styled(Rank::High, self.chip_style(key), [format!(" {} ", key_name(trace, key))])
-            }
-            _ => label,
-        }
+        let is_keyless = matches!(message.payload, Payload::Request { key: None, copy_of: None, .. });
+        let lacks_key = is_keyless && self.scene.mentions_keys && self.carries_key(message);
+        let remark = (lacks_key && !matches!(wire, Wire::Landing(_))).then_some("no key");
+        let remark_role = if role == StyleRole::Dim { role } else { StyleRole::Text };
+        label.with(role, words).with_optional(Rank::High, remark_role, remark)
     }
 
     /// On a phone, `harness resends` leaves no room for the key. A game and Why keep the names, which their text uses.
@@ -80,7 +99,7 @@ impl Stage<'_> {
 
     pub(super) fn message_words(&self, message: &Message) -> Vec<String> {
         let trace = self.scene.trace;
-        if message.arrives_at().is_none() && !trace.is_unseen(message.id) {
+        if is_lost(trace, message) {
             return names::lost(trace, message).into();
         }
         let effect = trace.task_of(message.agent).effect();
@@ -89,8 +108,10 @@ impl Stage<'_> {
             Payload::Request { .. } | Payload::Lookup { .. } => names::numbered(trace, message),
             Payload::Response { answer: Response::Success { charge: Some(charge), replayed }, .. } => {
                 let id = trace.effect_id(charge);
-                let done = if replayed { "already done" } else { &effect.done };
-                vec![format!("{done}: {id}"), done.to_owned(), id]
+                if replayed {
+                    return vec![format!("returns {id}"), id];
+                }
+                vec![format!("{}: {id}", effect.done), effect.done.to_string(), id]
             }
             Payload::Response { answer: Response::Success { .. }, .. } => vec![long.to_owned(), "ok".to_owned()],
             Payload::Response { answer, .. } if answer.status().is_some() => {

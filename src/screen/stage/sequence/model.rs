@@ -158,12 +158,12 @@ impl Stage<'_> {
         let verbs: &[&str] = if is_reworded { &["rewords it as", "writes"] } else { &["writes"] };
         let label = label.with_optional(Rank::Medium, StyleRole::Text, verbs.iter().copied());
         if !is_replaced {
-            return label.with(role(is_reworded), words);
+            return self.with_words(label, is_reworded, words.into_iter().cloned().collect());
         }
 
         let appearance = self.scene.appearance;
         label
-            .with_styled(Rank::Required, appearance.style(StyleRole::Text).add_modifier(Modifier::CROSSED_OUT), words)
+            .with_styled(Rank::Required, appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT), words)
             .with(StyleRole::Lost, [IGNORED])
             .or_as_last_resort(appearance.glyph(Glyph::Failed))
     }
@@ -191,8 +191,8 @@ impl Stage<'_> {
             return self.wording_start(is_changed).with(role(is_changed), forms);
         }
 
-        if self.has_keys_on_arrows() {
-            return self.words_label(is_changed, self.value_forms(agent, call));
+        if self.compares_keys() {
+            return self.with_words(self.label(), is_changed, self.value_forms(agent, call));
         }
 
         let changed = self.arguments(agent, call).map(|Argument { name, value, other }| match value {
@@ -206,13 +206,13 @@ impl Stage<'_> {
         })
     }
 
-    /// The model's words. On a page about keys they are a chip, like the key that is made from them.
-    fn words_label(&self, is_changed: bool, forms: Vec<String>) -> Label {
-        if !self.has_keys_on_arrows() {
-            return self.label().with(role(is_changed), forms);
+    /// Adds the model's words. On a page about keys they are a chip, like the key that is made from them.
+    fn with_words(&self, label: Label, is_changed: bool, forms: Vec<String>) -> Label {
+        if !self.compares_keys() {
+            return label.with(role(is_changed), forms);
         }
         let chips = forms.iter().map(|form| format!(" {form} ")).chain(forms.last().cloned());
-        self.label().with_styled(Rank::Required, self.scene.appearance.filled(role(is_changed)), chips)
+        label.with_styled(Rank::Required, self.scene.appearance.filled(role(is_changed)), chips)
     }
 
     /// Marks words that differ from those of the first call, if that leaves them their room.
@@ -222,9 +222,9 @@ impl Stage<'_> {
     }
 }
 
-/// The first words have the colour of their request. Other words stand out from them.
+/// The first words have the colour of the first key, and other words that of the second.
 const fn role(is_changed: bool) -> StyleRole {
-    if is_changed { StyleRole::Title } else { StyleRole::Request }
+    if is_changed { StyleRole::Title } else { StyleRole::Other }
 }
 
 /// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.

@@ -1,15 +1,14 @@
 //! Several runs as narrow stages side by side. Time runs down one shared axis.
 //!
 //! ```text
-//!        ╭ 1 naive retry ─╮╭ 4 pinned key ──╮
+//! Time   ╭ 1 naive retry ─╮╭ 4 pinned key ──╮
 //!        │ Agent   Ledger ││ Agent   Ledger │
-//! 00:00  │ ●━┓ no key     ││ ●━┓  key 8daa  │
-//! 00:30  │ ◷ ┃ timed out  ││ ◷ ┃ timed out  │
-//! 00:31  │ ●─┃─╮ no key   ││ ●─┃─╮ key 8daa │
-//! 00:33  │   ┃ ╰───▶ ch_1 ││   ┃ ╰───▶ ch_1 │
-//! 00:35  │ ✓ ┃ completed  ││ ✓ ┃ completed  │
-//! 01:30  │   ┗━━━━━▶ ch_2 ││   ┗━━▶ replays │
-//!        │      DUPLICATE ││  no new charge │
+//! 00:00  ┃ ●━┓ no key     ││ ●━┓  key 8daa  │
+//! 00:30  ┃ ◷ ┃ timed out  ││ ◷ ┃ timed out  │
+//! 00:31  ┃ ●─┃─╮ no key   ││ ●─┃─╮ key 8daa │
+//! 00:33  ┃   ┃ ╰───▶ ch_1▌││   ┃ ╰───▶ ch_1▌│
+//! 00:35  ┃ ✓ ┃ completed ▌││ ✓ ┃ completed ▌│
+//! 01:30  ┃   ┗━━━▶ ch_2 ×▌││   ┗━━━━━▶ seen▌│
 //!        ╰────────────────╯╰────────────────╯
 //!            2 charges          1 charge
 //! ```
@@ -32,17 +31,17 @@ use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use retryscope_core::internal::outcome;
 
+use super::axis::{self, ROOMY_FROM};
 use super::columns::Columns;
-use super::diagram::{Aligned, Diagram, RowKind};
-use super::{ROWS_AHEAD, Stage, gutter, script};
+use super::diagram::{Aligned, Diagram};
+use super::{ROWS_AHEAD, Stage, script};
 use crate::model::Time;
-use crate::model::text::width;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::theme::symbols::UP;
 use crate::trace::OutcomeKind;
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{approximately, best_fit, centered, extent, lower, put};
+use crate::widgets::lines::{best_fit, centered, extent, lower, put};
 use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, bar, beside_report, is_wrong, outcome_style};
 use crate::widgets::pane::{Border, fill};
 
@@ -53,6 +52,8 @@ const COLUMNS_MAX: u16 = 40;
 const SPACED_FROM: u16 = 24;
 /// The width of the time axis of a short run in a narrow terminal.
 const GUTTER_MIN: u16 = 6;
+/// The width from which the axis has its full margins.
+const WIDE_FROM: u16 = 100;
 /// The rows of a run that are not part of its diagram: two borders, the names of the sides, and the count.
 const FRAME_ROWS: u16 = 4;
 const ROWS_MAX: u16 = 46;
@@ -100,7 +101,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     }
     let Aligned { axis, runs: diagrams } = aligned(runs, height, longest.world.at);
     let top = first_row_in_view(&axis, height, longest.world.at);
-    let gutter_columns = gutter::width(&axis, longest, area.width);
+    // In a small window, the runs need the margins of the times more.
+    let gutter_columns = axis::width(&axis, longest, area.width);
+    let gutter_columns = gutter_columns - if (ROOMY_FROM..WIDE_FROM).contains(&area.width) { 2 } else { 0 };
     let each = (area.width.saturating_sub(gutter_columns) / extent(runs.len())).min(COLUMNS_MAX);
     if each < COLUMNS_MIN - 2 {
         return;
@@ -108,7 +111,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     // A stage has one row above its diagram and one below. Here, they hold the names of the sides and the border.
     let band = Rect { y: area.y + 1, height: area.height - 2, ..area };
     let is_scrolled = top > 0 || axis.earlier.is_some();
-    Stage::showing(axis, top, Columns::new(band, gutter_columns), longest).draw_shared_axis(frame, is_scrolled);
+    let shared = Stage::showing(axis, top, Columns::new(band, gutter_columns), longest);
     let [_, mut rest] = split(area, gutter_columns);
     for (run, diagram) in runs.iter().zip(diagrams) {
         let [own, others] = split(rest, each);
@@ -120,6 +123,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
         stage.draw_narrow_rows(frame);
         stage.dim_future(frame);
         draw_count(frame, lower(own, usize::from(own.height) - 1), &run.scene);
+    }
+
+    shared.draw_axis(frame, area.x + gutter_columns);
+    shared.draw_band(frame, Rect { width: gutter_columns + each * extent(runs.len()), ..shared.columns.rows() });
+    if is_scrolled {
+        let appearance = longest.appearance;
+        put(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));
     }
 }
 
@@ -188,30 +198,4 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
         fill(frame, row, " ", style);
     }
     centered(frame, row, &best_fit(*appearance, &texts, row.width.into()), style);
-}
-
-impl Stage<'_> {
-    /// Draws the times, and the duration of each wait that is over.
-    fn draw_shared_axis(&self, frame: &mut Frame<'_>, is_scrolled: bool) {
-        let appearance = self.scene.appearance;
-        let gutter = self.columns.gutter();
-        let x = gutter.x + self.gutter_margin();
-        let room = usize::from(gutter.right() - x);
-        self.draw_gutter(frame, |_| true);
-        for (index, row) in self.rows() {
-            if let RowKind::Wait(wait) = row.kind
-                && wait.is_labelled
-                && wait.until <= self.scene.revealed()
-            {
-                let duration = approximately(wait.duration());
-                let forms = [format!("+{duration}"), duration];
-                if let Some(duration) = forms.iter().find(|form| width(form) <= room) {
-                    put(frame, (x, self.line_of(gutter, index).y), duration, room, appearance.style(StyleRole::Dim));
-                }
-            }
-        }
-        if is_scrolled {
-            put(frame, (x + 2, gutter.y - 1), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));
-        }
-    }
 }

@@ -15,7 +15,7 @@ use crate::trace::EventKind;
 use crate::widgets::lines::{extent, put};
 
 /// The columns of a number with its padding.
-const COLUMNS: usize = 3;
+pub(super) const NUMBER_COLUMNS: u16 = 3;
 
 impl Stage<'_> {
     /// Adds the numbers of the causes in a row and a column to its label.
@@ -47,10 +47,10 @@ impl Stage<'_> {
     /// Draws the number at the end of `words` again, after their row of the ledger was filled with one colour.
     pub(super) fn restore_number(&self, frame: &mut Frame<'_>, line: Rect, words: &Line<'_>, index: usize) {
         if let Some(number) = self.numbers_in(index, Pane::Ledger).last() {
-            let x = line.x + extent(words.width().saturating_sub(COLUMNS));
+            let x = line.x + extent(words.width()).saturating_sub(NUMBER_COLUMNS);
             let appearance = self.scene.appearance;
             let style = Style { bg: appearance.dimmed().bg, ..appearance.filled(StyleRole::Late) };
-            put(frame, (x, line.y), &format!(" {number} "), COLUMNS, style);
+            put(frame, (x, line.y), &format!(" {number} "), NUMBER_COLUMNS.into(), style);
         }
     }
 
@@ -60,7 +60,7 @@ impl Stage<'_> {
     }
 
     /// The row and the column of a place.
-    fn locate(&self, place: Place) -> Option<(usize, Pane)> {
+    pub(super) fn locate(&self, place: Place) -> Option<(usize, Pane)> {
         let rows = &self.diagram.rows;
         let entry = |row: &Row| row.ledger.map(|cell| cell.entry);
         match place {
@@ -96,9 +96,7 @@ impl Stage<'_> {
                     |row: &Row| matches!(entry(row), Some(LedgerEntry::Event(event)) if event.message() == Some(id));
                 Some((rows.iter().rposition(is_there)?, Pane::Ledger))
             }
-            Place::Duplicate(id) => {
-                Some((rows.iter().position(|row| entry(row) == Some(LedgerEntry::Duplicate(id)))?, Pane::Ledger))
-            }
+            Place::Duplicate(id) => Some((rows.iter().position(|row| row.effect() == Some(id))?, Pane::Ledger)),
         }
     }
 }

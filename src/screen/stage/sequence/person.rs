@@ -138,7 +138,7 @@ impl Stage<'_> {
     }
 
     /// Whether the Person column shows a wait at this time.
-    pub(super) fn person_waits_at(&self, at: Time) -> bool {
+    fn person_waits_at(&self, at: Time) -> bool {
         self.columns.person.is_some() && self.waits_of_person().any(|(asked_at, until)| (asked_at..until).contains(&at))
     }
 

@@ -23,7 +23,6 @@ use crate::model::text::width;
 use crate::model::{AgentId, ArgsId, Time};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::Key;
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{LineBuilder, extent, put, tail, write};
 use crate::widgets::pane::fill;
@@ -40,7 +39,7 @@ const COLUMNS_MAX: u16 = 56;
 impl Stage<'_> {
     /// Whether the record is the page's point. The picture then leaves out what would compete with it.
     pub(super) fn is_about_record(&self) -> bool {
-        self.has_keys_on_arrows() && script(self.scene).has_record
+        self.compares_keys() && script(self.scene).has_record
     }
 
     /// The words of one of the record's rows, without its frame.
@@ -48,7 +47,7 @@ impl Stage<'_> {
         match row {
             RecordRow::Call(call) => self.written_label(agent, call, self.is_replaced(agent, at, call)),
             RecordRow::Top(_) => self.label().with(StyleRole::Title, ["harness saves", "saves"]),
-            RecordRow::Saved(args) | RecordRow::Resent(args) => self.saved_arguments_label(agent, args),
+            RecordRow::Saved(args) => self.saved_arguments_label(agent, args),
             RecordRow::Bottom => {
                 let id = self.operation_id(agent);
                 self.label().with(StyleRole::Text, [format!("in its database, under {id}"), format!("under {id}"), id])
@@ -68,15 +67,12 @@ impl Stage<'_> {
     }
 
     /// An attempt that sends the record. `is_new` if that is drawn just above, with its key.
-    pub(super) fn sending_label(&self, label: Label, key: Option<Key>, is_new: bool) -> Label {
+    pub(super) fn sending_label(&self, label: Label, is_new: bool) -> Label {
         let label = self.harness(label);
         if is_new {
-            return label.with(StyleRole::Text, ["then sends it", "sends"]);
-        }
-        let label = label.with(StyleRole::Title, ["resends the saved call", "resends"]);
-        match key {
-            Some(key) if !self.has_keys_on_arrows() => self.with_chip(label, Rank::High, key),
-            _ => label,
+            label.with(StyleRole::Text, ["then sends it", "sends"])
+        } else {
+            label.with(StyleRole::Title, ["resends the saved call", "resends"])
         }
     }
 
@@ -91,7 +87,7 @@ impl Stage<'_> {
     }
 
     /// The saved arguments: those that the ledger shows too, and the model's first words.
-    fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
+    pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
         let words = self.value_forms(agent, ModelCall { attempt: 1, args });
         let args = trace.args(args);
@@ -112,7 +108,7 @@ impl Stage<'_> {
         // The words are what the retry changes, so they get their room before any other argument.
         let room = usize::from(self.columns.agent_text().width.min(COLUMNS_MAX)).saturating_sub(FRAME_COLUMNS);
         let fitting = words.iter().find(|form| width(form) <= room).or(words.last());
-        label.with(StyleRole::Request, fitting)
+        label.with(ROLE, fitting)
     }
 
     /// Draws a row of the record's frame with its words. Returns `false` for any other row.
@@ -143,7 +139,6 @@ impl Stage<'_> {
                 }
                 write(frame, inside, &padded(label.clone().fit(room)));
             }
-            Some(AgentEntry::Record(RecordRow::Resent(_))) => write(frame, inside, &padded(label.clone().fit(room))),
             Some(AgentEntry::Record(RecordRow::Bottom)) => {
                 self.draw_record_edge(frame, line, UP);
                 write(frame, on_edge, &padded(label.clone().fit(room.saturating_sub(1))));

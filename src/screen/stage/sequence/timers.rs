@@ -1,119 +1,210 @@
-//! The running timers in the Agent column, and the deadlines that they count down to.
+//! Waiting in the Agent column: the bar of a wait, its deadline, and the timers that count down to it.
+//!
+//! ```text
+//!  00:00   ┃ attempt 1 ▰▰▰▰▱▱ 18 s left
+//!  00:12   ● ┃
+//!  00:20   ┊ ┊
+//!  00:30   ┊ ◷ timeout
+//! ```
 
 use ratatui::Frame;
+use ratatui::layout::Rect;
 
 use super::Stage;
-use super::diagram::RowKind;
-use super::label::{Label, Rank};
-use crate::model::{AgentId, SimDuration, TICK, Time};
-use crate::stage::scene::Scene;
+use super::diagram::AgentEntry;
+use super::label::Label;
+use crate::model::text::width;
+use crate::model::{AgentId, Time};
+use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::world::Activity;
-use crate::widgets::lines::{time_left, write};
+use crate::trace::world::{Activity, Attempt};
+use crate::widgets::geometry::split;
+use crate::widgets::lines::{LineBuilder, extent, put, time_left, write};
 
-/// The lengths of a timer's bar, of which the longest that fits is used.
-const BAR_COLUMNS: [usize; 6] = [24, 18, 12, 8, 6, 4];
+const ROLE: StyleRole = StyleRole::Unknown;
+/// The most bars side by side. Further agents share the last.
+const BARS_MAX: usize = 3;
+/// The fewest and the most cells of a countdown's bar.
+const COUNTDOWN_CELLS: std::ops::RangeInclusive<usize> = 3..=30;
+/// The word "left" is added only if the bar keeps this many cells.
+const CELLS_WITH_WORD: usize = 8;
 
 impl Stage<'_> {
-    pub(super) fn draw_timers(&self, frame: &mut Frame<'_>) {
-        let world = &self.scene.world;
+    /// The part of a row of the Agent column that is to the right of the waits' bars.
+    pub(super) fn beside_wait_bars(&self, index: usize) -> Rect {
+        let bars = extent(self.scene.trace.agents().len().min(BARS_MAX));
+        split(self.line_of(self.columns.agent_text(), index), bars + 1)[1]
+    }
+
+    fn draw_bar_cell(&self, frame: &mut Frame<'_>, index: usize, agent: AgentId, stroke: Stroke) {
+        let appearance = self.scene.appearance;
+        let line = self.line_of(self.columns.agent_text(), index);
+        let x = line.x + extent(agent.index().min(BARS_MAX - 1));
+        put(
+            frame,
+            (x, line.y),
+            appearance.stroke_of(stroke, UP | DOWN),
+            line.width.into(),
+            appearance.line_style(ROLE),
+        );
+    }
+
+    pub(super) fn draw_wait_bars(&self, frame: &mut Frame<'_>) {
+        let reach = self.reach();
+        for (index, row) in self.rows().filter(|(index, row)| *index <= reach && row.agent.is_none()) {
+            for agent in self.scene.trace.agents().filter(|agent| row.agents.is_waiting(*agent)) {
+                self.draw_bar_cell(frame, index, agent, Stroke::Heavy);
+            }
+        }
+    }
+
+    /// Whether the picture shows a moment at which timers run.
+    fn has_timers(&self) -> bool {
+        let scene = self.scene;
         // Within an instant, the old timer has run out and the next has not started.
-        let is_mid_instant = self.scene.event_limit.is_some();
-        if world.ended || is_mid_instant || self.scene.revealed() > world.at || self.withholds_a_key() {
+        let is_mid_instant = scene.event_limit.is_some();
+        !scene.is_finished() && !is_mid_instant && scene.revealed() == scene.world.at && !self.withholds_a_key()
+    }
+
+    /// An agent's pending attempt and its deadline.
+    fn running_attempt(&self, agent: AgentId) -> Option<(Attempt, Time)> {
+        let Activity::Attempting(_) = self.scene.world.doing_of(agent) else { return None };
+        let attempt = self.scene.world.last_attempt_of(agent)?;
+        Some((attempt, attempt.times_out_at?))
+    }
+
+    /// The row in view from which an agent's pending attempt has left.
+    fn row_of_countdown(&self, agent: AgentId) -> Option<usize> {
+        let (attempt, _) = self.running_attempt(agent).filter(|_| self.has_timers())?;
+        let found = self.rows().find(|(_, row)| {
+            let own = row.agent.filter(|cell| cell.agent == agent && cell.at == attempt.started_at);
+            own.is_some_and(|cell| matches!(cell.entry, AgentEntry::Attempt { .. }))
+        });
+        found.map(|(index, _)| index)
+    }
+
+    /// Fits a row's label into `columns`, followed by a countdown if its attempt is pending.
+    pub(super) fn with_countdown(&self, label: Label, index: usize, columns: u16) -> LineBuilder {
+        let agent = self.diagram.rows[index].agent.map(|cell| cell.agent);
+        let counting = agent.filter(|agent| self.row_of_countdown(*agent) == Some(index));
+        match counting.and_then(|agent| self.running_attempt(agent)) {
+            Some((attempt, deadline)) => self.countdown(label, attempt, deadline, columns),
+            None => label.fit(columns),
+        }
+    }
+
+    /// The bar is as long as fits. Every part keeps its width while the time runs out.
+    fn countdown(&self, label: Label, attempt: Attempt, deadline: Time, columns: u16) -> LineBuilder {
+        let appearance = self.scene.appearance;
+        let timeout = deadline.since(attempt.started_at);
+        let remaining = format!(" {:>1$}", time_left(deadline.since(self.scene.world.at)), time_left(timeout).len());
+        let Some(room) =
+            usize::from(columns).checked_sub(width(&remaining)).filter(|room| *room >= label.required_columns())
+        else {
+            return label.fit(columns);
+        };
+
+        let line = label.fit(extent(room));
+        let free = room.saturating_sub(line.width() + 1);
+        let word = if free >= CELLS_WITH_WORD + " left".len() { " left" } else { "" };
+        let cells = (free - word.len()).min(*COUNTDOWN_CELLS.end());
+        let mut text = String::new();
+        if COUNTDOWN_CELLS.contains(&cells) {
+            let left_ms = deadline.since(self.scene.revealed_smoothly()).as_ms();
+            let full = (left_ms * cells as u64).div_ceil(timeout.as_ms().max(1));
+            let full = usize::try_from(full).unwrap_or(cells).min(cells);
+            let [full_cell, empty_cell] = [Glyph::TimerFull, Glyph::TimerEmpty].map(|glyph| appearance.glyph(glyph));
+            text = format!(" {}{}", full_cell.repeat(full), empty_cell.repeat(cells - full));
+        }
+        line.styled_text(text + &remaining + word, appearance.line_style(ROLE))
+    }
+
+    /// Draws the timers that have no row of their own, and the deadlines. Both appear only during a wait.
+    pub(super) fn draw_timers(&self, frame: &mut Frame<'_>) {
+        let Some(wait) = self.diagram.rows.get(self.present).and_then(|row| row.wait()) else { return };
+        if !self.has_timers() {
             return;
         }
-        let column = self.columns.agent_text();
-        let is_free = |index: &usize| self.diagram.rows.get(*index).is_none_or(|row| self.agent_label(row).is_none());
-        let mut free_rows = (self.front..self.in_view().end).filter(is_free);
-        let mut below_timers = 0;
+
+        let mut free_rows = (self.present..self.in_view().end).filter(|index| !self.has_agent_text(*index));
+        let mut first_free = self.present + 1;
         for agent in self.scene.trace.agents() {
-            let Some(label) = self.timer_label(agent) else { continue };
-            let Some(index) = free_rows.next() else { break };
-            write(frame, self.line_of(column, index), &label.fit(column.width).line());
-            below_timers = index + 1;
+            let Some(index) = free_rows.clone().next() else { break };
+            let line = self.beside_wait_bars(index);
+            if let Some(timer) = self.timer(agent, line.width) {
+                write(frame, line, &timer.line());
+                free_rows.next();
+                first_free = index + 1;
+            }
         }
+
         // A stage that scrolls has rows ahead only if the run goes on, so a deadline there would give that away.
-        if self.top == 0 && below_timers > 0 {
-            self.draw_deadlines(frame, below_timers);
+        if self.top > 0 && !self.scene.is_game {
+            return;
         }
-    }
-
-    /// Draws the deadline of every pending attempt, whether or not it will be reached, in `first_row` or below.
-    fn draw_deadlines(&self, frame: &mut Frame<'_>, mut first_row: usize) {
-        let Scene { trace, world, appearance, .. } = self.scene;
-        let column = self.columns.agent_text();
-        let latest = trace.event_before(world.at + SimDuration::ms(1)).unwrap_or(Time::ZERO);
-        let mut deadlines: Vec<_> =
-            trace.agents().filter_map(|agent| Some((self.deadline_of(agent)?, agent))).collect();
+        let agents = self.scene.trace.agents();
+        let mut deadlines: Vec<_> = agents.filter_map(|agent| Some((self.running_attempt(agent)?.1, agent))).collect();
         deadlines.sort_by_key(|(at, _)| *at);
-        for (at, agent) in deadlines {
-            let row = self.diagram.deadline_row(latest, at).min(self.in_view().end - 1).max(first_row);
-            let dashes = |count| appearance.glyph(Glyph::LookingUp).repeat(count);
-            let words = format!("{} timeout", dashes(2));
-            let label = self.label_of(agent).with(StyleRole::Unknown, [words, "timeout".to_owned()]).fit(column.width);
-            let rest = usize::from(column.width).saturating_sub(label.width());
-            let tail = if rest > 1 { format!(" {}", dashes(rest - 1)) } else { String::new() };
-            let line = label.styled_text(tail, appearance.line_style(StyleRole::Unknown));
-            write(frame, self.line_of(column, row), &line.line());
-            self.draw_time(frame, row, at, StyleRole::Unknown);
-            first_row = row + 1;
+        let below_timers = first_free;
+        for (deadline, agent) in deadlines {
+            let row = self.draw_way_to_deadline(frame, wait.from, deadline, first_free);
+            for index in below_timers..row {
+                self.draw_bar_cell(frame, index, agent, Stroke::Dashed);
+            }
+            let label = self.label_of(agent).with(ROLE, self.with_glyph(Glyph::TimedOut, ["timeout"]));
+            let line = self.line_of(self.columns.agent_text(), row);
+            write(frame, line, &label.fit(line.width).line());
+            first_free = row + 1;
         }
     }
 
-    fn is_in_wait(&self) -> bool {
-        self.diagram.rows.get(self.front).is_some_and(|row| matches!(row.kind, RowKind::Wait(_)))
-    }
+    /// Draws the axis ahead as it would be if the timeout were the next event, and returns the timeout's row.
+    ///
+    /// It ignores the run's later rows, which would give away whether the timeout fires.
+    fn draw_way_to_deadline(&self, frame: &mut Frame<'_>, from: Time, deadline: Time, first_free: usize) -> usize {
+        let appearance = self.scene.appearance;
+        let is_of_wait = |row: &&super::Row| row.wait().is_some_and(|wait| wait.from == from);
+        let first = self.present + 1 - self.diagram.rows[..=self.present].iter().rev().take_while(is_of_wait).count();
+        let ahead: Vec<_> = self.diagram.spacing.wait(from, deadline).take(self.in_view().len()).collect();
+        let last = (first + ahead.len()).min(self.in_view().end - 1).max(first_free);
 
-    fn deadline_of(&self, agent: AgentId) -> Option<Time> {
-        let world = &self.scene.world;
-        let Activity::Attempting(_) = world.doing_of(agent) else { return None };
-        world.last_attempt_of(agent)?.times_out_at
+        for index in first_free..=last {
+            let line = self.line_of(self.columns.agent, index);
+            let dashes = appearance.stroke_of(Stroke::Dashed, UP | DOWN);
+            put(frame, (line.x, line.y + 1), dashes, line.width.min(1).into(), appearance.border());
+            let round_time = ahead.get(index - first).and_then(|row| row.wait()?.round_time);
+            if let Some(time) = round_time.filter(|time| index < last && *time > self.scene.world.at) {
+                self.draw_time(frame, index, time, appearance.style(StyleRole::Dim));
+            }
+        }
+        self.draw_time(frame, last, deadline, appearance.line_style(ROLE));
+        last
     }
 
     /// What an agent is waiting for, with a time that changes at every tick.
-    fn timer_label(&self, agent: AgentId) -> Option<Label> {
+    fn timer(&self, agent: AgentId, columns: u16) -> Option<LineBuilder> {
         let world = &self.scene.world;
         let label = self.label_of(agent);
-        let countdown = |label: Label, name: &str, until: Time| {
+        let countdown = |name: &str, until: Time| {
             let left = time_left(until.since(world.at));
-            label.with(
-                StyleRole::Text,
-                [format!("{name}: {left} left"), format!("{name} {left}"), format!("{left} left"), left],
-            )
+            vec![format!("{name}: {left} left"), format!("{name} {left}"), format!("{left} left"), left]
         };
-        let stopwatch = |label: Label, since: Time| {
+        let stopwatch = |since: Time| {
             let waited = time_left(world.at.since(since));
-            label.with(StyleRole::Text, [format!("has waited {waited}"), waited])
+            vec![format!("has waited {waited}"), waited]
         };
-        Some(match world.doing_of(agent) {
-            Activity::Nothing | Activity::Reported => return None,
-            // The next tick ends this pause anyway.
-            Activity::Pausing { until } if until.since(world.at) <= TICK && !self.is_in_wait() => return None,
-            Activity::Pausing { until } => countdown(label, "backs off", until),
-            Activity::Down { until } => countdown(label, "down", until),
-            Activity::LookingUp(id) => stopwatch(label, self.scene.trace.message(id).sent_at),
-            Activity::Attempting(_) => {
-                let attempt = world.last_attempt_of(agent)?;
-                let Some(deadline) = attempt.times_out_at else { return Some(stopwatch(label, attempt.started_at)) };
-                let timeout = deadline.since(attempt.started_at);
-                // A constant width keeps the bar from changing its length.
-                let remaining = format!("{:>1$}", time_left(deadline.since(world.at)), time_left(timeout).len());
-                let left = format!("{remaining} left");
-                let bars = BAR_COLUMNS.map(|columns| {
-                    self.bar(columns, deadline.since(self.scene.revealed_smoothly()).as_ms(), timeout.as_ms())
-                });
-                label
-                    .with_optional(Rank::High, StyleRole::Unknown, bars)
-                    .with(StyleRole::Text, [left])
-                    .or_as_last_resort(remaining)
-            }
-        })
-    }
 
-    fn bar(&self, columns: usize, left_ms: u64, whole_ms: u64) -> String {
-        let full = (left_ms * columns as u64).div_ceil(whole_ms.max(1));
-        let full = usize::try_from(full).unwrap_or(columns).min(columns);
-        let glyph = |glyph| self.scene.appearance.glyph(glyph);
-        glyph(Glyph::TimerFull).repeat(full) + &glyph(Glyph::TimerEmpty).repeat(columns - full)
+        let forms = match world.doing_of(agent) {
+            Activity::Nothing | Activity::Reported => return None,
+            Activity::Pausing { until } => countdown("backs off", until),
+            Activity::Down { until } => countdown("down", until),
+            Activity::LookingUp(id) => stopwatch(self.scene.trace.message(id).sent_at),
+            Activity::Attempting(_) if self.row_of_countdown(agent).is_some() => return None,
+            Activity::Attempting(_) => match self.running_attempt(agent) {
+                Some((attempt, deadline)) => return Some(self.countdown(label, attempt, deadline, columns)),
+                None => stopwatch(world.last_attempt_of(agent)?.started_at),
+            },
+        };
+        Some(label.with(StyleRole::Text, forms).fit(columns))
     }
 }

@@ -11,6 +11,9 @@ const TOP_CORNERS: [&str; 3] = ["╭", "╮", "."];
 const BOTTOM_CORNERS: [&str; 3] = ["╰", "╯", "'"];
 const HORIZONTAL: [&str; 2] = ["─", "-"];
 const VERTICAL: [&str; 2] = ["│", "|"];
+/// The axis beside events, beside a wait and at the present.
+const AXIS: [&str; 6] = ["┃", "H", "┊", ":", "●", "O"];
+const EFFECT_BARS: [char; 2] = ['▌', '#'];
 /// A border from which a message leaves.
 const RIGHT_TEES: [&str; 3] = ["├", "┝", "+"];
 const LEFT_TEES: [&str; 3] = ["┤", "┥", "+"];
@@ -36,8 +39,14 @@ pub(crate) struct Row {
     pub(crate) time: String,
     /// Whether the time is highlighted as that of the clock.
     pub(crate) is_now: bool,
+    /// The symbol of the axis.
+    pub(crate) axis: String,
+    /// Whether the solid bar of a wait passes. The text is without it.
+    pub(crate) has_wait_bar: bool,
     pub(crate) agent: String,
     pub(crate) in_flight: String,
+    /// The number of effects' bars that pass. The text is without them.
+    pub(crate) effect_bars: usize,
     pub(crate) ledger: String,
 }
 
@@ -61,20 +70,25 @@ impl Stage {
             .find(|(_, row)| row.contains(" Agent ") && row.contains("In flight") && row.contains(" Ledger "))?;
         let corners: Vec<u16> = (0..buffer.area.width).filter(|x| is_corner(x, top)).collect();
         let borders: [u16; 4] = *corners.last_chunk()?;
-        // In a low terminal, the status bar takes the place of the bottom border.
-        let is_bottom = |y: &u16| {
-            [" "].iter().chain(&BOTTOM_CORNERS).any(|end| *end == buffer[(borders[0], *y)].symbol())
-                || row(buffer, *y).contains("Reported: ")
-        };
+        let is_bottom =
+            |y: &u16| [" "].iter().chain(&BOTTOM_CORNERS).any(|end| *end == buffer[(borders[0], *y)].symbol());
         let bottom = (top..buffer.area.height).find(is_bottom)?;
         let read = |y: u16| {
             let between = |left: usize| part_of_row(buffer, y, borders[left] + 1..borders[left + 1]).trim().to_owned();
+            let (agent, ledger) = (between(0), between(2));
+            // A row of the saved record has a line on both sides.
+            let is_record = agent.chars().count() > 4 && agent.ends_with(['┃', 'H']);
+            let without_bars = if is_record { &agent } else { agent.trim_start_matches(['┃', 'H', '┊', ':', ' ']) };
+            let entry = ledger.trim_start_matches(EFFECT_BARS);
             Row {
-                time: part_of_row(buffer, y, 0..borders[0]).trim().to_owned(),
+                time: part_of_row(buffer, y, 0..borders[0]).trim_matches([' ', '»', '>']).to_owned(),
+                axis: buffer[(borders[0], y)].symbol().to_owned(),
+                has_wait_bar: !is_record && agent.starts_with(['┃', 'H']),
+                effect_bars: ledger.chars().count() - entry.chars().count(),
                 is_now: (0..borders[0]).any(|x| buffer[(x, y)].modifier.contains(Modifier::REVERSED)),
-                agent: between(0),
+                agent: without_bars.to_owned(),
                 in_flight: between(1),
-                ledger: between(2),
+                ledger: entry.trim().to_owned(),
             }
         };
         let rows = (top + 1..bottom).map(read).collect();
@@ -113,13 +127,9 @@ impl Stage {
         self.footing.contains(" more")
     }
 
-    /// The row of the status bar. It is in the bottom border if only a blank row parts that from the Timeline.
-    pub(crate) fn status_row(&self, buffer: &Buffer) -> u16 {
-        let below = self.bottom + 1;
-        let is_in_border = below + 1 < buffer.area.height
-            && row(buffer, below).is_empty()
-            && row(buffer, below + 1).contains("Timeline");
-        if is_in_border { self.bottom } else { below }
+    /// The time on the clock, unless the picture is finished.
+    pub(crate) fn clock(&self) -> Option<&str> {
+        self.rows.iter().find(|row| row.is_now).map(|row| &*row.time)
     }
 
     #[track_caller]
@@ -130,13 +140,10 @@ impl Stage {
         };
         let [agent_left, agent_right, ledger_left, ledger_right] = self.borders;
         for y in self.top + 1..self.bottom {
-            check(agent_left, y, &[&VERTICAL]);
+            check(agent_left, y, &[&VERTICAL, &AXIS]);
             check(agent_right, y, &[&VERTICAL, &RIGHT_TEES]);
             check(ledger_left, y, &[&VERTICAL, &LEFT_TEES]);
             check(ledger_right, y, &[&VERTICAL]);
-        }
-        if self.status_row(buffer) == self.bottom {
-            return;
         }
         for x in self.borders {
             check(x, self.bottom, &[&BOTTOM_CORNERS]);

@@ -51,7 +51,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     let Some((challenge, open)) = input.challenges.opened() else { return };
     let view = input.view;
     let title = challenges::title(input.challenges);
-    let status = if area.width < PHONE_BELOW { view.clock.at.to_string() } else { titles::status(view, area.width) };
+    let status = if area.width < PHONE_BELOW { String::new() } else { titles::status(view, area.width) };
     let body = content(chrome::page(frame, area, view, &title, &status));
     view.announce(Topic::Goal, &format!("{title}. {}", challenge.ask));
 

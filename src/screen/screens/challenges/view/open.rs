@@ -52,7 +52,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     }
 
     view.announce(Topic::Goal, &challenge.ask);
-    let progress = format!("{}{}", progress(input), titles::clock(view));
+    let progress = format!("{}{}", progress(input), titles::playback(view));
     let body = chrome::page(frame, area, view, &title(challenges), &progress);
     let body = chrome::headline(frame, body, view.appearance, &challenge.ask, editor::ROWS_MIN - 1);
     let [list, stage] = editor::list_and_stage(body, 50);

@@ -1,15 +1,15 @@
-//! Where the Timeline's axis ends. It stays the same while a run plays.
+//! The runs that share their scale, and where the progress bar ends. Both stay the same while a run plays.
 
 use retryscope_core::lesson::Pane;
 
 use super::RunInput;
 use crate::model::Time;
 use crate::runs::clock::ROUND;
-use crate::runs::grid::{Cell, Grid};
+use crate::runs::grid::Cell;
 use crate::stage::scene::Scene;
-use crate::trace::Snapshot;
+use crate::trace::{Snapshot, Trace};
 
-/// The most strategies that share an axis, and how many times longer than its run that may make the axis.
+/// The most strategies that share a scale, and how many times longer than this run another may be.
 const SHARED_MAX: usize = 6;
 const STRETCH_MAX: u64 = 3;
 const LIVE_MIN_MS: u64 = 5_000;
@@ -18,13 +18,11 @@ pub(super) fn end(input: &RunInput<'_>, scene: &Scene<'_>) -> Time {
     if input.view.is_lesson_page() {
         of_page(input.page.page_time(), scene)
     } else if input.live.is_some() && !scene.trace.has_ended() {
-        // The axis grows in steps, so that the bars stay in place in between.
+        // The scale grows in steps, so that the marks stay in place in between.
         let least = scene.until.as_ms().max(LIVE_MIN_MS);
         ROUND.into_iter().find(|round| *round >= least).map_or(scene.until, Time::from_ms)
-    } else if input.view.is_observed() {
-        scene.until
     } else {
-        of_strategies(input.view.grid, scene.until)
+        scene.peers.iter().map(|run| run.end()).fold(scene.until, Time::max)
     }
 }
 
@@ -41,11 +39,13 @@ fn of_page(moment: Time, scene: &Scene<'_>) -> Time {
     if scene.world.at > end && scene.staging.hide.is_empty() { scene.until } else { end.max(scene.world.at) }
 }
 
-/// The end of the longest run under the chosen fault, so that choosing another strategy moves nothing.
-fn of_strategies(grid: &Grid, own_end: Time) -> Time {
-    if grid.strategies.len() > SHARED_MAX {
-        return own_end;
+/// The runs of the other strategies under the chosen fault. With one scale, choosing one of them changes only what differs.
+pub(super) fn peers<'a>(input: &RunInput<'a>) -> Vec<&'a Trace> {
+    let grid = input.view.grid;
+    if input.view.is_lesson_page() || input.view.is_observed() || grid.strategies.len() > SHARED_MAX {
+        return Vec::new();
     }
-    let runs = (0..grid.strategies.len()).filter_map(|strategy| grid.run(Cell { strategy, ..grid.chosen }));
-    runs.map(|run| run.end()).filter(|end| end.as_ms() <= STRETCH_MAX * own_end.as_ms()).fold(own_end, Time::max)
+    let others = (0..grid.strategies.len()).filter(|strategy| *strategy != grid.chosen.strategy);
+    let runs = others.filter_map(|strategy| grid.run(Cell { strategy, ..grid.chosen })).map(|run| &**run);
+    runs.filter(|run| run.end().as_ms() <= STRETCH_MAX * input.view.trace().end().as_ms()).collect()
 }

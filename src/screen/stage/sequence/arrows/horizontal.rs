@@ -5,14 +5,19 @@ use ratatui::layout::Rect;
 use retryscope_core::internal::names;
 use retryscope_core::lesson::Pane;
 
+use super::turns_at;
 use crate::model::{SimDuration, Time};
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{Row, RowKind, Wire};
+use crate::stage::sequence::messages::is_connection_refusal;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::{Message, MessageId, Payload};
 use crate::widgets::lines::{LineBuilder, extent, put, write};
 use crate::widgets::pane::fill;
+
+/// The width of a label's area from which some of the line always stays visible beside the label.
+const LINE_BESIDE_LABEL_FROM: u16 = 20;
 
 /// A line between two cells of a row, both included.
 struct Segment {
@@ -49,7 +54,8 @@ impl Stage<'_> {
         let segment = match wire {
             // It appears once it has moved.
             Wire::Whole(_)
-                if self.scene.revealed_smoothly() <= self.turns_at(message) && row.at > self.scene.revealed() =>
+                if self.scene.revealed_smoothly() <= turns_at(self.scene.trace, message)
+                    && row.at > self.scene.revealed() =>
             {
                 return false;
             }
@@ -63,9 +69,10 @@ impl Stage<'_> {
         // A label inside its line needs a space on either side, and room for the head and for some of the line.
         // The name of a resend or a copy needs all the room.
         let has_long_name = names::is_repeat(self.scene.trace, id);
-        let line_columns =
-            if label_area.width >= 16 && !is_lost && !has_long_name && !self.is_unread(message) { 2 } else { 0 };
-        let mut taken = if is_beside { 0 } else { 3 + line_columns };
+        let line_columns = if label_area.width >= LINE_BESIDE_LABEL_FROM && !is_lost && !has_long_name { 2 } else { 0 };
+        // The head of a message to the agent is outside the label's area.
+        let head_columns = u16::from(message.is_outbound());
+        let mut taken = if is_beside { 0 } else { 2 + head_columns + line_columns };
         if message.is_outbound() && !is_beside {
             taken += (segment.from + 1).saturating_sub(label_area.x);
         }
@@ -109,10 +116,14 @@ impl Stage<'_> {
             stroke,
         };
         if let Some(arrival) = message.arrives_at() {
-            segment.progress = self.progress(self.turns_at(message), arrival);
+            segment.progress = self.progress(turns_at(self.scene.trace, message), arrival);
             if is_unseen {
                 segment.from = if message.is_outbound() { span.x } else { span.right() - 1 };
                 segment.tail = appearance.glyph(Glyph::Unsure);
+            } else if is_connection_refusal(message) {
+                // The error does not come from the service.
+                segment.from = span.right() - 1;
+                segment.tail = appearance.stroke_of(stroke, LEFT | RIGHT);
             } else if matches!(message.payload, Payload::Request { copy_of: Some(_), .. }) {
                 // The network makes a copy, not the agent.
                 segment.from = (label_area.x - 1).max(span.x + span.width / 8);
@@ -132,8 +143,7 @@ impl Stage<'_> {
     /// Joins a copy to its original, if that is the arrow directly above.
     fn draw_branch(&self, frame: &mut Frame<'_>, index: usize, original: MessageId, copy: &Segment) {
         let appearance = self.scene.appearance;
-        let above =
-            self.diagram.rows[..index].iter().rposition(|row| !matches!(row.kind, RowKind::Filler | RowKind::Remark));
+        let above = self.diagram.rows[..index].iter().rposition(|row| row.kind != RowKind::Filler);
         let Some(top) = above.filter(|top| self.diagram.rows[*top].wire == Some(Wire::Whole(original))) else { return };
         let corner = self.line_of(self.columns.in_flight_rows(), index);
         put(frame, (copy.from, corner.y), appearance.junction(UP | RIGHT), 1, appearance.line_style(copy.role));
@@ -174,7 +184,9 @@ impl Stage<'_> {
             to: receiver_x(span, message),
             tail: self.scene.appearance.stroke_of(stroke, UP | direction(message)),
             head: self.head(message),
-            progress: message.arrives_at().map_or(0, |arrival| self.progress(self.turns_at(message), arrival)),
+            progress: message
+                .arrives_at()
+                .map_or(0, |arrival| self.progress(turns_at(self.scene.trace, message), arrival)),
             role,
             stroke,
         }

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use super::builder::Builder;
 use super::spacing::{Spacing, longest_pause};
-use super::{Activity, AgentEntry, Diagram, Fit, LedgerEntry, Request, Row, RowKind, Script, Wire, window};
+use super::{AgentEntry, Agents, Diagram, Request, Row, RowKind, Script, Wire, window};
 use crate::model::{SimDuration, Time};
 use crate::runs::clock::events_until;
 use crate::trace::{Payload, Trace};
@@ -28,8 +28,6 @@ enum Detail {
     All,
     /// Without the prompt responses that nobody reads.
     WithoutUnread,
-    /// Also without the remarks below ledger entries.
-    WithoutRemarks,
     /// Also without the row in which the model rewords. The next row still says which words are sent.
     Bare,
 }
@@ -48,11 +46,13 @@ impl Aligned {
         };
         let fits = |heights: &Heights, spacing| axis(heights, spacing, pause).len() <= height;
         let is_whole = own.iter().all(|diagram| diagram.earlier.is_none() && !diagram.continues);
-        let details =
-            [Detail::All, Detail::WithoutUnread, Detail::WithoutRemarks, Detail::Bare].into_iter().filter(|_| is_whole);
+        let details = [Detail::All, Detail::WithoutUnread, Detail::Bare].into_iter().filter(|_| is_whole);
         let fitting = details.map(select).find(|(heights, _)| fits(heights, Spacing::COMPACT));
-        let spacing =
-            fitting.as_ref().map_or(Spacing::COMPACT, |(heights, _)| Spacing::widest(|spacing| fits(heights, spacing)));
+        let spacing = fitting.as_ref().map_or(Spacing::COMPACT, |(heights, _)| {
+            let pauses = heights.keys().zip(heights.keys().skip(1)).map(|(from, until)| until.since(*from));
+            let longest_wait = pauses.max().filter(|longest| *longest > pause);
+            Spacing::filling(height, longest_wait, |spacing| axis(heights, spacing, pause).len())
+        });
         let (heights, shown) = fitting.unwrap_or_else(|| select(Detail::Bare));
         let axis = Diagram {
             rows: axis(&heights, spacing, pause),
@@ -67,7 +67,7 @@ impl Aligned {
 }
 
 fn own_diagram(trace: &Trace, script: Script, height: usize, now: Time) -> Diagram {
-    let request = Request { trace, until: trace.end(), fit: Fit::UsualRun, script, is_narrow: true };
+    let request = Request { trace, until: trace.end(), script, hidden: &[], is_narrow: true };
     let events = trace.event_count();
     let reach = EVENTS_PER_ROW * height.max(1);
     let mut range = 0..events;
@@ -76,7 +76,7 @@ fn own_diagram(trace: &Trace, script: Script, height: usize, now: Time) -> Diagr
         let around = window(trace, events, reach, now);
         range = around.start..around.end.min(events_until(trace, now) + reach / 8 + 1);
     }
-    Builder::build(request, Spacing::COMPACT, range)
+    Builder::build(request, range)
 }
 
 /// The period that the diagram of every run covers.
@@ -89,17 +89,16 @@ fn common_period(diagrams: &[Diagram]) -> RangeInclusive<Time> {
 
 /// The indices of the rows that a narrow run shows.
 fn shown_rows(trace: &Trace, diagram: &Diagram, period: &RangeInclusive<Time>, detail: Detail) -> Vec<usize> {
-    let is_shown = |row: &Row| match (row.agent.map(|cell| cell.entry), row.wire, row.ledger.map(|cell| cell.entry)) {
-        _ if !row.has_time() || !period.contains(&row.at) => false,
-        (.., Some(LedgerEntry::KeyOf(_))) => false,
-        (Some(AgentEntry::Call { .. }), ..) => detail != Detail::Bare,
+    let is_shown = |row: &Row| match (row.agent.map(|cell| cell.entry), row.wire) {
+        (Some(AgentEntry::Call { .. }), _) => detail != Detail::Bare,
         // The ledger's side has already given the lookup's result.
-        (Some(AgentEntry::Received(id)), Some(Wire::Whole(_)), _) => {
+        (Some(AgentEntry::Received(id)), Some(Wire::Whole(_))) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }
-        (None, Some(Wire::Whole(id)), _) if diagram.ignored.contains(&id) => detail == Detail::All,
-        _ => row.kind != RowKind::Remark || detail < Detail::WithoutRemarks,
+        (None, Some(Wire::Whole(id))) if diagram.ignored.contains(&id) => detail == Detail::All,
+        _ => true,
     };
+    let is_shown = |row: &Row| period.contains(&row.at) && is_shown(row);
     (0..diagram.rows.len()).filter(|index| is_shown(&diagram.rows[*index])).collect()
 }
 
@@ -121,14 +120,19 @@ fn axis(heights: &Heights, spacing: Spacing, longest_pause: SimDuration) -> Vec<
     for (&at, &height) in heights {
         match previous {
             None => rows.extend([Row::empty(at, RowKind::Filler)].repeat(spacing.margin)),
-            Some(from) if at.since(from) > longest_pause => rows.extend(spacing.wait(from, at, Activity::Idle)),
+            Some(from) if at.since(from) > longest_pause => rows.extend(spacing.wait(from, at)),
             Some(from) => rows.extend([Row::empty(from, RowKind::Filler)].repeat(spacing.before_event)),
         }
         rows.extend([Row::empty(at, RowKind::Event)].repeat(height));
         previous = Some(at);
     }
-    rows.extend([Row::empty(previous.unwrap_or(Time::ZERO), RowKind::Filler)].repeat(spacing.margin));
     rows
+}
+
+/// What the agents of a run do after its events at this time.
+fn agents_after(diagram: &Diagram, at: Time) -> Agents {
+    let next = diagram.rows.get(diagram.rows.partition_point(|row| row.at <= at));
+    next.map_or(diagram.end.1, |row| row.agents)
 }
 
 /// Moves the `shown` rows of a diagram to their places on the axis.
@@ -141,9 +145,12 @@ fn on_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period: &Range
         while rows[place].kind != RowKind::Event || rows[place].at < row.at {
             place += 1;
         }
-        rows[place] = Row { kind: RowKind::Event, ..row };
+        rows[place] = row;
         places[index] = Some(place);
         place += 1;
+    }
+    for row in rows.iter_mut().filter(|row| row.agent.is_none()) {
+        row.agents = agents_after(&diagram, row.at);
     }
     for lane in &mut diagram.lanes {
         let time_of = |index: Option<usize>| index.map(|index| diagram.rows[index].at);

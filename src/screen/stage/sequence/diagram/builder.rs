@@ -10,8 +10,7 @@ use calls::Caller;
 use retryscope_core::internal::steps;
 use rows::Rows;
 
-use super::spacing::Spacing;
-use super::{Activity, AgentEntry, Cell, Diagram, Earlier, Emphasis, LedgerEntry, Request, Script};
+use super::{Activity, AgentEntry, Cell, Diagram, Earlier, Emphasis, LedgerEntry, Request};
 use crate::model::{AgentId, SimDuration, Time};
 use crate::trace::event::any_event;
 use crate::trace::{Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
@@ -33,7 +32,7 @@ pub(super) struct Builder<'a> {
 
 impl<'a> Builder<'a> {
     /// Lays out the events with these indices. The range starts with the first event of an instant.
-    pub(super) fn build(request: Request<'a>, spacing: Spacing, range: Range<usize>) -> Diagram {
+    pub(super) fn build(request: Request<'a>, range: Range<usize>) -> Diagram {
         let trace = request.trace;
         let time_of = |index| trace.event(index).map(|event| event.at);
         let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(request.until) };
@@ -42,7 +41,7 @@ impl<'a> Builder<'a> {
         let mut builder = Self {
             request,
             trace,
-            rows: Rows::new(request, spacing, start),
+            rows: Rows::new(request, start),
             callers: vec![Caller::default(); trace.agents().len()],
             next_step: steps::all(trace).partition_point(|step| step.at < start),
             unsent: Vec::new(),
@@ -59,7 +58,7 @@ impl<'a> Builder<'a> {
         builder.add_steps(range.end, end);
         builder.add_unsent(|_| true);
         builder.add_changes(end);
-        Diagram { earlier, continues, ignored: builder.ignored, ..builder.rows.finish(end) }
+        Diagram { earlier, continues, ignored: builder.ignored, ..builder.rows.finish(end) }.without(request.hidden)
     }
 
     /// Takes over the state just before `start`.
@@ -81,7 +80,7 @@ impl<'a> Builder<'a> {
                 (world::Activity::Down { .. }, _) => Activity::Down { since: Time::ZERO },
                 _ => Activity::Idle,
             };
-            self.rows.set_activity(activity);
+            self.rows.set_activity(agent, activity);
         }
         Earlier { attempts: before.attempts().len(), effects: before.charged() }
     }
@@ -101,10 +100,7 @@ impl<'a> Builder<'a> {
             EventKind::Arrived(id) => self.arrive(at, id, true),
             EventKind::ArrivedToNobody(id) => {
                 self.ignored.insert(id);
-                // A response that nobody reads would distract from a person's decision.
-                if !(self.request.script.has_person && self.rows.drop_prompt(id)) {
-                    self.arrive(at, id, false);
-                }
+                self.arrive(at, id, false);
             }
             EventKind::AttemptStarted { .. } => self.unsent.push(*event),
             // The harness's own step has said it.
@@ -115,19 +111,19 @@ impl<'a> Builder<'a> {
             }
             any_event!(TimedOut | LookupTimedOut | NothingToRead | Remembered | HarnessResumed) => {
                 self.rows.push_agent(own);
-                self.rows.set_activity(Activity::Idle);
+                self.rows.set_activity(agent, Activity::Idle);
             }
             EventKind::HarnessCrashed { .. } => {
                 self.rows.push_agent(own);
-                self.rows.set_activity(Activity::Down { since: at });
+                self.rows.set_activity(agent, Activity::Down { since: at });
             }
-            EventKind::Paused { .. } => self.rows.set_activity(Activity::BackingOff { since: at }),
+            EventKind::Paused { .. } => self.rows.set_activity(agent, Activity::BackingOff { since: at }),
             EventKind::Resending { .. } => {
                 // An error that causes the retry has its own row.
                 if self.just_received(own).is_none() {
                     self.rows.push_agent(own);
                 }
-                self.rows.set_activity(Activity::BackingOff { since: at });
+                self.rows.set_activity(agent, Activity::BackingOff { since: at });
             }
             EventKind::Reported(report) => self.report(own, report),
             EventKind::Ended { never_landed: 0 } => {}
@@ -150,7 +146,7 @@ impl<'a> Builder<'a> {
             Payload::Request { copy_of: Some(original), .. } => return self.rows.send_copy(message, original),
             Payload::Request { .. } | Payload::Lookup { .. } => {
                 self.rows.push_action(own);
-                self.rows.set_activity(Activity::Waiting { since: at });
+                self.rows.set_activity(agent, Activity::Waiting { since: at });
             }
             _ if message.is_outbound() => self.rows.push_action(own),
             _ => return self.rows.send_to_agent(message),
@@ -179,7 +175,7 @@ impl<'a> Builder<'a> {
         let is_received = is_awaited && !message.is_outbound();
         self.rows.land(message, at, is_received.then_some(Cell { at, agent, entry: AgentEntry::Received(id) }));
         if is_received && !matches!(message.payload, Payload::Notice { .. }) {
-            self.rows.set_activity(Activity::Idle);
+            self.rows.set_activity(agent, Activity::Idle);
         }
     }
 
@@ -201,32 +197,23 @@ impl<'a> Builder<'a> {
         } else {
             self.rows.push_agent(own);
         }
-        // The model's retry, a comparison and a person need the row more.
-        let Script { has_retry_of_model, has_person, emphasis, .. } = self.request.script;
-        if !has_retry_of_model && !has_person && emphasis == Emphasis::None {
-            self.rows.remark_on_agent(Cell { entry: AgentEntry::Belief, ..own });
-        }
-        self.rows.set_activity(Activity::Idle);
+        self.rows.set_activity(own.agent, Activity::Idle);
     }
 
     fn serve(&mut self, event: &Event) {
         let cell = Cell { at: event.at, agent: event.agent, entry: LedgerEntry::Event(event.what) };
-        if let EventKind::ServiceCrashed { key_recorded: false, .. } = event.what {
-            self.rows.withdraw_key_remark(event.at);
-        }
         self.rows.push_ledger(cell, event.what.message());
-        if let EventKind::Replayed { charge: Some(_), .. } = event.what {
-            self.rows.remark_on_ledger(Cell { entry: LedgerEntry::NoNewEffect, ..cell });
-        }
-        if let EventKind::Committed { charge, key, .. } = event.what {
-            let is_duplicate = self.trace.ledger().get(charge.index()).is_some_and(|charge| charge.nth > 1);
-            // On a page about the record, only the harness saves anything.
-            let is_about_record = self.request.script.has_record && self.request.script.emphasis != Emphasis::None;
-            if is_duplicate {
-                self.rows.remark_on_ledger(Cell { entry: LedgerEntry::Duplicate(charge), ..cell });
-            } else if key.is_some() && self.trace.knows_contract() && !is_about_record {
-                self.rows.remark_on_ledger(Cell { entry: LedgerEntry::KeyOf(charge), ..cell });
+
+        let has_second_line = match event.what {
+            EventKind::Replayed { charge, .. } => charge.is_some(),
+            // A duplicate's time may need that line.
+            EventKind::Committed { charge, key, .. } => {
+                key.is_some() || self.trace.ledger().get(charge.index()).is_some_and(|charge| charge.nth > 1)
             }
+            _ => false,
+        };
+        if has_second_line {
+            self.rows.lengthen_ledger_entry();
         }
     }
 }

@@ -32,6 +32,7 @@ impl Diagram {
             let row = &mut self.rows[index];
             if is_past_cut || (reaches_cut && !is_partly_visible) {
                 postpone(&mut row.at);
+                postpone(&mut row.until);
             }
             if is_past_cut || has_pending_agent {
                 row.agent.iter_mut().for_each(|cell| postpone(&mut cell.at));

@@ -1,81 +1,131 @@
 //! How many rows waits and gaps take.
+//!
+//! All waits of a run have one *scale*: a row for each multiple of a round duration. At 10 s, the wait from 00:02 to
+//! 00:30 has two rows, for 00:10 and 00:20. Every wait has at least one row.
 
-use super::{Activity, Row, RowKind, Wait};
+use super::{Row, RowKind, Wait};
 use crate::model::{SimDuration, Time};
 use crate::trace::Trace;
 
-/// The durations in seconds at which a wait's weight goes up by one. Hours must fit beside seconds.
-const WEIGHT_STEPS: [u64; 4] = [10, 40, 300, 3_600];
+const SECOND: u64 = 1_000;
+const MINUTE: u64 = 60 * SECOND;
+const HOUR: u64 = 60 * MINUTE;
+const DAY: u64 = 24 * HOUR;
+
+/// The durations of a row in milliseconds, from the finest scale to the coarsest.
+#[rustfmt::skip]
+const SCALES_MS: [u64; 33] = [
+    100, 200, 500,
+    SECOND, 2 * SECOND, 3 * SECOND, 5 * SECOND, 7_500, 10 * SECOND, 15 * SECOND, 20 * SECOND, 30 * SECOND,
+    MINUTE, 2 * MINUTE, 5 * MINUTE, 10 * MINUTE, 15 * MINUTE, 20 * MINUTE, 30 * MINUTE,
+    HOUR, 2 * HOUR, 3 * HOUR, 6 * HOUR, 12 * HOUR,
+    DAY, 2 * DAY, 5 * DAY, 10 * DAY, 20 * DAY, 50 * DAY, 100 * DAY, 500 * DAY, 5_000 * DAY,
+];
+/// At a finer scale, the axis leaves out the times of some rows.
+const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
+/// The rows that the longest wait gets before any row is left blank.
+const BASIC_WAIT_ROWS: usize = 3;
+/// The height from which a run that is still growing has blank rows between its exchanges.
+const STEADY_GAPS_FROM: usize = 18;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Spacing {
-    /// Half rows per unit of a wait's weight.
-    stretch: usize,
-    /// Blank rows before an attempt or a lookup.
-    pub(super) before_action: usize,
-    /// Blank rows before any other event.
+pub(in crate::stage::sequence) struct Spacing {
+    /// The duration of a row. With `None`, every wait has one row.
+    scale_ms: Option<u64>,
+    /// The most rows of one wait. A wait that reaches this limit is not to scale.
+    wait_rows_max: Option<usize>,
+    pub(super) before_exchange: usize,
     pub(super) before_event: usize,
-    /// Blank rows at the top and at the bottom.
+    /// Blank rows at the top. As many stay free at the bottom.
     pub(super) margin: usize,
-    /// Whether a remark on a ledger entry may share a later row. It then has to show its own time.
-    pub(super) packs_remarks: bool,
 }
 
 impl Spacing {
-    pub(super) const COMPACT: Self = Self { packs_remarks: true, ..Self::new(0, 0, 0, 0) };
-    pub(super) const LIVE: Self = Self::new(1, 0, 0, 0);
+    pub(super) const COMPACT: Self =
+        Self { scale_ms: None, wait_rows_max: None, before_exchange: 0, before_event: 0, margin: 0 };
 
-    /// From the most compact to the most spacious.
-    pub(super) const ALL: [Self; 14] = [
-        Self::COMPACT,
-        Self::new(0, 0, 0, 0),
-        Self::LIVE,
-        Self::new(2, 0, 0, 0),
-        Self::new(2, 1, 0, 0),
-        Self::new(3, 1, 0, 0),
-        Self::new(3, 1, 0, 1),
-        Self::new(4, 1, 0, 1),
-        Self::new(4, 1, 1, 1),
-        Self::new(6, 1, 1, 1),
-        Self::new(8, 2, 1, 1),
-        Self::new(10, 2, 2, 2),
-        Self::new(12, 3, 3, 3),
-        Self::new(14, 4, 4, 4),
-    ];
-
-    const fn new(stretch: usize, before_action: usize, before_event: usize, margin: usize) -> Self {
-        Self { stretch, before_action, before_event, margin, packs_remarks: false }
+    /// The spacing of a run whose length is not known yet.
+    pub(super) fn steady(trace: &Trace, height: usize) -> Self {
+        let is_tall = height >= STEADY_GAPS_FROM;
+        let scale_ms = match (trace.observed().is_some(), is_tall) {
+            (true, _) => 5 * SECOND,
+            (false, true) => 10 * SECOND,
+            (false, false) => 15 * SECOND,
+        };
+        let wait_rows_max = Some((height / 5).max(1));
+        Self { scale_ms: Some(scale_ms), wait_rows_max, before_exchange: is_tall.into(), ..Self::COMPACT }
     }
 
-    /// The most spacious spacing that `fits`, with its waits stretched over the rows that remain.
-    pub(super) fn widest(fits: impl Fn(Self) -> bool) -> Self {
-        let base = Self::ALL[Self::ALL.partition_point(|spacing| fits(*spacing)).saturating_sub(1)];
-        let stretched = (base.stretch..=2 * base.stretch).map(|stretch| Self { stretch, ..base });
-        stretched.take_while(|spacing| fits(*spacing)).last().unwrap_or(base)
+    /// The spacing that fills `height` rows best, given the rows that each one would take.
+    ///
+    /// Spare rows go to a basic scale, then to a blank row between exchanges, then to a finer scale, and last to the
+    /// other gaps. Those stay small beside a wait, which they would otherwise resemble.
+    pub(super) fn filling(height: usize, longest_wait: Option<SimDuration>, rows: impl Fn(Self) -> usize) -> Self {
+        let fits = |spacing: Self| rows(spacing) + spacing.margin <= height;
+        let or_wider = |spacing: Self, wider: Self| if fits(wider) { wider } else { spacing };
+        let finest = |spacing: Self, rows_max: usize| {
+            let Some(longest) = longest_wait else { return spacing };
+            let scaled = |scale_ms: &u64| Self { scale_ms: Some(*scale_ms), ..spacing };
+            let is_too_fine = |scale_ms: &u64| {
+                let splits_seconds = *scale_ms < SECOND && longest > SimDuration::secs(3);
+                splits_seconds || scaled(scale_ms).wait_rows(longest) > rows_max || !fits(scaled(scale_ms))
+            };
+            SCALES_MS.get(SCALES_MS.partition_point(is_too_fine)).map_or(spacing, scaled)
+        };
+
+        // A page may stop before a wait of days.
+        let bounded = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
+        let mut spacing = finest(bounded, BASIC_WAIT_ROWS);
+        spacing = or_wider(spacing, Self { before_exchange: 1, ..spacing });
+        spacing = finest(spacing, height);
+        spacing = or_wider(spacing, Self { margin: 1, ..spacing });
+
+        let gap_max = if longest_wait.is_some() { 1 } else { height / 2 };
+        for gap in 1..=gap_max {
+            let wider = Self { before_event: gap, before_exchange: gap + 1, margin: gap.div_ceil(3), ..spacing };
+            if !fits(wider) {
+                break;
+            }
+            spacing = wider;
+        }
+        spacing
     }
 
-    /// The rows of the longest of the 16 runs, in which a lookup misses a late request.
-    pub(super) fn usual_rows(self) -> usize {
-        let waits = self.wait_rows(SimDuration::secs(30)) + self.wait_rows(SimDuration::secs(51));
-        let gaps = 2 * self.before_action + 3 * self.before_event + 2 * self.margin;
-        let remark = usize::from(!self.packs_remarks && self.before_event == 0);
-        8 + remark + waits + gaps
-    }
-
-    /// The rows of a wait.
-    pub(super) fn wait(self, from: Time, until: Time, activity: Activity) -> impl Iterator<Item = Row> {
+    /// The rows of a wait. The clock enters the first as soon as the wait begins.
+    pub(in crate::stage::sequence) fn wait(self, from: Time, until: Time) -> impl Iterator<Item = Row> {
         let duration = until.since(from);
         let count = self.wait_rows(duration) as u64;
+        let scale_ms = self.scale_ms.filter(|_| self.rows_to_scale(duration) == count);
         (0..count).map(move |index| {
-            let wait = Wait { from, until, is_labelled: index == count / 2, activity };
-            Row::empty(from + SimDuration::ms(duration.as_ms() * index / count), RowKind::Wait(wait))
+            let multiple = scale_ms.map(|scale_ms| (from.as_ms() / scale_ms + index + 1) * scale_ms);
+            let round_time = multiple.filter(|ms| ms.is_multiple_of(self.label_interval_ms())).map(Time::from_ms);
+            let at = match multiple {
+                Some(ms) if index > 0 => Time::from_ms(ms),
+                _ => from + SimDuration::ms(duration.as_ms() * index / count),
+            };
+            Row::empty(at, RowKind::Wait(Wait { from, until, is_labelled: index == count / 2, round_time }))
         })
     }
 
     /// At least one row, and never fewer for a longer wait.
-    pub(super) fn wait_rows(self, duration: SimDuration) -> usize {
-        let weight = 1 + WEIGHT_STEPS.iter().filter(|secs| duration > SimDuration::secs(**secs)).count();
-        (weight * self.stretch).div_ceil(2).max(1)
+    fn wait_rows(self, duration: SimDuration) -> usize {
+        let rows = usize::try_from(self.rows_to_scale(duration)).unwrap_or(usize::MAX);
+        rows.clamp(1, self.wait_rows_max.unwrap_or(usize::MAX))
+    }
+
+    /// The number of round times that lie within a wait of this length, wherever it starts.
+    fn rows_to_scale(self, duration: SimDuration) -> u64 {
+        self.scale_ms.map_or(0, |scale_ms| duration.as_ms().div_ceil(scale_ms).saturating_sub(1))
+    }
+
+    fn label_interval_ms(self) -> u64 {
+        let scale_ms = self.scale_ms.unwrap_or(SECOND);
+        if scale_ms >= ALL_LABELLED_FROM_MS {
+            return scale_ms;
+        }
+        // The multiples of 3 s do not look round.
+        let is_round = |interval: &u64| *interval != 3 * SECOND && interval.is_multiple_of(scale_ms);
+        SCALES_MS.into_iter().filter(|interval| *interval > scale_ms).find(is_round).unwrap_or(scale_ms)
     }
 }
 

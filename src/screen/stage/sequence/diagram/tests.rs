@@ -49,11 +49,20 @@ prop_compose! {
 }
 
 fn request(trace: &Trace) -> Request<'_> {
-    Request { trace, until: trace.end(), fit: Fit::Until(trace.end()), script: Script::default(), is_narrow: false }
+    Request { trace, until: trace.end(), script: Script::default(), hidden: &[], is_narrow: false }
+}
+
+/// The diagrams of the whole run, from the most compact to a very spacious one.
+fn diagrams_of(request: Request<'_>) -> impl Iterator<Item = Diagram> {
+    let events = Builder::build(request, 0..request.trace.event_count());
+    [0, 12, 20, 40, 120].into_iter().map(move |height| {
+        let rows = |spacing| events.spread(request, spacing).rows.len();
+        events.spread(request, Spacing::filling(height, events.longest_wait(request, request.until), rows))
+    })
 }
 
 fn diagrams(trace: &Trace) -> impl Iterator<Item = Diagram> {
-    Spacing::ALL.into_iter().map(|spacing| Builder::build(request(trace), spacing, 0..trace.event_count()))
+    diagrams_of(request(trace))
 }
 
 proptest! {
@@ -61,11 +70,8 @@ proptest! {
     fn time_never_decreases_downwards(trace in trace()) {
         for diagram in diagrams(&trace) {
             prop_assert!(diagram.rows.is_sorted_by_key(|row| row.at));
-            // Remarks belong to the row above, and show no time.
-            let times = diagram.rows.iter().filter(|row| row.kind != RowKind::Filler).flat_map(|row| {
-                let agent = row.agent.filter(|cell| cell.entry != AgentEntry::Belief).map(|cell| cell.at);
-                let ledger = row.ledger.filter(|cell| !matches!(cell.entry, LedgerEntry::KeyOf(_) | LedgerEntry::Duplicate(_) | LedgerEntry::NoNewEffect)).map(|cell| cell.at);
-                [Some(row.at), agent, ledger]
+            let times = diagram.rows.iter().flat_map(|row| {
+                [Some(row.at), row.agent.map(|cell| cell.at), row.ledger.map(|cell| cell.at)]
             });
             prop_assert!(times.flatten().is_sorted(), "{:#?}", diagram.rows);
         }
@@ -113,10 +119,9 @@ proptest! {
     #[test]
     fn a_longer_wait_never_takes_fewer_rows(trace in trace()) {
         for diagram in diagrams(&trace) {
-            let waits: Vec<Wait> = diagram.rows.iter().filter_map(|row| match row.kind {
-                RowKind::Wait(wait) => Some(wait),
-                RowKind::Event | RowKind::Remark | RowKind::Filler => None,
-            }).collect();
+            let waits: Vec<Wait> = diagram.rows.iter().filter_map(Row::wait).collect();
+            let is_inside = |wait: &Wait| wait.round_time.is_none_or(|time| wait.from < time && time < wait.until);
+            prop_assert!(waits.iter().all(is_inside), "{waits:?}");
             let mut sizes = Vec::new();
             for rows in waits.chunk_by(|one, next| one.from == next.from) {
                 prop_assert_eq!(rows.iter().filter(|row| row.is_labelled).count(), 1);
@@ -130,8 +135,7 @@ proptest! {
     #[test]
     fn a_record_is_three_adjacent_rows_and_hides_no_wait(trace in trace()) {
         let script = Script { calls: 2, has_record: true, ..Script::default() };
-        for spacing in Spacing::ALL {
-            let diagram = Builder::build(Request { script, ..request(&trace) }, spacing, 0..trace.event_count());
+        for diagram in diagrams_of(Request { script, ..request(&trace) }) {
             let entry = |index: usize| diagram.rows[index].agent.map(|cell| cell.entry);
             for index in 0..diagram.rows.len() {
                 let Some(AgentEntry::Attempt { origin: Origin::Record { args, is_new }, key, .. }) = entry(index) else {
@@ -141,7 +145,7 @@ proptest! {
                     let record = [RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom];
                     prop_assert!((index - 3..index).map(entry).eq(record.map(|row| Some(AgentEntry::Record(row)))));
                 } else {
-                    prop_assert_eq!(entry(index + 1), Some(AgentEntry::Record(RecordRow::Resent(args))));
+                    prop_assert_eq!(entry(index + 1), None);
                     let is_labelled = matches!(diagram.rows[index + 1].kind, RowKind::Wait(wait) if wait.is_labelled);
                     prop_assert!(!is_labelled);
                 }
@@ -149,10 +153,20 @@ proptest! {
         }
     }
 
-    /// The search for the best spacing relies on this.
     #[test]
-    fn more_spacing_never_takes_fewer_rows(trace in trace()) {
-        prop_assert!(diagrams(&trace).map(|diagram| diagram.rows.len()).is_sorted());
+    fn a_second_line_is_never_taken_by_another_entry(trace in trace()) {
+        for diagram in diagrams(&trace) {
+            for index in (0..diagram.rows.len()).filter(|index| diagram.rows[*index].has_long_entry) {
+                prop_assert_eq!(diagram.rows[index + 1].ledger, None);
+            }
+        }
+    }
+
+    #[test]
+    fn a_run_that_fits_compactly_also_fits_with_its_spacing(trace in trace(), height in 1_usize..60) {
+        let Some(compact) = Diagram::compact(request(&trace), height) else { return Ok(()) };
+        let fitted = Diagram::fitted(request(&trace), Fit::SharedWith(&[]), height, Time::ZERO);
+        prop_assert!(fitted.rows.len() <= height.max(compact.rows.len()));
     }
 }
 
@@ -161,10 +175,10 @@ fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
     let file = r#"{"strategy": {"name": "patient", "key": "none", "maxAttempts": 200, "timeout": "5s"},
         "fault": {"name": "long", "plan": [{"call": 1, "request": {"delay": "700s"}}, {"down": {"from": "1s", "until": "1h"}}]}}"#;
     let trace = simulate(&Scenario::from_json(file).unwrap()).unwrap();
-    let whole = Builder::build(request(&trace), Spacing::COMPACT, 0..trace.event_count());
+    let whole = Builder::build(request(&trace), 0..trace.event_count()).spread(request(&trace), Spacing::COMPACT);
     let height = 12;
     for now in (0..trace.end().as_ms()).step_by(7_000).map(Time::from_ms) {
-        let part = Diagram::fitted(request(&trace), height, now);
+        let part = Diagram::fitted(request(&trace), Fit::SharedWith(&[]), height, now);
         assert!(part.rows.len() < whole.rows.len() / 3);
         let view = |diagram: &Diagram| {
             let front = diagram.front(now);

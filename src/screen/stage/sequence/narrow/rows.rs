@@ -6,10 +6,10 @@ use retryscope_core::internal::names;
 
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::arrows::Track;
-use crate::stage::sequence::diagram::{Lane, LedgerEntry, Row, Wire};
+use crate::stage::sequence::diagram::{Lane, Row, Wire};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::{EventKind, Message, Payload};
+use crate::trace::{Message, Payload};
 use crate::widgets::lines::{LineBuilder, extent, put, replacing, write};
 use crate::widgets::pane::fill;
 
@@ -20,7 +20,7 @@ const WIDE_FROM: u16 = 19;
 /// The columns that the lanes leave for words. Further lanes share the last track.
 const WORD_COLUMNS: u16 = 8;
 /// The most columns of a ledger entry, so that the arrow beside it can carry a name.
-const ENTRY_COLUMNS: u16 = 13;
+const ENTRY_COLUMNS: u16 = 14;
 
 pub(super) fn padding(inside: Rect) -> u16 {
     u16::from(inside.width >= ROOMY_FROM)
@@ -32,8 +32,8 @@ struct Areas {
     text: Rect,
     /// The part to the right of the lanes. It includes the padding if room is short.
     words: Rect,
-    /// The column of the right border.
-    border: u16,
+    /// The row's index in the diagram.
+    index: usize,
 }
 
 impl Stage<'_> {
@@ -41,32 +41,40 @@ impl Stage<'_> {
         let inside = self.columns.rows();
         let now = self.scene.revealed();
         let tracks = self.tracks(|lane| self.narrow_track_x(lane));
+        if padding(inside) > 0 {
+            self.draw_effect_bars(frame, Rect { x: inside.right() - 1, width: 1, ..inside });
+        }
         for index in self.in_view() {
             let full = self.line_of(inside, index);
             let text = full.inner(Margin::new(padding(inside), 0));
             let passing: Vec<&Track<'_>> = tracks.iter().filter(|track| track.passes(index)).collect();
             let x = passing.iter().map(|track| track.x).fold(text.x, u16::max) + 2;
             let right = if text.width >= WIDE_FROM { text.right() } else { full.right() };
-            let areas = Areas { text, words: Rect { x, width: right.saturating_sub(x), ..full }, border: full.right() };
-            let row = self.diagram.rows.get(index).filter(|row| row.has_time() && row.at <= now);
+            let areas = Areas { text, words: Rect { x, width: right.saturating_sub(x), ..full }, index };
+            let row = self.diagram.rows.get(index).filter(|row| row.is_event() && row.at <= now);
             let has_words = row.is_some_and(|row| self.draw_narrow_row(frame, &areas, row));
-            let is_below_start = |track: &&Track<'_>| track.lane.is_delayed && track.lane.top == index.checked_sub(1);
-            if !has_words && index > 0 && passing.iter().any(is_below_start) {
-                let is_copy = |track: &&Track<'_>| {
-                    matches!(
-                        self.scene.trace.message(track.lane.message).payload,
-                        Payload::Request { copy_of: Some(_), .. }
-                    )
-                };
-                let word = if passing.iter().copied().filter(is_below_start).all(|track| is_copy(&track)) {
-                    names::COPY.short
-                } else {
-                    "delayed"
-                };
-                let label = self.label().with(StyleRole::Late, [word]).whole_or_nothing();
+            let is_copy = |track: &&Track<'_>| {
+                let payload = self.scene.trace.message(track.lane.message).payload;
+                track.lane.top == index.checked_sub(1) && matches!(payload, Payload::Request { copy_of: Some(_), .. })
+            };
+            if !has_words && passing.iter().filter(|track| track.lane.is_delayed).any(is_copy) {
+                let label = self.label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
                 write(frame, areas.words, &label.fit(areas.words.width).line());
             }
+            self.draw_narrow_wait(frame, text, index);
             self.draw_narrow_lanes(frame, text.y, index, row, &passing);
+        }
+    }
+
+    /// Draws the bar of a wait below the agent's symbols.
+    fn draw_narrow_wait(&self, frame: &mut Frame<'_>, line: Rect, index: usize) {
+        let appearance = self.scene.appearance;
+        let Some(row) = self.diagram.rows.get(index).filter(|row| row.wait().is_some() && index <= self.reach()) else {
+            return;
+        };
+        if self.scene.trace.agents().any(|agent| row.agents.is_waiting(agent)) {
+            let bar = appearance.stroke_of(Stroke::Heavy, UP | DOWN);
+            put(frame, (line.x, line.y), bar, 1, appearance.line_style(StyleRole::Unknown));
         }
     }
 
@@ -96,6 +104,7 @@ impl Stage<'_> {
             (None, _) if row.ledger.is_some() => _ = self.draw_narrow_entry(frame, areas, row, areas.words.x - 2),
             _ => {
                 let Some(words) = self.narrow_words(row, message) else { return false };
+                let words = if self.is_lit(areas.index) { words } else { words.faded() };
                 if let Some(lane) = lane {
                     let (role, stroke) = self.lane_style(lane);
                     let end = if is_departure { self.last_x_leaving_with(lane) } else { self.narrow_track_x(lane) };
@@ -150,17 +159,12 @@ impl Stage<'_> {
         let right = areas.text.right();
         let room = right.saturating_sub(leftmost + 1);
         let is_beside_arrow = row.wire.is_some();
-        let Some(label) = self.narrow_entry(row) else { return right };
+        let Some(label) = self.narrow_entry(row).map(|label| self.toned(label, areas.index)) else { return right };
         let words = label.fit(if is_beside_arrow { room.min(ENTRY_COLUMNS) } else { room }).line();
         let start = right - extent(words.width()).min(room);
         write(frame, Rect { x: start, width: right - start, ..areas.text }, &words);
-        let ledger = self.scene.trace.ledger();
-        let is_duplicate = match row.ledger.map(|cell| cell.entry) {
-            Some(LedgerEntry::Event(EventKind::Committed { charge, .. })) => ledger[charge.index()].nth > 1,
-            entry => matches!(entry, Some(LedgerEntry::Duplicate(_))),
-        };
-        if is_duplicate {
-            let area = Rect { x: start - 1, width: areas.border + 1 - start, ..areas.text };
+        if self.is_duplicate(row) {
+            let area = Rect { x: start - 1, width: right + 1 - start, ..areas.text };
             frame.buffer_mut().set_style(area, replacing(self.scene.appearance.style(StyleRole::Alarm)));
         }
         start - 1

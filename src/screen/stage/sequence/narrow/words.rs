@@ -12,6 +12,7 @@ use crate::stage::sequence::agent::turn_words;
 use crate::stage::sequence::diagram::{AgentEntry, LedgerEntry, ModelCall, Row};
 use crate::stage::sequence::harness::step_words;
 use crate::stage::sequence::label::{Label, Rank};
+use crate::stage::sequence::messages::is_lost;
 use crate::stage::sequence::person;
 use crate::theme::symbols::LEFT;
 use crate::theme::{Glyph, StyleRole};
@@ -29,6 +30,14 @@ pub(super) struct Words {
     pub(super) label: Label,
 }
 
+impl Words {
+    /// The words of an earlier step.
+    pub(super) fn faded(self) -> Self {
+        let role = if matches!(self.role, StyleRole::Request | StyleRole::Title) { StyleRole::Dim } else { self.role };
+        Self { role, label: self.label.faded(), ..self }
+    }
+}
+
 impl Stage<'_> {
     /// `message` is the one that leaves or arrives in this row.
     pub(super) fn narrow_words(&self, row: &Row, message: Option<&Message>) -> Option<Words> {
@@ -39,7 +48,7 @@ impl Stage<'_> {
             role,
             label: label.clone().with(role, forms.iter().copied()),
         };
-        if let Some(lost) = message.filter(|sent| sent.arrives_at().is_none() && !self.scene.trace.is_unseen(sent.id)) {
+        if let Some(lost) = message.filter(|sent| is_lost(self.scene.trace, sent)) {
             let label = label.with(StyleRole::Lost, names::lost(self.scene.trace, lost));
             return Some(Words { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
         }
@@ -75,7 +84,7 @@ impl Stage<'_> {
                 simple(glyph, role, forms)
             }
             (None, Some(response)) if self.is_unread(response) => {
-                simple(Glyph::Never, StyleRole::Text, &["response unread", "unread"])
+                simple(Glyph::Never, StyleRole::Dim, &["response unread", "unread"])
             }
             _ => return None,
         })
@@ -137,27 +146,22 @@ impl Stage<'_> {
                 .with(StyleRole::Text, [trace.effect_id(charge)])
                 .with_optional(Rank::High, StyleRole::Text, ["(old)"]),
             Some(LedgerEntry::Event(EventKind::Committed { charge, .. })) => {
-                let is_remark = |row: &Row| row.ledger.is_some_and(|cell| cell.entry == LedgerEntry::Duplicate(charge));
-                let needs_flag = trace.ledger()[charge.index()].nth > 1 && !self.diagram.rows.iter().any(is_remark);
-                let cross = needs_flag.then(|| self.scene.appearance.glyph(Glyph::Failed));
+                let flags = ["DUPLICATE", "DUP", self.scene.appearance.glyph(Glyph::Failed)];
+                let flags = flags.into_iter().filter(|_| self.is_duplicate(row));
                 label.with(StyleRole::Good, [trace.effect_id(charge)]).with_optional(
                     Rank::High,
                     StyleRole::Alarm,
-                    cross,
+                    flags,
                 )
             }
             Some(LedgerEntry::Event(EventKind::Replayed { charge: Some(_), .. })) => {
-                label.with(StyleRole::Good, ["known key", "known"])
+                label.with(StyleRole::Good, ["seen before", "seen"])
             }
             Some(LedgerEntry::Event(EventKind::Replayed { charge: None, .. })) => {
-                label.with(StyleRole::Lost, ["empty replay", "empty"])
+                label.with(StyleRole::Lost, ["empty success", "empty"])
             }
             Some(LedgerEntry::Event(EventKind::Failed { .. })) => {
                 label.with(StyleRole::Lost, [SERVER_ERROR.long, SERVER_ERROR.short])
-            }
-            Some(LedgerEntry::Duplicate(_)) => {
-                let cross = self.scene.appearance.glyph(Glyph::Failed);
-                label.with(StyleRole::Alarm, ["DUPLICATE", cross])
             }
             _ => self.ledger_label(row)?.whole_or_nothing(),
         })

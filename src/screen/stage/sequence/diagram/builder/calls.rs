@@ -82,7 +82,7 @@ impl Builder<'_> {
                 state.is_waiting = true;
                 if !was_waiting {
                     self.add_unsent_call(step);
-                    self.rows.set_activity(Activity::Waiting { since: step.at });
+                    self.rows.set_activity(step.agent, Activity::Waiting { since: step.at });
                 }
             }
             StepKind::Blocks if self.request.script.has_person => state.written = None,
@@ -134,7 +134,7 @@ impl Builder<'_> {
         }
         entries.push(AgentEntry::Step(*step));
         self.rows.push_actions(entries.into_iter().map(place));
-        self.rows.set_activity(Activity::Idle);
+        self.rows.set_activity(agent, Activity::Idle);
     }
 
     /// Whether the words of a call are part of the story.
@@ -162,7 +162,7 @@ impl Builder<'_> {
         if let (Origin::SavedCall, Some(args)) = (origin, sent) {
             self.rows.continue_action(Cell { entry: AgentEntry::Wording(ModelCall { attempt: 1, args }), ..cell });
         }
-        self.rows.set_activity(Activity::Waiting { since: at });
+        self.rows.set_activity(agent, Activity::Waiting { since: at });
     }
 
     /// Gives the call behind an attempt its rows, if it is part of the story.

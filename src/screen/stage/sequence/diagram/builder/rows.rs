@@ -1,29 +1,23 @@
-//! The growing list of rows. It adds the waits and the spacing, and routes messages.
+//! The growing list of the events' rows. It routes messages, and notes what the agents do meanwhile.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::{SimDuration, Time};
-use crate::stage::sequence::diagram::spacing::{Spacing, longest_pause};
+use crate::model::{AgentId, SimDuration, Time};
+use crate::stage::sequence::diagram::spacing::longest_pause;
 use crate::stage::sequence::diagram::{
-    Activity, AgentEntry, CARD_MARGIN, Cell, Diagram, Emphasis, Lane, LedgerEntry, Origin, RecordRow, Request, Row,
-    RowKind, SIGN_ROWS, Wire,
+    Activity, AgentEntry, Agents, Cell, Diagram, Gap, Lane, LedgerEntry, Request, Row, RowKind, Wire,
 };
-use crate::trace::{Message, MessageId, Payload, Trace};
+use crate::stage::sequence::messages::is_connection_refusal;
+use crate::trace::{Message, MessageId, Trace};
 
 pub(super) struct Rows<'a> {
     trace: &'a Trace,
-    spacing: Spacing,
     is_narrow: bool,
-    emphasis: Emphasis,
-    /// The index of the first row of the latest action.
-    action_start: usize,
-    /// The index of the first row below the latest card of a large key.
-    below_card: Option<usize>,
     longest_pause: SimDuration,
     diagram: Diagram,
     /// The latest time in any row.
     latest: Time,
-    activity: Activity,
+    agents: Agents,
     /// The message that is crossing in the last row. Another row before it arrives sends it down a lane.
     crossing: Option<MessageId>,
     /// Quick messages that the agent did not send. They get their row when they arrive.
@@ -32,9 +26,6 @@ pub(super) struct Rows<'a> {
     open_lanes: BTreeMap<MessageId, usize>,
     /// The unused tracks to the left of the last used one.
     free_tracks: BTreeSet<usize>,
-    /// Remarks for the next row, or for a row of their own if they would mislead there.
-    agent_remark: Option<Cell<AgentEntry>>,
-    ledger_remark: Option<Cell<LedgerEntry>>,
 }
 
 /// `None` if the message is lost.
@@ -43,55 +34,39 @@ fn travel_time(message: &Message) -> Option<SimDuration> {
 }
 
 impl<'a> Rows<'a> {
-    pub(super) fn new(Request { trace, is_narrow, script, .. }: Request<'a>, spacing: Spacing, start: Time) -> Self {
+    pub(super) fn new(Request { trace, is_narrow, .. }: Request<'a>, start: Time) -> Self {
         Self {
             trace,
-            spacing,
             is_narrow,
-            emphasis: script.emphasis,
-            action_start: 0,
-            below_card: None,
             longest_pause: longest_pause(trace),
-            diagram: Diagram {
-                rows: vec![Row::empty(start, RowKind::Filler); spacing.margin],
-                spacing,
-                ..Diagram::default()
-            },
+            diagram: Diagram::default(),
             latest: start,
-            activity: Activity::Idle,
+            agents: Agents::default(),
             crossing: None,
             approaching: BTreeSet::new(),
             open_lanes: BTreeMap::new(),
             free_tracks: BTreeSet::new(),
-            agent_remark: None,
-            ledger_remark: None,
         }
     }
 
     pub(super) fn finish(mut self, end: Time) -> Diagram {
-        self.wait_until(end);
         // These are on their way, and their rows are still ahead of the clock.
         let approaching = std::mem::take(&mut self.approaching).into_iter();
         let mut arrivals: Vec<_> =
             approaching.filter_map(|id| Some((self.trace.message(id).arrives_at()?, id))).collect();
         arrivals.sort_unstable();
         for (at, id) in arrivals {
-            self.push(Row { wire: Some(Wire::Whole(id)), ..Row::empty(at.max(self.latest), RowKind::Event) }, 0);
+            let row = Row { wire: Some(Wire::Whole(id)), ..Row::empty(at.max(self.latest), RowKind::Event) };
+            self.push(row, Gap::BeforeEvent);
         }
-        self.finish_card();
-        self.flush_ledger_remark();
-        self.flush_agent_remark();
-        self.flush_end_of_record();
-        self.diagram.rows.extend([Row::empty(self.latest, RowKind::Filler)].repeat(self.spacing.margin));
-        self.diagram
+        Diagram { end: (end, self.agents), ..self.diagram }
     }
 
     // ── The Agent and Ledger columns ──
 
     /// Adds a row from which the agent may go on to send a message.
     pub(super) fn push_action(&mut self, cell: Cell<AgentEntry>) {
-        self.push(Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, self.spacing.before_action);
-        self.action_start = self.count() - 1;
+        self.push_agent_below(Gap::BeforeExchange, cell);
     }
 
     /// Adds the adjacent rows of one action.
@@ -104,17 +79,21 @@ impl<'a> Rows<'a> {
 
     /// Adds a row directly below the last one.
     pub(super) fn continue_action(&mut self, cell: Cell<AgentEntry>) {
-        self.push(Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, 0);
+        self.push_agent_below(Gap::None, cell);
     }
 
     pub(super) fn push_agent(&mut self, cell: Cell<AgentEntry>) {
-        self.push(Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, self.spacing.before_event);
+        self.push_agent_below(Gap::BeforeEvent, cell);
+    }
+
+    fn push_agent_below(&mut self, gap: Gap, cell: Cell<AgentEntry>) {
+        self.push(Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, gap);
     }
 
     /// Adds a row in which a person reads the ledger.
     pub(super) fn push_look(&mut self, cell: Cell<AgentEntry>, seen: LedgerEntry) {
         let ledger = Some(Cell { at: cell.at, agent: cell.agent, entry: seen });
-        self.push(Row { agent: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, self.spacing.before_event);
+        self.push(Row { agent: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, Gap::BeforeEvent);
     }
 
     /// Adds an entry to the row in which `cause` has just arrived, or else to a new row.
@@ -124,9 +103,16 @@ impl<'a> Rows<'a> {
         match self.diagram.rows.last_mut() {
             Some(row) if has_just_arrived && row.ledger.is_none() => {
                 row.ledger = Some(cell);
-                self.latest = cell.at;
+                self.extend_last_row(cell.at);
             }
-            _ => self.push(Row { ledger: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, 0),
+            _ => self.push(Row { ledger: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, Gap::None),
+        }
+    }
+
+    /// Gives the ledger's latest entry a second line. A narrow run has no room for one.
+    pub(super) fn lengthen_ledger_entry(&mut self) {
+        if let Some(row) = self.diagram.rows.last_mut() {
+            row.has_long_entry = !self.is_narrow;
         }
     }
 
@@ -140,47 +126,20 @@ impl<'a> Rows<'a> {
         }
     }
 
-    pub(super) const fn remark_on_agent(&mut self, remark: Cell<AgentEntry>) {
-        self.agent_remark = Some(remark);
-    }
-
-    pub(super) const fn remark_on_ledger(&mut self, remark: Cell<LedgerEntry>) {
-        self.ledger_remark = Some(remark);
-    }
-
-    /// Drops the remark about a key that was never saved.
-    pub(super) fn withdraw_key_remark(&mut self, at: Time) {
-        self.ledger_remark.take_if(|remark| remark.at == at && matches!(remark.entry, LedgerEntry::KeyOf(_)));
-    }
-
-    // ── Waits ──
-
-    pub(super) fn set_activity(&mut self, activity: Activity) {
+    pub(super) fn set_activity(&mut self, agent: AgentId, activity: Activity) {
+        self.agents.waiting &= !Agents::bit(agent);
+        if matches!(activity, Activity::Waiting { .. }) {
+            self.agents.waiting |= Agents::bit(agent);
+        }
         if self.trace.agents().len() == 1 {
-            self.activity = activity;
+            self.agents.activity = activity;
         }
-    }
-
-    /// Adds the rows of a wait, and returns whether there is one.
-    fn wait_until(&mut self, until: Time) -> bool {
-        if until.since(self.latest) <= self.longest_pause {
-            return false;
-        }
-        self.divert_crossing();
-        for row in self.spacing.wait(self.latest, until, self.activity) {
-            self.append(row);
-        }
-        self.latest = until;
-        true
     }
 
     // ── Messages ──
 
     /// Sends a message from the last row.
     pub(super) fn send_to_service(&mut self, message: &Message) {
-        if self.emphasis == Emphasis::LargeKeys && matches!(message.payload, Payload::Request { key: Some(_), .. }) {
-            self.make_room_for_card();
-        }
         let wire = match travel_time(message) {
             Some(travel) if travel > self.longest_pause || self.is_narrow => {
                 Wire::Departure(self.open_lane(message, self.last_index()))
@@ -195,36 +154,18 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// Moves the latest action down until no arrow crosses its card, and a sign fits between that and the card before.
-    fn make_room_for_card(&mut self) {
-        // A lane holds the indices of its rows, and a run with one gets no large keys.
-        if !self.diagram.lanes.is_empty() {
-            return;
-        }
-        let rows = &mut self.diagram.rows;
-        let below_arrow = rows.iter().rposition(|row| row.wire.is_some()).map_or(0, |index| index + 1);
-        let free_from = self.below_card.map_or(below_arrow, |below_card| below_card.max(below_arrow) + SIGN_ROWS);
-        let top = self.action_start.min((rows.len() - 1).saturating_sub(CARD_MARGIN));
-        let missing = free_from.saturating_sub(top).max(CARD_MARGIN.saturating_sub(rows.len() - 1));
-        let at = rows[self.action_start.saturating_sub(1)].at;
-        rows.splice(self.action_start..self.action_start, vec![Row::empty(at, RowKind::Filler); missing]);
-        self.below_card = Some(rows.len() + CARD_MARGIN);
-    }
-
     pub(super) fn send_to_agent(&mut self, message: &Message) {
         match travel_time(message) {
-            Some(travel) if travel <= self.longest_pause => _ = self.approaching.insert(message.id),
+            // A refusal takes a whole round trip, which is no delay.
+            Some(travel) if travel <= self.longest_pause || is_connection_refusal(message) => {
+                self.approaching.insert(message.id);
+            }
             Some(_) => self.depart_from_new_row(message),
             None => {
                 let row = Row { wire: Some(Wire::Whole(message.id)), ..Row::empty(message.sent_at, RowKind::Event) };
-                self.push(row, self.spacing.before_event);
+                self.push(row, Gap::BeforeEvent);
             }
         }
-    }
-
-    /// Leaves out a message that has no row yet. Returns whether it had none.
-    pub(super) fn drop_prompt(&mut self, id: MessageId) -> bool {
-        self.approaching.remove(&id)
     }
 
     /// A copy that is far behind its original branches off from it.
@@ -248,16 +189,12 @@ impl<'a> Rows<'a> {
 
     pub(super) fn land(&mut self, message: &Message, at: Time, received: Option<Cell<AgentEntry>>) {
         if self.crossing.take_if(|crossing| *crossing == message.id).is_some() {
-            self.latest = at;
-            return;
+            return self.extend_last_row(at);
         }
         self.approaching.remove(&message.id);
         let lane = self.open_lanes.get(&message.id).copied();
         let wire = lane.map_or(Wire::Whole(message.id), Wire::Landing);
-        self.push(
-            Row { agent: received, wire: Some(wire), ..Row::empty(at, RowKind::Event) },
-            self.spacing.before_event,
-        );
+        self.push(Row { agent: received, wire: Some(wire), ..Row::empty(at, RowKind::Event) }, Gap::BeforeEvent);
         if let Some(lane) = lane {
             self.open_lanes.remove(&message.id);
             self.diagram.lanes[lane].bottom = self.last_index();
@@ -266,7 +203,7 @@ impl<'a> Rows<'a> {
     }
 
     fn depart_from_new_row(&mut self, message: &Message) {
-        self.push(Row::empty(message.sent_at, RowKind::Event), self.spacing.before_event);
+        self.push(Row::empty(message.sent_at, RowKind::Event), Gap::BeforeEvent);
         let lane = self.open_lane(message, self.last_index());
         if let Some(row) = self.diagram.rows.last_mut() {
             row.wire = Some(Wire::Departure(lane));
@@ -309,93 +246,16 @@ impl<'a> Rows<'a> {
         self.diagram.rows.len().checked_sub(1)
     }
 
-    /// Adds an event's row below a wait, or else below `gap` blank rows.
-    fn push(&mut self, row: Row, gap: usize) {
+    fn push(&mut self, row: Row, gap: Gap) {
         self.divert_crossing();
-        let is_first = self.diagram.rows.len() == self.spacing.margin;
-        if !self.wait_until(row.at) && !is_first {
-            for _ in 0..gap {
-                self.append(Row::empty(self.latest, RowKind::Filler));
-            }
-        }
-        if row.wire.is_some() {
-            self.finish_card();
-        }
-        self.append(row);
+        self.diagram.rows.push(Row { gap, agents: self.agents, ..row });
         self.latest = row.at;
     }
 
-    /// Adds the blank rows that the latest card still covers.
-    fn finish_card(&mut self) {
-        while self.below_card.is_some_and(|below_card| self.count() < below_card) {
-            self.append(Row::empty(self.latest, RowKind::Filler));
-        }
-    }
-
-    /// Adds a row, with the pending remarks if they are true there.
-    fn append(&mut self, mut row: Row) {
-        match self.ledger_remark {
-            Some(remark) if row.kind == RowKind::Filler => {
-                row = Row { ledger: self.ledger_remark.take(), ..Row::empty(remark.at, RowKind::Remark) };
-            }
-            Some(remark) if self.may_share(&row, remark) => row.ledger = self.ledger_remark.take(),
-            _ => self.flush_ledger_remark(),
-        }
-        let is_labelled_wait = matches!(row.kind, RowKind::Wait(wait) if wait.is_labelled);
-        if row.agent.is_none() && !is_labelled_wait {
-            row.agent = self.end_of_record();
-        } else {
-            self.flush_end_of_record();
-        }
-        match self.agent_remark {
-            Some(remark) if row.agent.is_none() && (!row.has_time() || row.at == remark.at) => {
-                row.agent = self.agent_remark.take();
-            }
-            _ => self.flush_agent_remark(),
-        }
-        self.diagram.rows.push(row);
-    }
-
-    /// Whether a remark can stand beside a wait or beside a response to the same agent.
-    fn may_share(&self, row: &Row, remark: Cell<LedgerEntry>) -> bool {
-        let message = self.diagram.message_in(row).map(|id| self.trace.message(id));
-        let is_response = message.is_some_and(|message| !message.is_outbound() && message.agent == remark.agent);
-        match row.kind {
-            _ if self.is_narrow || row.ledger.is_some() => false,
-            RowKind::Event => is_response && (row.at == remark.at || self.spacing.packs_remarks),
-            RowKind::Wait(_) => self.spacing.packs_remarks,
-            RowKind::Remark | RowKind::Filler => false,
-        }
-    }
-
-    /// The saved arguments, if the last row resends them.
-    fn end_of_record(&self) -> Option<Cell<AgentEntry>> {
-        let attempt = self.last_agent_cell()?;
-        let AgentEntry::Attempt { origin: Origin::Record { args, is_new: false }, .. } = attempt.entry else {
-            return None;
-        };
-        Some(Cell { entry: AgentEntry::Record(RecordRow::Resent(args)), ..attempt })
-    }
-
-    fn flush_end_of_record(&mut self) {
-        if let Some(arguments) = self.end_of_record() {
-            self.diagram.rows.push(Row { agent: Some(arguments), ..Row::empty(self.latest, RowKind::Filler) });
-        }
-    }
-
-    fn flush_ledger_remark(&mut self) {
-        if let Some(remark) = self.ledger_remark.take() {
-            self.diagram.rows.push(Row {
-                agent: self.end_of_record(),
-                ledger: Some(remark),
-                ..Row::empty(remark.at, RowKind::Remark)
-            });
-        }
-    }
-
-    fn flush_agent_remark(&mut self) {
-        if let Some(remark) = self.agent_remark.take() {
-            self.diagram.rows.push(Row { agent: Some(remark), ..Row::empty(remark.at, RowKind::Filler) });
+    fn extend_last_row(&mut self, until: Time) {
+        self.latest = until;
+        if let Some(row) = self.diagram.rows.last_mut() {
+            row.until = until;
         }
     }
 }

@@ -1,0 +1,24 @@
+//! The strategy that the run screen offers after a duplicate.
+
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::internal::{caveat, judgement};
+
+use crate::runs::grid::{Cell, Grid};
+use crate::trace::{OutcomeKind, Trace};
+
+/// The strategies that a digit selects.
+const NUMBERED: usize = 9;
+
+pub(crate) fn is_needed(run: &Trace) -> bool {
+    run.ledger().iter().rev().any(|effect| effect.nth > 1)
+}
+
+/// The index of a strategy that pins its key, and gets the chosen fault right under the same circumstances.
+pub(crate) fn strategy(grid: &Grid) -> Option<usize> {
+    (0..grid.strategies.len().min(NUMBERED)).find(|strategy| {
+        grid.run(Cell { strategy: *strategy, ..grid.chosen }).is_some_and(|run| {
+            let is_right = judgement::of_run(run) == Some(OutcomeKind::Right) && caveat::of_run(run).is_none();
+            is_right && run.spec().key().pin().is_some()
+        })
+    })
+}

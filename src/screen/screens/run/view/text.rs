@@ -1,0 +1,105 @@
+//! The band above the stage: the caption or a lesson page's text, with any code beside it or below it.
+
+use ratatui::Frame;
+use ratatui::layout::{Margin, Rect, Size};
+use ratatui::text::Line;
+
+use super::layout::{Band, Bands, Minimums};
+use super::{RunInput, narration};
+use crate::explain::code::CodeView;
+use crate::frame::annotations::Topic;
+use crate::lesson::page;
+use crate::stage::scene::Scene;
+use crate::widgets::code;
+use crate::widgets::geometry::{content, split};
+use crate::widgets::headline::TALL_MARGIN_ROWS;
+use crate::widgets::lines::{columns_in, extent, lower, paragraph, write_all};
+use crate::widgets::text_block::TextBlock;
+
+/// The columns that the text keeps if code stands beside it.
+const TEXT_COLUMNS_MIN: u16 = 62;
+/// The most lines of a lesson's code that go below the text even if they would fit beside it.
+const SHORT_CODE: u16 = 4;
+const CODE_COLUMNS_USUAL: u16 = 78;
+
+pub(super) struct Text {
+    block: TextBlock,
+    columns: usize,
+    code: Option<CodeView>,
+    code_size: Size,
+    is_code_beside: bool,
+    /// The line about voting, which stands above the headline.
+    voting: Option<Line<'static>>,
+    is_voting_required: bool,
+}
+
+impl Text {
+    /// `usual_rows` is the height of the band if the text does not exceed it.
+    pub(super) fn new(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>, usual_rows: u16) -> Self {
+        let is_page = input.view.is_lesson_page();
+        let is_asked_for = input.page.shows_code && !input.page.is_playing_answer;
+        let mut code =
+            is_asked_for.then(|| input.state.code(input.page.open_lesson(), input.view.grid, &scene.world)).flatten();
+        if let Some(code) = code.as_mut().filter(|code| is_page && extent(code.lines.len()) <= SHORT_CODE) {
+            let columns = columns_in(content(screen)).saturating_sub(code::MARKER_COLUMNS);
+            code.lines = code.lines.iter().flat_map(|line| code::fold(line, columns)).collect();
+        }
+        let code_size = code.as_ref().map_or(Size::ZERO, |code| code::size(code, !is_page));
+        let is_short = code_size.height <= if is_page { SHORT_CODE } else { 0 };
+        let is_code_beside = !is_short && TEXT_COLUMNS_MIN + code_size.width <= content(screen).width;
+        let beside = if is_code_beside { code_size.width + 1 } else { 0 };
+        let columns = content(screen).width.saturating_sub(beside + 2).into();
+
+        let rows = if is_code_beside { usual_rows.max(code_size.height) } else { usual_rows };
+        let with_sentences = |most| narration::text(input, scene, narration::Room { columns, rows, screen }, most);
+        let mut block = with_sentences(usize::MAX);
+        // A page's sentences give way to its code, if the band then holds the page.
+        if is_page && code.is_some() && !is_code_beside {
+            let margin = if block.is_tall { TALL_MARGIN_ROWS } else { 0 };
+            let fits = |block: &TextBlock| extent(block.required_rows()) + margin + code_size.height <= usual_rows;
+            let shorter = (0..=input.page.lesson.narration().len()).rev().map(with_sentences).find(fits);
+            block = shorter.filter(|_| input.page.lesson.staging().headline.is_some()).unwrap_or(block);
+        }
+
+        let voting = input.page.open_lesson().and_then(|_| page::voting_line(input.page, columns));
+        let is_voting_required = voting.is_some() && input.page.lesson.room;
+        Self { block, columns, code, code_size, is_code_beside, voting, is_voting_required }
+    }
+
+    /// Adds the rows that the finished page needs, so that nothing moves when its run ends.
+    pub(super) fn added_to(&self, others: Minimums) -> Minimums {
+        let text = extent(self.block.required_rows());
+        let code = self.code_size.height;
+        let text_with_code = if self.is_code_beside { text.max(code) } else { text + code };
+        Minimums { text, text_with_code, above_text: others.above_text.max(self.is_voting_required.into()), ..others }
+    }
+
+    pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &Bands, input: &RunInput<'_>, scene: &Scene<'_>) {
+        let band = bands.area(Band::Text);
+        // The page's own words and its code appear when its run has ended.
+        if let Some(interim) = page::interim_text(self.block.is_tall, input.page, scene, self.columns) {
+            self.block = interim;
+            self.code = None;
+            self.voting = None;
+        }
+
+        let code_rows = if self.code.is_some() && !self.is_code_beside { self.code_size.height } else { 0 };
+        // A blank row above the stage matters more than one below the headline.
+        let gap = u16::from(bands.area(Band::BelowText).is_empty() && code_rows == 0);
+        self.block.fit(band.height.saturating_sub(code_rows + gap));
+        let [text_area, beside] = split(band, extent(self.columns) + 2);
+        let text_area = text_area.inner(Margin::new(1, 0));
+        write_all(frame, text_area, self.block.lines());
+        input.view.add_buttons(text_area, &self.block);
+        input.view.announce_lines(Topic::Prompt, self.block.lines().chain(&self.voting));
+        paragraph(frame, bands.area(Band::AboveText), self.voting.as_slice());
+
+        if let Some(code) = &self.code {
+            let area = if self.is_code_beside { beside } else { lower(text_area, self.block.rows().into()) };
+            // The title goes into a spare row, or stays near the lines in a wide window.
+            let height = area.height.min(self.code_size.height + 1);
+            let width = area.width.min(self.code_size.width.max(CODE_COLUMNS_USUAL));
+            code::draw(frame, Rect { height, width, ..area }, scene.appearance, code);
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! The time axis, titled Timeline. It is the Agent pane's left border, with the times to its left.
+//!
+//! ```text
+//!  00:00   ┃   an event: heavy, and not to scale
+//!  00:10   ┊   a wait: dashed, and to scale
+//!  00:17   ●   the present
+//!          │   the future
+//! ```
+
+use ratatui::Frame;
+use ratatui::style::Style;
+use retryscope_core::lesson::Pane;
+
+use super::Stage;
+use super::diagram::{Diagram, Row, RowKind};
+use crate::model::Time;
+use crate::stage::scene::Scene;
+use crate::theme::symbols::{DOWN, Stroke, UP};
+use crate::theme::{Glyph, StyleRole};
+use crate::widgets::lines::{extent, put};
+
+/// A narrower stage has no margins around its times.
+pub(super) const ROOMY_FROM: u16 = 70;
+/// The columns around a time: a margin on both sides, and the mark for hurrying.
+const MARGINS: u16 = 4;
+/// The columns of `.000`.
+const FRACTION: u16 = 4;
+/// A narrow stage shows the times of a shorter run as `0.125`, which would otherwise all be alike.
+const SECONDS_ONLY_BELOW: Time = Time::from_ms(10_000);
+/// How many of a long run's first events decide whether it shows fractions.
+const EVENTS_SAMPLED: usize = 64;
+
+/// The width of the times, with their margins. It does not depend on the part of a long run that is laid out.
+pub(super) fn width(diagram: &Diagram, scene: &Scene<'_>, stage_columns: u16) -> u16 {
+    let seconds = extent(whole_seconds(scene.until).to_string().len());
+    if stage_columns < ROOMY_FROM {
+        return seconds + 1;
+    }
+    seconds + MARGINS + if has_fractions(diagram, scene) { FRACTION } else { 0 }
+}
+
+fn has_fractions(diagram: &Diagram, scene: &Scene<'_>) -> bool {
+    let has_fraction = |at: Time| whole_seconds(at) != at;
+    if !scene.trace.has_ended() {
+        // A live run is about to have fractions, and its columns should not move then.
+        true
+    } else if diagram.earlier.is_some() || diagram.continues {
+        (0..EVENTS_SAMPLED).filter_map(|index| scene.trace.event(index)).any(|event| has_fraction(event.at))
+    } else {
+        let shown_time = |row: &Row| row.wait().map_or(row.is_event().then_some(row.at), |wait| wait.round_time);
+        diagram.rows.iter().filter_map(shown_time).any(has_fraction)
+    }
+}
+
+const fn whole_seconds(at: Time) -> Time {
+    Time::from_ms(at.as_ms() / 1_000 * 1_000)
+}
+
+impl Stage<'_> {
+    /// Draws the title, the times and the clock, and the axis itself in column `x`.
+    pub(super) fn draw_axis(&self, frame: &mut Frame<'_>, x: u16) {
+        let appearance = self.scene.appearance;
+        let gutter = self.columns.gutter();
+        let title = if gutter.width > 8 { "Timeline" } else { "Time" };
+        let style = if self.scene.is_focused(Pane::Ladder) {
+            appearance.filled(StyleRole::Key)
+        } else {
+            appearance.style(StyleRole::Title)
+        };
+        put(frame, (gutter.x, gutter.y - 1), title, gutter.width.into(), style);
+
+        let past = appearance.style(StyleRole::Dim);
+        let reach = self.reach();
+        let mut previous = None;
+        for (index, row) in self.rows().take_while(|(index, _)| *index <= reach) {
+            let time = match row.kind {
+                RowKind::Event if previous != Some(row.at) || row.starts_attempt() => Some(row.at),
+                RowKind::Wait(wait) => wait.round_time,
+                RowKind::Event | RowKind::Filler => None,
+            };
+            if let Some(time) = time.filter(|time| *time <= self.scene.revealed()) {
+                self.draw_time(frame, index, time, past);
+                previous = Some(time);
+            }
+            // The margin above the first event is no part of the run.
+            if previous.is_some() || row.kind != RowKind::Filler {
+                let stroke = if row.wait().is_some() { Stroke::Dashed } else { Stroke::Heavy };
+                put(frame, (x, self.line_of(gutter, index).y), appearance.stroke_of(stroke, UP | DOWN), 1, past);
+            }
+        }
+
+        if !self.scene.is_finished() {
+            self.draw_clock(frame, x);
+        }
+    }
+
+    fn draw_clock(&self, frame: &mut Frame<'_>, x: u16) {
+        let appearance = self.scene.appearance;
+        let line = self.line_of(self.columns.gutter(), self.present);
+        if line.is_empty() {
+            return;
+        }
+        let time = self.time_text(self.scene.world.at);
+        let state = if self.scene.is_hurried { appearance.hurry() } else { " " };
+        let text = if self.gutter_margin() > 0 { format!(" {time} {state}") } else { format!("{time}{state}") };
+        put(frame, (line.x, line.y), &text, line.width.into(), appearance.line_style(StyleRole::Cursor));
+        put(frame, (x, line.y), appearance.glyph(Glyph::OnItsWay), 1, appearance.style(StyleRole::Title));
+    }
+
+    pub(super) fn draw_time(&self, frame: &mut Frame<'_>, index: usize, at: Time, style: Style) {
+        let line = self.line_of(self.columns.gutter(), index);
+        let margin = self.gutter_margin();
+        let text = self.time_text(at);
+        if text.len() < usize::from(line.width.saturating_sub(margin)) {
+            put(frame, (line.x + margin, line.y), &text, text.len(), style);
+        }
+    }
+
+    /// A time with the precision of the axis.
+    pub(super) fn time_text(&self, at: Time) -> String {
+        let seconds_columns = extent(whole_seconds(self.scene.until).to_string().len());
+        if self.columns.gutter().width >= seconds_columns + MARGINS + FRACTION {
+            return at.to_string();
+        }
+        let is_short = self.scene.until < SECONDS_ONLY_BELOW && at < SECONDS_ONLY_BELOW;
+        if is_short && has_fractions(&self.diagram, self.scene) {
+            return format!("{}.{:03}", at.as_ms() / 1_000, at.as_ms() % 1_000);
+        }
+        whole_seconds(at).to_string()
+    }
+
+    pub(super) fn gutter_margin(&self) -> u16 {
+        u16::from(self.columns.gutter().width > extent(whole_seconds(self.scene.until).to_string().len()) + 1)
+    }
+}
