@@ -58,6 +58,7 @@ pub mod judgement {
 
 pub mod lesson {
     pub use crate::lesson::check::idle_marks;
+    pub use crate::lesson::folding::{FOLDED_LINES_MAX, fold_statement};
     pub use crate::lesson::presentation::*;
     pub use crate::lesson::retelling::quiz_about;
     pub use crate::lesson::staging::{Bar, Comparison, NextStep, PageStop, RecipeDecision, Step, StopPoint};

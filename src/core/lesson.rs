@@ -11,6 +11,7 @@
 
 pub(crate) mod check;
 mod earlier;
+pub(crate) mod folding;
 mod form;
 pub mod limits;
 mod moment;

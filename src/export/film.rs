@@ -121,8 +121,8 @@ impl Film {
         let (role, caption) = caption_at(app, frame.position.at);
         frame.show(app);
         let pictures = self.formats.map(|format| {
-            // The page has its own timeline, which replaces the last two rows of the run screen.
-            let size = (format.columns, format.rows + if app.screen == Screen::Run { 2 } else { 0 });
+            // The page has a slider, which replaces the progress bar in the last row of the run screen.
+            let size = (format.columns, format.rows + u16::from(app.screen == Screen::Run));
             let shapes = self.palette.draw(app, size, format);
             shapes.into_iter().map(|shape| self.index(shape)).collect()
         });

@@ -15,8 +15,6 @@ async function animation() {
     const layers = document.getAnimations();
     const loopMs = layers[0]?.effect.getTiming().duration ?? 1;
     const visible = (selector) => [...document.querySelectorAll(selector)].filter((one) => getComputedStyle(one).visibility === 'visible');
-    // The lanes below the stage have arrowheads of their own.
-    const timelineY = Number(visible('text').find((label) => label.textContent === 'Timeline').getAttribute('y'));
     return Array.from({ length: Math.ceil(loopMs / 100) }, (_, n) => {
       for (const layer of layers) {
         layer.pause();
@@ -24,7 +22,7 @@ async function animation() {
       }
       const text = visible('text').map((label) => label.textContent).join(' ');
       const corners = visible('.f').flatMap((path) => path.getAttribute('d').split('M')).map((data) => data.match(/-?\d+/g)?.map(Number));
-      const heads = corners.filter((numbers) => numbers?.length === 6 && numbers[1] < timelineY - 24).map(([baseX, baseY, x, y]) => ({ x, y, isDown: y - baseY === 16, isRight: x - baseX === 16 }));
+      const heads = corners.filter((numbers) => numbers?.length === 6).map(([baseX, baseY, x, y]) => ({ x, y, isDown: y - baseY === 16, isRight: x - baseX === 16 }));
       const facts = ['In flight', 'nothing yet', 'ch_1', 'Reported: completed', '2 charges'].filter((part) => text.includes(part)).join();
       return { facts, down: heads.find(({ isDown }) => isDown)?.y, right: heads.find(({ isRight }) => isRight)?.x };
     });

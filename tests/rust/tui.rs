@@ -10,6 +10,7 @@ mod details;
 mod edit;
 mod explore;
 mod findings;
+mod frame;
 mod game;
 mod keys;
 mod ladder;

@@ -7,6 +7,9 @@ use crate::model::text::width;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, write};
 
+/// The label that replaces that of the space bar after a duplicate.
+pub(crate) const SEE_THE_FIX: &str = "see the fix";
+
 /// Entries get their columns in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
@@ -46,6 +49,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, hin
     if is_tight {
         for entry in &mut entries {
             entry.key = abbreviated(&entry.key).to_owned();
+            entry.label = abbreviated(entry.label);
         }
     }
     let mut shown: Vec<usize> = (0..entries.len()).collect();
@@ -68,11 +72,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, hin
     write(frame, row, &line.line());
 }
 
-/// A shorter key name for narrow terminals.
+/// A shorter key name or label for narrow terminals.
 fn abbreviated(key: &str) -> &str {
     match key {
         "←→" => "→",
         "space" => "spc",
+        SEE_THE_FIX => "the fix",
         _ => key,
     }
 }

@@ -28,14 +28,8 @@ pub(crate) use score::lines as score;
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
 pub(crate) const NOTE_ROWS: usize = 4;
 
-/// Adds the text of the current page of the run screen, with at most `sentences_max` of its sentences.
-pub(crate) fn add_text(
-    text: &mut TextBlock,
-    input: &PageInput<'_>,
-    scene: &Scene<'_>,
-    columns: usize,
-    sentences_max: usize,
-) {
+/// Adds the text of the current page of the run screen.
+pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
     let lesson = input.lesson;
     match (lesson.page().kind, &lesson.beat().question) {
         (PageKind::Answer, Some(question)) if !input.is_playing_answer => {
@@ -44,7 +38,7 @@ pub(crate) fn add_text(
         }
         (PageKind::Question | PageKind::Answer, Some(question)) => question::ask(text, input, question, columns),
         _ => {
-            add_narration(text, input, columns, sentences_max);
+            narration(text, input, columns);
             ending(text, input, columns, Priority::Required);
         }
     }
@@ -98,14 +92,9 @@ pub(crate) fn add_headline(text: &mut TextBlock, input: &PageInput<'_>, columns:
 
 /// Adds the page's headline, its sentences and its source.
 pub(crate) fn narration(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
-    add_narration(text, input, columns, usize::MAX);
-}
-
-fn add_narration(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, sentences_max: usize) {
     let lesson = input.lesson;
-    let sentences = lesson.narration();
     let role = if add_headline(text, input, columns) { StyleRole::Text } else { StyleRole::Title };
-    add_sentences(text, input, &sentences[..sentences.len().min(sentences_max)], role, columns);
+    add_sentences(text, input, lesson.narration(), role, columns);
     if let Some(source) = &lesson.staging().source {
         text.add(Priority::Required, slide::link_lines(input.view.appearance, source, columns));
     }

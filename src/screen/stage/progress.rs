@@ -160,9 +160,12 @@ fn draw_bar(
     let played = Rect { width: head.unwrap_or(width), ..scale.area };
     fill(frame, played, appearance.stroke_of(Stroke::Heavy, LEFT | RIGHT), past);
 
-    for (column, mark) in marks {
-        // A new mark waits beside the playhead until that has moved on.
-        let column = if Some(*column) == head { column.saturating_sub(1) } else { *column };
+    // A new mark waits beside the playhead until that has moved on, and pushes its neighbours aside.
+    let mut taken = head;
+    for same in marks.chunk_by(|one, next| one.0 == next.0).rev() {
+        let Some((own_column, mark)) = same.last() else { continue };
+        let column = if Some(*own_column) == taken { own_column.saturating_sub(1) } else { *own_column };
+        taken = Some(column).filter(|column| column != own_column).or(head);
         let (symbol, role) = mark.look(appearance);
         put(frame, (x + column, y), symbol, 1, appearance.line_style(role));
     }

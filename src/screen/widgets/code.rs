@@ -10,6 +10,8 @@ use ratatui::text::Line;
 use super::geometry::split;
 use super::lines::{LineBuilder, extent, lower, write};
 use super::{list, pane};
+use retryscope_core::internal::lesson::fold_statement;
+
 use crate::explain::code::{Change, CodeLine, CodeView};
 use crate::model::number::counted;
 use crate::model::text::width;
@@ -94,7 +96,7 @@ pub(crate) fn with_text(words: LineBuilder, line: &CodeLine, columns: u16) -> Li
     with_flaw(highlight(words, line), line)
 }
 
-/// Breaks a statement that is wider than `columns` after its condition, or before an `and` or an `else`. A comment that wide is left out.
+/// Breaks a statement that is wider than `columns`. A comment that wide is left out.
 pub(crate) fn fold(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
     let statement = split_comment(&line.text).0.trim_end();
     if statement.is_empty() && width(&line.text) > columns {
@@ -104,17 +106,7 @@ pub(crate) fn fold(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
         return vec![line.clone()];
     }
 
-    let indent = &statement[..statement.len() - statement.trim_start().len()];
-    let texts = if let Some((condition, body)) = statement.split_once(": ") {
-        vec![format!("{condition}:"), format!("{indent}  {body}")]
-    } else if let Some((first, second)) = statement.split_once(" and ") {
-        vec![format!("{first} \\"), format!("{indent}    and {second}")]
-    } else if let Some((first, second)) = statement.split_once(" else ") {
-        vec![format!("{first} \\"), format!("{indent}    else {second}")]
-    } else {
-        vec![statement.to_owned()]
-    };
-    texts.into_iter().map(|text| CodeLine { text, ..line.clone() }).collect()
+    fold_statement(statement).into_iter().map(|text| CodeLine { text, ..line.clone() }).collect()
 }
 
 /// The lines that fit in `rows`. Lines that the page can do without go first, and then the listing scrolls to the line

@@ -10,9 +10,6 @@ use super::text_block::{Priority, TextBlock};
 use crate::model::text::width;
 use crate::theme::{Appearance, StyleRole};
 
-/// The rows that a headline gains on a tall screen.
-pub(crate) const TALL_MARGIN_ROWS: u16 = 2;
-
 pub(crate) fn lines(appearance: Appearance, headline: &str, columns: usize) -> Vec<Line<'static>> {
     let lines = wrap(&headline.replace('`', ""), columns.saturating_sub(2));
     lines.iter().map(|line| Line::styled(format!(" {line} "), appearance.filled(StyleRole::Title))).collect()

@@ -99,7 +99,7 @@ fn an_adapted_talk_has_the_same_stops_and_lanes_even_if_its_arguments_hold_the_i
     let adapted = Talk::from_json(&full_text(&serde_json::from_value(task).unwrap())).unwrap();
     for talk in [Talk::built_in(), adapted] {
         let pages = || talk.staging.iter().flat_map(|beat| [&beat.page, &beat.answer]);
-        assert_eq!((pages().filter_map(stop).count(), pages().filter(|page| has_lanes(page)).count()), (8, 3));
+        assert_eq!((pages().filter_map(stop).count(), pages().filter(|page| has_lanes(page)).count()), (10, 3));
     }
 }
 

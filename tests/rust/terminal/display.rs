@@ -131,12 +131,16 @@ fn extreme_sizes_do_not_crash_it() {
 }
 
 #[test]
-fn a_page_turn_draws_the_whole_screen_again() {
-    const CLEAR: &[u8] = b"\x1b[2J";
+fn a_page_turn_overwrites_stray_output_without_erasing_the_screen() {
+    const ERASE: &[u8] = b"\x1b[2J";
     let mut session = Session::new().start();
-    let clears = session.count(CLEAR);
+    let erased = session.count(ERASE);
+    // Neither page has anything in this cell.
+    session.print_stray_output(b"\x1b7\x1b[2;70H@\x1b8");
+    wait_for("the stray output", || session.screen().contains('@'));
     session.send(RIGHT);
-    wait_for("a frame that starts with an empty screen", || session.count(CLEAR) > clears);
+    wait_for("a clean page", || session.title_bar().contains(" 2/") && !session.screen().contains('@'));
+    assert_eq!(session.count(ERASE), erased);
 }
 
 #[test]

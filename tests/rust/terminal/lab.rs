@@ -15,11 +15,11 @@ fn the_lab_view_follows_pauses_and_resets() {
     create_charge(&address);
     wait_for("the charge", || session.screen().contains("ch_1 "));
     session.send(SPACE);
-    wait_for("the view to freeze", || session.title_bar().contains("frozen"));
+    wait_for("the view to freeze", || session.screen().contains("frozen"));
     create_charge(&address);
     // The view is paused, but later events are still recorded.
     session.send(END);
-    wait_for("the second charge", || session.screen().contains("2 charges, $98.00, DUPLICATE"));
+    wait_for("the second charge", || session.screen().contains("2 charges, $98.00"));
     session.send(b"w");
     wait_for("the explanation", || session.title_bar().contains("Why") && session.screen().contains("No key was seen"));
     session.send(b"w");
@@ -29,7 +29,7 @@ fn the_lab_view_follows_pauses_and_resets() {
     session.send(b"s");
     wait_for("the refusal", || session.screen().contains("Not available in the lab"));
     session.send(b"r");
-    wait_for("a fresh ledger", || session.screen().contains("Ledger: no charge") && !session.screen().contains("ch_1"));
+    wait_for("a fresh ledger", || session.screen().contains("no charge") && !session.screen().contains("ch_1"));
     session.send(b"q");
     session.assert_exit(0);
     assert!(session.screen().contains("Charges: 0"), "{}", session.screen());

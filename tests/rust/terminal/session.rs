@@ -152,7 +152,8 @@ impl Session {
 
     /// Shows the opening page finished, so that tests can compare its frames. F5 reopens the current page.
     fn skip_opening(&mut self) {
-        let is_playing = |session: &Self| session.title_bar().contains(" 1x ");
+        let is_playing =
+            |session: &Self| session.title_bar().contains(" 1/26 ") && !session.screen().contains("2 charges");
         if is_playing(self) {
             self.send(b"\x1b[15~");
             wait_for("the finished page", || !is_playing(self) && self.count(FRAME) == self.count(FRAME_END));
@@ -209,6 +210,11 @@ impl Session {
     pub(crate) fn send(&mut self, keys: &[u8]) {
         let keyboard = self.keyboard.as_mut().expect("an open window");
         keyboard.write_all(keys).expect("to send the keys");
+    }
+
+    /// Writes to the program's terminal, as another process might.
+    pub(crate) fn print_stray_output(&self, bytes: &[u8]) {
+        fs::write(format!("/proc/{}/fd/1", self.program), bytes).expect("its terminal");
     }
 
     /// Waits until the program has read all pending input.

@@ -319,7 +319,7 @@ fn a_changed_setting_plays_the_run_again() {
     play(&mut app, "→ ↓");
     assert!(app.player.playing && !screen(&app).contains("ch_1"), "{}", screen(&app));
     app.advance(Duration::from_secs(4));
-    assert!(!app.player.playing && screen(&app).contains("Ledger: 1 charge"), "{}", screen(&app));
+    assert!(!app.player.playing && screen(&app).contains("1 charge, $49.00"), "{}", screen(&app));
 }
 
 #[test]

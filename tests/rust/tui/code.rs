@@ -11,7 +11,7 @@ use retryscope::tui::theme::Appearance;
 
 use crate::support::generators::{any_spec, times};
 use crate::tui::lesson::page_where;
-use crate::tui::paint::{SIZE, find, open, open_spec, opened, paint, press, row, screen, text, words};
+use crate::tui::paint::{SIZE, find, open, open_spec, opened, paint, press, row, screen, selected_run, text, words};
 
 fn flaws(app: &App) -> Vec<(String, &'static str)> {
     let lines = app.code().expect("code").lines.into_iter();
@@ -30,17 +30,17 @@ fn every_strategy_shows_its_whole_code_with_air_around_it() {
         let mut app = open(&Scenario::new(strategy, Fault::presets()[1].clone()), Appearance::default());
         press(&mut app, "End");
         let lines = app.code().expect("code").lines;
+        assert!(!text(&paint(&app, (200, 55))).contains(&lines[0].text), "the code appears only on request");
+        press(&mut app, "C");
         for size in [(116, 30), (120, 40), (200, 55)] {
             let buffer = paint(&app, size);
             let shown = text(&buffer);
             assert!(lines.iter().all(|line| shown.contains(&line.text)) && !shown.contains("hidden"), "{shown}");
             let first = find(&shown, &lines[0].text);
             let below = first.y + u16::try_from(lines.len()).expect("a few lines");
-            for y in [first.y - 1, below] {
-                assert!(row(&buffer, y).chars().skip(first.x.into()).all(|c| c == ' '), "row {y}\n{shown}");
-            }
+            let is_blank = |y| row(&buffer, y).chars().skip(first.x.into()).all(|c| c == ' ');
+            assert!(is_blank(below) && (is_blank(first.y - 1) || is_blank(first.y - 2)), "{shown}");
         }
-        press(&mut app, "C");
         let shown = screen(&app);
         assert!(lines.iter().all(|line| shown.contains(&line.text)) && !shown.contains("hidden"), "{shown}");
     }
@@ -68,7 +68,7 @@ fn leaving_the_page_of_the_pinned_key_shows_its_name_and_its_lines() {
     let mut app = page_where(|lesson| &*lesson.beat().title == "Pin the key");
     let taught = app.code().expect("code").lines;
     press(&mut app, "Esc");
-    assert!(screen(&app).contains("pinned key × none"), "{}", screen(&app));
+    assert_eq!(selected_run(&app), "pinned key × none");
     let own = app.code().expect("code").lines;
     for call in ["op = pin(", "send(op.key, op.args)"] {
         assert!(taught.iter().any(|line| line.change == Change::Added && line.text.contains(call)), "{call}");
@@ -83,9 +83,9 @@ fn leaving_the_page_of_the_pinned_key_shows_its_name_and_its_lines() {
 fn leaving_a_page_of_the_hashed_key_never_shows_it_as_pinned() {
     for title in ["A hashed key", "A reworded retry"] {
         let mut app = page_where(|lesson| &*lesson.beat().title == title);
-        press(&mut app, "Esc");
+        press(&mut app, "Esc C");
         let shown = text(&paint(&app, (120, 40)));
-        assert!(shown.contains("hashed key × lost-ack") && shown.contains("key = hash(args)"), "{shown}");
+        assert!(selected_run(&app) == "hashed key × lost-ack" && shown.contains("key = hash(args)"), "{shown}");
         assert!(!shown.contains("pin("), "{shown}");
     }
 }

@@ -135,7 +135,7 @@ fn a_win_has_its_own_banner_and_shows_every_charge_from_80x24() {
             let (above, stage) = shown.split_once("╭ Agent").unwrap();
             assert!(above.contains("par!") && above.contains("next") && above.contains("watch the fix"), "{shown}");
             let mut ledger = game(&app).unwrap().trace().ledger().iter();
-            assert!(size.1 < 24 || ledger.all(|charge| stage.contains(&format!("│ {}", charge.id))), "{shown}");
+            assert!(size.1 < 24 || ledger.all(|charge| stage.contains(&format!("{} ", charge.id))), "{shown}");
         }
     }
     let colour = |app: &App, word| paint(app, (80, 24))[find(&screen(app), word)].fg;
@@ -283,7 +283,7 @@ fn each_button_can_be_clicked() {
 #[test]
 fn a_released_message_is_no_longer_drawn_as_held() {
     let shown = screen(&level(2, "hold wait deliver deliver release"));
-    assert!(shown.contains("was held") && !shown.contains("held for"), "{shown}");
+    assert!(shown.contains("┃ released") && !shown.contains("held for"), "{shown}");
 }
 
 #[test]
@@ -316,7 +316,7 @@ fn a_near_miss_says_by_how_much() {
 #[test]
 fn the_second_worker_appears_when_it_is_started() {
     let shown = text(&paint(&level(13, "second-worker"), (120, 40)));
-    assert!(shown.contains("│ agent 2:") && shown.contains("agent 2 stops waiting"), "{shown}");
+    assert!(shown.contains("● agent 2:") && shown.contains("agent 2 stops waiting"), "{shown}");
 }
 
 #[test]

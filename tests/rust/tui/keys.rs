@@ -118,7 +118,7 @@ fn the_help_opens_on_the_main_keys_and_has_the_rest_behind_them() {
     let mut app = opened();
     press(&mut app, "?");
     let first = screen(&app);
-    for expected in ["step the clock forward", "Timeline", "● an attempt starts", "$ that entry is a duplicate"] {
+    for expected in ["step the clock forward", "Timeline", "┊ waits: all to one scale", "▌ a duplicate exists"] {
         assert!(first.contains(expected), "{expected}\n{first}");
     }
     assert!(!first.contains("F3") && !first.contains("a delayed message"), "{first}");
@@ -201,8 +201,8 @@ fn a_long_wait_offers_the_jump_at_every_size() {
             assert!(shown.contains(hint), "{shown}");
         }
     }
-    let shown = screen(&open_at("verify-then-retry", "late-commit", 39));
-    assert!(shown.contains("Press ] to jump") && !shown.contains("51 s"), "the length of the wait is hidden\n{shown}");
+    let shown = screen(&open_at("verify-then-retry", "late-commit", 40));
+    assert!(shown.contains("Press ] to jump") && !shown.contains("50 s"), "the length of the wait is hidden\n{shown}");
     assert!(!screen(&open_at("verify-then-retry", "late-commit", 34)).contains("Press ]"));
 }
 

@@ -6,14 +6,14 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
-use retryscope::trace::Trace;
+use retryscope::trace::{EventKind, Trace};
 use retryscope_screen::internal::{FRAME, Pace, Position, Schedule, Span, Stop};
 
 use crate::support::generators::{run, sensible, times};
 
 /// Each pace, with the most that a run may take.
 const LIMITS_MS: [(Pace, u64); 5] =
-    [(Pace::RUN, 60_000), (Pace::PAGE, 9_000), (Pace::OPENING, 2_300), (Pace::SUMMARY, 7_500), (Pace::MOVE, 999)];
+    [(Pace::RUN, 60_000), (Pace::PAGE, 14_000), (Pace::OPENING, 2_300), (Pace::SUMMARY, 7_500), (Pace::MOVE, 999)];
 
 const fn ms(milliseconds: u64) -> Duration {
     Duration::from_millis(milliseconds)
@@ -104,18 +104,24 @@ proptest! {
 }
 
 #[test]
-fn each_of_the_sixteen_runs_has_a_caption_for_every_event() {
+fn each_of_the_sixteen_runs_waits_for_the_captions_of_its_turning_points() {
     for trace in Scenario::presets().map(|scenario| run(&scenario)) {
         let schedule = whole(&trace, Pace::RUN);
         assert!(
-            (ms(2_400)..=ms(15_000)).contains(&schedule.duration()),
+            (ms(2_400)..=ms(24_000)).contains(&schedule.duration()),
             "{}: {:?}",
             trace.title(),
             schedule.duration()
         );
         let captions = readable_captions(&schedule);
-        for event in trace.events().iter().filter(|event| event.at < trace.end()) {
-            assert!(captions.iter().any(|shown| shown.caption == Some(event.at) && shown.motion == event.at));
+        let is_turning_point = |what| {
+            matches!(what, EventKind::AttemptStarted { .. } | EventKind::TimedOut { .. } | EventKind::Replayed { .. })
+        };
+        for event in trace.events().iter().filter(|event| is_turning_point(event.what)) {
+            let is_shown = |shown: &Position| shown.caption == Some(event.at) && shown.motion == event.at;
+            assert!(captions.iter().any(is_shown), "{}: {event:?}", trace.title());
+            let held = schedule.next_change(schedule.playing_time(event.at));
+            assert!(held >= Some(ms(1_700)), "{}: {event:?} is held for {held:?}", trace.title());
         }
     }
 }
@@ -126,11 +132,11 @@ fn a_late_request_leaves_and_lands_slowly_and_its_wait_is_eased() {
     let reaches = |seconds| schedule.playing_time(second(seconds));
     let takes = |from, to| reaches(to).saturating_sub(reaches(from));
 
-    assert_eq!([takes(1, 2), takes(2, 30), takes(88, 90)], [ms(300), ms(2_000), ms(600)]);
+    assert_eq!([takes(1, 2), takes(2, 30), takes(88, 90)], [ms(400), ms(2_400), ms(800)]);
     assert!(takes(2, 3) > takes(15, 16) * 2 && takes(29, 30) > takes(15, 16) * 2);
     let is_hurried = [1, 15, 32, 60, 89].map(|seconds| schedule.position(reaches(seconds)).is_hurried);
     assert_eq!(is_hurried, [false, true, false, true, false]);
-    assert_eq!(schedule.next_change(reaches(90)), Some(ms(1_800)), "the duplicate is held, without any frames");
+    assert_eq!(schedule.next_change(reaches(90)), Some(ms(1_700)), "the duplicate is held, without any frames");
 }
 
 #[test]

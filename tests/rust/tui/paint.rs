@@ -276,6 +276,14 @@ pub(crate) fn screen(app: &App) -> String {
 }
 
 /// All rows.
+/// The strategy and the fault that the run screen's selectors mark, such as `naive retry × lost-ack`.
+pub(crate) fn selected_run(app: &App) -> String {
+    let screen = screen(app);
+    let marked = screen.lines().filter_map(|row| Some(row.split_once('[')?.1.split_once(']')?.0));
+    let names = marked.take(2).map(|name| name.trim_start_matches(|c: char| c.is_ascii_digit()).trim_start());
+    names.collect::<Vec<_>>().join(" × ")
+}
+
 pub(crate) fn text(buffer: &Buffer) -> String {
     let rows: Vec<String> = (0..buffer.area.height).map(|y| row(buffer, y)).collect();
     rows.join("\n")

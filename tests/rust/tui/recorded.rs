@@ -67,14 +67,14 @@ impl Feed for Lab {
 #[test]
 fn an_unobserved_ledger_is_not_called_empty() {
     for (keys, right) in [
-        ("End", "Ledger: unknown, the ledger was not observed"),
+        ("End", "unknown: the ledger was not observed"),
         ("End w", "The outcome is unknown, because the ledger was not observed."),
         ("End c", "unknown"),
         ("End d", "Not known, the ledger was not observed."),
         // An unknown contract and missing arguments are not invented either.
         ("End d", "Service   How it handles idempotency keys is unknown."),
         ("End d", "Task      an effect (seen, tool POST /orders). Goal: exactly once."),
-        ("End g", "Ledger: unknown"),
+        ("End g", "unknown: the ledger"),
     ] {
         let mut app = imported(BROWSER);
         press(&mut app, keys);
@@ -86,7 +86,7 @@ fn an_unobserved_ledger_is_not_called_empty() {
     let mut app = imported(BROWSER);
     press(&mut app, "End g");
     let screen = paint(&app, (120, 40));
-    let top = find(&text(&screen), "Ledger: unknown").y;
+    let top = find(&text(&screen), "unknown: the ledger").y;
     assert_snapshot!("unknown-ledger-large", (top..=top + 5).map(|y| row(&screen, y) + "\n").collect::<String>());
 }
 
@@ -231,7 +231,7 @@ fn each_customer_counts_as_a_task() {
         ),
         (
             &[("bolt", "b"), ("acme", "a"), ("bolt", "c"), ("bolt", "d")],
-            ["3 charges for 2 operations, $147.00, DUPLICATE", "the service could not spot the repeat"],
+            ["3 charges for 2 operations, DUPLICATE", "the service could not spot the repeat"],
             "The retry had a new key",
         ),
         (
@@ -262,8 +262,7 @@ fn a_duplicate_without_an_observed_report_is_neither_quiet_nor_loud() {
     let mut app = charged_twice();
     press(&mut app, "End");
     let said = text(&paint(&app, (160, 40)));
-    for right in ["Request 1 got no response, so the agent retried.", "Reported: not observed", "2 effects, DUPLICATE"]
-    {
+    for right in ["Request 1 got no response, so the agent retried.", "Reported: not observed", "meant 1, got 2"] {
         assert!(said.contains(right), "{right}\n{said}");
     }
 }

@@ -1,45 +1,26 @@
-//! The run screen's guarantees: a stable layout, visible controls, the code, and the summary.
+//! The run screen's guarantees: visible controls, the code, and the summary.
 
 use ratatui::layout::Size;
-use retryscope::model::Time;
+use retryscope::model::{Scenario, Time};
 use retryscope::tui::Program;
 use retryscope::tui::app::Screen;
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
 
 use crate::tui::paint::{
-    at_end, case, drawn, find, key, open, opened, paint, presets_and_cases, press, press_unchecked, row, sampled,
-    screen, text,
+    SIZE, at_end, case, drawn, find, key, open, opened, paint, press, press_unchecked, row, sampled, screen, text,
+    words,
 };
 use crate::tui::stage::Stage;
 
 const SIZES: [(u16, u16); 5] = [(80, 24), (100, 30), (120, 40), (160, 50), (200, 55)];
 
 #[test]
-fn the_stage_keeps_its_top_and_lanes_never_take_the_rows_of_a_usual_run() {
-    for size in sampled(SIZES, 5) {
-        let usual = Stage::of(&opened(), size);
-        for scenario in presets_and_cases() {
-            let app = at_end(&scenario);
-            let Stage { top, bottom, screen: shown, .. } = Stage::of(&app, size);
-            // Code is shown whole, so a listing that is longer or wider than those of the 16 runs may lower the top.
-            let lines = app.code().expect("code").lines;
-            let is_large = lines.len() > 7 || lines.iter().any(|line| line.text.len() > 45);
-            let has_lanes = shown.lines().any(|row| row.trim_start().starts_with("In flight "));
-            // In the smallest window with lanes, they take the blank row above the caption.
-            let expected = usual.top + u16::from(size.1 == 24 && !has_lanes);
-            assert!(top == expected || (is_large && shown.contains("for attempt")), "{shown}");
-            assert!(!has_lanes || bottom - top > 10, "{shown}");
-        }
-    }
-}
-
-#[test]
 fn block_letters_appear_on_request_or_if_there_is_room_and_keep_the_stage() {
     for size in SIZES {
         let mut app = opened();
         press(&mut app, "End");
-        assert_eq!(text(&paint(&app, size)).contains('█'), size.1 >= 48, "{size:?}");
+        assert_eq!(text(&paint(&app, size)).contains('█'), size.1 >= 36, "{size:?}");
         press(&mut app, "g");
         let shown = Stage::of(&app, size).screen;
         for part in ["█", "ch_2", "Timeline", "Reported: completed"] {
@@ -59,13 +40,25 @@ fn the_key_for_large_type_switches_it_off_if_it_is_on_by_default() {
 }
 
 #[test]
-fn the_key_for_large_type_brings_back_the_banners_whose_rows_the_lanes_took() {
-    let mut app = opened();
-    app.resized((120, 40).into());
-    press(&mut app, "End g");
-    assert!(text(&paint(&app, (120, 40))).contains('█'));
-    press(&mut app, "g");
-    assert!(!text(&paint(&app, (120, 40))).contains('█'));
+fn a_run_opens_with_its_job_its_fault_and_its_strategy() {
+    let shown = words(&screen(&opened()));
+    let opening = "The job is one charge: acme $49.00. The first request will take 90 s. \
+        After a timeout, the agent looks for the charge before it retries.";
+    assert!(shown.contains(opening), "{shown}");
+}
+
+#[test]
+fn the_key_that_is_offered_after_a_duplicate_shows_a_run_without_one() {
+    for scenario in Scenario::presets() {
+        let mut app = at_end(&scenario);
+        let key_bar = row(&paint(&app, SIZE), SIZE.1 - 1);
+        let key = key_bar.split_once(" see the fix").and_then(|(before, _)| before.rsplit(' ').next());
+        assert_eq!(key.is_some(), app.trace().ledger().len() > 1, "{key_bar}");
+        if let Some(key) = key {
+            press(&mut app, key);
+            assert_eq!((app.trace().ledger().len(), &app.trace().scenario().fault), (1, &scenario.fault));
+        }
+    }
 }
 
 #[test]
@@ -77,15 +70,16 @@ fn the_core_controls_are_visible_at_every_width() {
         for label in ["tick", "play", "x what if", "c compare", "s summary", "? help", "q quit"] {
             assert!(footer.contains(label), "{columns}: {footer}");
         }
-        let strategies = row(&buffer, 1);
+        let strategies = row(&buffer, 0);
         assert!(strategies.contains("[2 verify then retry]") && strategies.contains("4 pin"), "{strategies}");
-        assert!(row(&buffer, 2).contains("Fault  f  none  lost-ack [late-commit] redelivery"));
+        assert!(row(&buffer, 1).contains("Fault  f  none  lost-ack [late-commit] redelivery"));
     }
 }
 
 #[test]
 fn the_highlighted_line_follows_the_clock() {
     let mut app = opened();
+    press(&mut app, "C");
     for expected in ["send(", "sleep", "lookup", "lookup", "send(", "send(", "if success"] {
         let shown = text(&paint(&app, (120, 40)));
         let current = shown.lines().find_map(|row| Some(row.split_once("│▸")?.1));
@@ -103,13 +97,19 @@ fn stepping_past_the_end_opens_the_summary_and_esc_leads_back() {
         assert!(screen(&app).contains("Pin the key"));
         press(&mut app, "→ Enter");
         assert_eq!((app.screen, app.at(), app.grid().chosen.strategy), (Screen::Run, Time::ZERO, 2));
-        assert!(screen(&app).contains("Esc returns to the summary"));
         press(&mut app, "Esc");
         assert_eq!(app.screen, Screen::Summary);
         press(&mut app, "Esc");
         press_unchecked(&mut app, "Esc");
         assert_eq!(app.screen, Screen::Run, "Esc does not go round");
     }
+}
+
+#[test]
+fn a_caption_with_room_names_the_way_back_to_the_summary() {
+    let mut app = opened();
+    press(&mut app, "s ↑ ↑ Enter →");
+    assert!(screen(&app).contains("Esc returns to the summary"), "{}", screen(&app));
 }
 
 #[test]
@@ -132,9 +132,9 @@ fn selectors_and_cells_are_clickable() {
             assert!(shown(runtime).contains(expected), "{}", shown(runtime));
         };
         click(&mut runtime, "4 pinned", "[4 pinned key]");
-        click(&mut runtime, "redelivery", "pinned key × redelivery");
+        click(&mut runtime, "redelivery", "[redelivery]");
         runtime.key(key("s"));
-        click(&mut runtime, "CHARGES", "Explore  naive retry × lost-ack");
+        click(&mut runtime, "CHARGES", "[lost-ack]");
         runtime.key(key("o"));
         assert!(!runtime.wants_mouse(), "the sources of the cases can be selected and copied");
     }

@@ -101,7 +101,7 @@ fn the_monochrome_theme_uses_bold_and_reverse() {
 fn the_status_band_is_filled_and_legible() {
     for theme in [Theme::Light, Theme::Dark, Theme::HighContrast] {
         let buffer = paint(&at("naive-retry", "lost-ack", 35, theme), (80, 24));
-        let [report, ledger] = ["Reported: completed", "Ledger: 2 charges"].map(|status| find(&text(&buffer), status));
+        let [report, ledger] = ["Reported: completed", "2 charges"].map(|status| find(&text(&buffer), status));
         assert_eq!(report.y, ledger.y);
         assert!(buffer[report].modifier.contains(Modifier::REVERSED));
         assert_eq!(rgb(buffer[ledger].bg).unwrap().to_string(), "#d70000");

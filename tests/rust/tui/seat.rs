@@ -160,7 +160,7 @@ fn a_narrow_stage_shows_both_hashed_keys_and_who_sent_them() {
         phone.keys("1 8");
         let shown = words(&phone.text());
         let keys: Vec<_> =
-            shown.split("│ harness ").skip(1).map(|rest| &rest.trim_start_matches("key ")[..4]).collect();
+            shown.split("┃ harness ").skip(1).map(|rest| &rest.trim_start_matches("key ")[..4]).collect();
         assert!(keys.len() == 2 && keys[0] != keys[1] && shown.contains("\"Bill for"), "{}", phone.text());
     }
 }
@@ -343,7 +343,7 @@ fn a_screen_reader_hears_of_grading_once_and_only_in_its_challenge() {
     phone.keys("Esc 4 Enter Enter");
     assert_eq!(phone.frame().announcement.prompt, "Grading. Esc stops.");
     phone.keys("s Enter");
-    assert!(phone.frame().announcement.prompt.starts_with("Attempt 1"), "{:?}", phone.frame().announcement);
+    assert!(phone.frame().announcement.prompt.starts_with("The job is"), "{:?}", phone.frame().announcement);
 }
 
 #[test]

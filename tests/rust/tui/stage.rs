@@ -10,7 +10,8 @@ mod record;
 mod seeking;
 mod truth;
 
-pub(crate) use reader::Stage;
+pub(crate) use motion::stops;
+pub(crate) use reader::{Stage, time_in};
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::Snapshot;
@@ -89,7 +90,7 @@ fn a_delayed_request_runs_down_past_the_lookup_and_the_retry() {
         let row_with = |symbol| stage.rows.iter().position(|row| row.in_flight.contains(symbol)).expect("a corner");
         let passed = &stage.rows[row_with('┓') + 1..row_with('┗')];
         assert!(passed.iter().all(|row| row.in_flight.contains('┃')), "{}", stage.screen);
-        for label in ["lookup", "request 2"] {
+        for label in ["lookup 1", " 2 no key"] {
             assert!(passed.iter().any(|row| row.in_flight.contains(label)), "{label}\n{}", stage.screen);
         }
         assert!(!stage.screen.contains(['┼', '╂']), "crossing lines must not look joined\n{}", stage.screen);
@@ -121,8 +122,12 @@ fn a_long_run_counts_the_attempts_and_the_effects_that_are_out_of_view() {
         let world = Snapshot::at(app.trace(), app.at());
         for size in [(60, 18), SIZE, (120, 40)] {
             let stage = Stage::of(&app, size);
-            let attempts = stage.agent().iter().filter(|entry| entry.ends_with(" key")).count();
-            let effects = stage.ledger().iter().filter(|entry| entry.starts_with("ch_")).count();
+            let attempts = stage
+                .agent()
+                .iter()
+                .filter(|entry| ["attempt ", "try "].iter().any(|start| entry.starts_with(start)))
+                .count();
+            let effects = stage.ledger().iter().filter(|entry| entry.contains("ch_")).count();
             let expected = [world.attempts().len() - attempts, world.charged() - effects];
             assert_eq!(counted_above(&stage), expected, "{}", stage.screen);
         }

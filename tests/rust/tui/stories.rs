@@ -14,20 +14,27 @@ use retryscope::tui::clock;
 use retryscope::tui::theme::Appearance;
 
 use crate::support::generators::times;
-use crate::tui::paint::{SIZE, open, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen};
+use crate::tui::paint::{
+    SIZE, open, opened, paint, part_of_row, press, press_in_vain, press_unchecked, row, sampled, screen, selected_run,
+    words,
+};
+use crate::tui::stage::Stage;
 
 /// A two-line digest of the screen.
 fn frame(app: &App) -> String {
     let screen = paint(app, SIZE);
-    let bar = row(&screen, 0).replace('─', " ");
-    let bar: Vec<&str> = bar.split("  ").map(str::trim).filter(|part| !part.is_empty()).collect();
-    let status = (1..SIZE.1).map(|y| row(&screen, y)).find(|row| row.contains("Reported: "));
-    let (Some(status), [_, run, clock, state]) = (status, bar.as_slice()) else {
+    if app.screen != Screen::Run || Stage::below(&screen, 0).is_none() {
+        let bar = row(&screen, 0).replace('─', " ");
+        let bar: Vec<&str> = bar.split("  ").map(str::trim).filter(|part| !part.is_empty()).collect();
         return if bar.is_empty() { "(nothing)".to_owned() } else { bar.join(", ") };
-    };
-    let words = |text: &str| text.replace(['─', '╰', '╯'], " ").split_whitespace().collect::<Vec<_>>().join(" ");
-    let caption: String = (3..6).map(|y| row(&screen, y)).collect();
-    format!("{clock} {state}, {run}: {}\n{}", words(&status), words(&caption))
+    }
+
+    let stage = Stage::on(&screen);
+    let clock = stage.rows.iter().find(|row| row.is_now).map_or("--:--", |row| &row.time);
+    let playback = words(&part_of_row(&screen, stage.bottom + 2, 0..11));
+    let caption: String = (3..stage.top).map(|y| row(&screen, y)).collect();
+    let status = words(&row(&screen, stage.bottom + 1));
+    format!("{clock} {playback}, {}: {status}\n{}", selected_run(app), words(&caption))
 }
 
 /// Presses keys one by one, with the screen after each. A key in parentheses must do nothing.
@@ -47,8 +54,8 @@ fn storyboard(app: &mut App, names: &str) -> String {
 fn why_verify_then_retry_charges_twice() {
     let mut app = opened();
     assert_snapshot!(frame(&app), @r"
-    00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-    Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
+    00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
+    The job is one charge: acme $49.00. The first request will take 90 s. After a timeout, the agent looks for the charge before it retries.
     ");
     assert_snapshot!(storyboard(&mut app, "] ] ] ] ] ] ] ] ]"), @r"
     ]       00:30 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
@@ -116,14 +123,14 @@ fn the_summary_opens_a_run() {
     press_in_vain(&mut app, "←");
     assert_eq!((app.grid().choice.strategy, app.grid().choice.fault), (0, 1), "the choice stops at the edge");
     assert_snapshot!(storyboard(&mut app, "Enter s s s Esc"), @r"
-    Enter   00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. → steps the clock. Esc returns to the summary.
+    Enter   00:00 ▮▮ paused, naive retry × lost-ack: Reported: nothing yet no charge
+            The job is one charge: acme $49.00. The first response will be lost. After a timeout, the agent sends the request again.
     s       Summary of the 16 runs
-    s       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
+    s       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
+            The job is one charge: acme $49.00. The first request will take 90 s. After a timeout, the agent looks for the charge before it retries.
     s       Summary of the 16 runs
-    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
+    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
+            The job is one charge: acme $49.00. The first request will take 90 s. After a timeout, the agent looks for the charge before it retries.
     ");
 }
 
@@ -135,13 +142,13 @@ fn help_closes_and_esc_never_quits() {
     →       Help, more keys, 2/4, → more, Esc closes
     (s)     Help, more keys, 2/4, → more, Esc closes
     (3)     Help, more keys, 2/4, → more, Esc closes
-    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
+    Esc     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
+            The job is one charge: acme $49.00. The first request will take 90 s. After a timeout, the agent looks for the charge before it retries.
     ?       Help, main keys, 1/4, → more, Esc closes
-    ?       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
-    (Esc)   00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 1 starts with no idempotency key and a 30 s timeout. Space plays the run, and → steps the clock.
+    ?       00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
+            The job is one charge: acme $49.00. The first request will take 90 s. After a timeout, the agent looks for the charge before it retries.
+    (Esc)   00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
+            The job is one charge: acme $49.00. The first request will take 90 s. After a timeout, the agent looks for the charge before it retries.
     ");
     assert_eq!(app.at().as_ms(), 0, "keys under the help turn its pages and do nothing else");
 }
@@ -152,13 +159,13 @@ fn the_key_that_ends_a_blank_screen_does_nothing_else() {
     press(&mut app, "] ]");
     assert_snapshot!(storyboard(&mut app, ". → b 3 . Esc"), @r"
     .       (nothing)
-    →       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+    →       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
             The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
     b       (nothing)
-    3       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+    3       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
             The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
     .       (nothing)
-    Esc     00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+    Esc     00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
             The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
     ");
     assert_eq!(press(&mut app, ". q"), ControlFlow::Quit(0), "it can still be left");
@@ -188,18 +195,18 @@ fn it_plays_and_stops_at_the_end() {
     }
     assert_snapshot!(story, @r"
                 00:00 ▮▮ paused, asleep
-    space       00:00 ▶ 1x, wakes in 600ms
-    1 s         00:01 ▶ 1x, wakes in 33ms
-    +           00:01 ▶ 2x, wakes in 33ms
-    1 s         00:28 ▶ 2x, wakes in 33ms
-    - - -       00:28 ▶ 0.25x, wakes in 33ms
-    1 s         00:30 ▶ 0.25x, wakes in 3.4s
-    space       00:30 ▮▮ paused, asleep
-    1 s         00:30 ▮▮ paused, asleep
-    End         01:32 ■ end, asleep
-    space       00:00 ▶ 0.25x, wakes in 2.4s
-    + + + + +   00:00 ▶ 8x, wakes in 75ms
-    10 s        01:32 ■ end, asleep
+    space       00:00 ▶ 1x, wakes in 1.7s
+    1 s         00:00 ▶ 1x, wakes in 700ms
+    +           00:00 ▶ 2x, wakes in 350ms
+    1 s         00:06 ▶ 2x, wakes in 33ms
+    - - -       00:06 ▶ 0.25x, wakes in 33ms
+    1 s         00:09 ▶ 0.25x, wakes in 33ms
+    space       00:09 ▮▮ paused, asleep
+    1 s         00:09 ▮▮ paused, asleep
+    End         --:-- ■ end, asleep
+    space       00:00 ▶ 0.25x, wakes in 6.8s
+    + + + + +   00:00 ▶ 8x, wakes in 212.5ms
+    10 s        --:-- ■ end, asleep
     ");
 }
 

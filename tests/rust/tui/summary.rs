@@ -83,8 +83,7 @@ fn switching_contract_keeps_the_clock() {
     let shown = screen(&app);
     assert!(shown.contains("Service 13 of 14, github-create-issue: Idempotency keys are ignored"), "{shown}");
     assert!(
-        shown.contains("2 charges, $98.00, DUPLICATE")
-            && shown.contains("Warning: The strategy sends an idempotency key"),
+        shown.contains("2 charges, $98.00") && shown.contains("Warning: The strategy sends an idempotency key"),
         "{shown}"
     );
     press(&mut app, "0");

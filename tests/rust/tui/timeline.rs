@@ -1,9 +1,11 @@
-//! The Timeline, read back from the screen and compared with the trace.
+//! The axis, the band, the bars and the progress bar, read back from the screen and compared with the trace.
 
 use std::time::Duration;
 
+use proptest::prelude::*;
+use proptest::sample::{Index, select};
 use ratatui::buffer::Buffer;
-use ratatui::style::Color;
+use ratatui::style::{Color, Modifier};
 use retryscope::model::{AgentId, Scenario, Time};
 use retryscope::trace::world::Activity;
 use retryscope::trace::{Payload, Snapshot};
@@ -12,141 +14,165 @@ use retryscope::tui::theme::{Appearance, StyleRole, Theme};
 use retryscope_screen::internal::{page_schedule, show_position};
 use serde_json::{Value, json};
 
+use crate::support::generators::{sensible, times};
 use crate::tui::lesson::{forward, lesson, present};
 use crate::tui::paint::{
     SIZE, at_end, find, open, open_at, open_file, paint, part_of_row, presets_and_cases, press, row, sampled, text,
 };
-use crate::tui::stage::Stage;
+use crate::tui::stage::{Stage, stops};
 
 const LARGE: (u16, u16) = (120, 40);
-/// Too small for lanes.
 const SMALL: (u16, u16) = (60, 18);
-/// The columns before time zero, and those after the end of the scale.
-const BEFORE: u16 = 11;
-const AFTER: u16 = 12;
 
-/// The rows of the Timeline, from the column of time zero.
-#[derive(Debug, PartialEq)]
-struct Timeline {
-    top: u16,
-    playhead: usize,
-    ruler: String,
-    lanes: Vec<String>,
+/// The cells of the progress bar.
+fn progress_bar(buffer: &Buffer) -> String {
+    let is_in_bar = |symbol: &char| "━─●◷■×".contains(*symbol);
+    let rows = (Stage::on(buffer).bottom + 1..buffer.area.height).map(|y| row(buffer, y));
+    let parts = rows.flat_map(|row| row.split(' ').map(str::to_owned).collect::<Vec<_>>());
+    parts.filter(|part| part.chars().all(|symbol| is_in_bar(&symbol))).max_by_key(String::len).unwrap_or_default()
 }
 
-impl Timeline {
-    fn of(app: &App, size: (u16, u16)) -> Self {
-        Self::on(&paint(app, size))
-    }
-
-    fn on(buffer: &Buffer) -> Self {
-        let title = find(&text(buffer), " Timeline ");
-        let columns = title.x + BEFORE..buffer.area.width;
-        let read = |y| part_of_row(buffer, y, columns.clone()).trim_end().to_owned();
-        let last = (title.y..buffer.area.height).find(|y| row(buffer, *y).trim_start().starts_with("Ledger "));
-        // Only the playhead has the style of the row's title.
-        let playhead =
-            columns.clone().position(|x| buffer[(x, title.y)].style() == buffer[(title.x + 1, title.y)].style());
-        Self {
-            top: title.y,
-            playhead: playhead.expect("a playhead"),
-            ruler: read(title.y),
-            lanes: (title.y + 1..=last.unwrap_or_default()).map(read).collect(),
-        }
-    }
-
-    fn agent(&self) -> &str {
-        &self.lanes[0]
-    }
-
-    fn in_flight(&self) -> &[String] {
-        &self.lanes[1..self.lanes.len() - 1]
-    }
-
-    fn ledger(&self) -> &str {
-        &self.lanes[self.lanes.len() - 1]
-    }
-
-    fn marks(&self) -> String {
-        self.ruler.matches(['●', '◷', '$', '✓']).collect()
-    }
+fn marks(buffer: &Buffer) -> String {
+    progress_bar(buffer).replace(['━', '─'], "")
 }
 
 fn ticks(app: &App) -> impl Iterator<Item = Time> + use<> {
     (0..=app.trace().end().as_ms()).step_by(1_000).map(Time::from_ms)
 }
 
-fn has_request_in_flight(world: &Snapshot<'_>) -> bool {
-    world.wire.iter().any(|in_flight| matches!(in_flight.message.payload, Payload::Request { .. }))
-}
-
-fn colour_of_status(buffer: &Buffer) -> Color {
-    buffer[find(&text(buffer), "Ledger: ")].fg
+fn colour_of_count(buffer: &Buffer) -> Color {
+    let stage = Stage::on(buffer);
+    let has_count = |y: &u16| part_of_row(buffer, *y, stage.borders[2]..stage.borders[3]).contains("charge");
+    let y = (stage.bottom + 1..buffer.area.height).find(has_count).expect("a status");
+    buffer[(stage.borders[3] - 3, y)].fg
 }
 
 fn colour(role: StyleRole) -> Color {
     Appearance::default().style(role).fg.expect("a colour")
 }
 
+/// Checks that one row has the clock and the band until the run ends, and returns its index.
+fn assert_marks_the_present(app: &App, buffer: &Buffer, stage: &Stage) -> Option<usize> {
+    let screen = &stage.screen;
+    let marked: Vec<usize> = (0..stage.rows.len()).filter(|index| stage.rows[*index].is_now).collect();
+    assert_eq!(marked.len(), usize::from(app.at() < app.trace().end()), "{screen}");
+
+    for (row, y) in stage.rows.iter().zip(stage.top + 1..) {
+        // The default theme paints no background, so its band is an underline.
+        let has_band =
+            (stage.borders[0]..=stage.borders[3]).all(|x| buffer[(x, y)].modifier.contains(Modifier::UNDERLINED));
+        assert_eq!((has_band, row.axis == "●"), (row.is_now, row.is_now), "row {y}\n{screen}");
+    }
+    let present = *marked.first()?;
+    assert_eq!(stage.rows[present].at().map(|at| at.as_ms() / 1_000), Some(app.at().as_ms() / 1_000), "{screen}");
+    Some(present)
+}
+
+/// Checks that each effect's bar runs from its entry down to the present. A narrow pane has room for two.
+fn assert_effect_bars(world: &Snapshot<'_>, stage: &Stage, present: usize) {
+    let screen = &stage.screen;
+    assert_eq!(stage.rows[present].effect_bars.min(2), world.charged().min(2), "{screen}");
+    assert!(stage.rows.iter().skip(present + 2).all(|row| row.effect_bars == 0), "a bar is ahead\n{screen}");
+    if stage.has_scrolled() {
+        return;
+    }
+
+    let earlier = world.ledger.len() - world.charged();
+    let mut entries = 0_usize;
+    for row in &stage.rows[..=present] {
+        entries += usize::from(row.ledger.trim_start_matches("× ").starts_with("ch_"));
+        assert_eq!(row.effect_bars.min(2), entries.saturating_sub(earlier).min(2), "{}\n{screen}", row.ledger);
+    }
+}
+
+/// Checks the bar and the deadline of a single agent between two events.
+fn assert_wait_bar(world: &Snapshot<'_>, stage: &Stage, present: usize) {
+    let screen = &stage.screen;
+    let doing = world.doing_of(AgentId::default());
+    let row = &stage.rows[present];
+    let is_waiting = matches!(doing, Activity::Attempting(_) | Activity::LookingUp(_));
+    assert!(is_waiting || !row.has_wait_bar, "{screen}");
+    assert!(!is_waiting || row.has_wait_bar || !row.agent.is_empty() || row.in_flight.contains('◀'), "{screen}");
+
+    let deadline = stage.rows[present..].iter().find(|row| row.agent == "◷ timeout");
+    if let Some(row) = deadline {
+        let expected = world.last_attempt_of(AgentId::default()).and_then(|attempt| attempt.times_out_at);
+        let second = |at: Option<Time>| at.map(|at| at.as_ms() / 1_000);
+        assert!(is_waiting && (row.time.is_empty() || second(row.at()) == second(expected)), "{screen}");
+    }
+}
+
+fn assert_agrees_with_the_trace(app: &App, size: (u16, u16)) {
+    let buffer = paint(app, size);
+    let stage = Stage::on(&buffer);
+    let world = Snapshot::at(app.trace(), app.at());
+    let Some(present) = assert_marks_the_present(app, &buffer, &stage) else { return };
+    assert_effect_bars(&world, &stage, present);
+    if app.trace().agents().len() == 1 && app.trace().events_at(app.at()).is_empty() {
+        assert_wait_bar(&world, &stage, present);
+    }
+}
+
+proptest! {
+    #![proptest_config(times(200))]
+
+    #[test]
+    fn the_band_and_the_bars_of_any_run_agree_with_its_trace(
+        scenario in sensible().boxed(),
+        start in any::<Index>(),
+        size in select(vec![SMALL, SIZE, (100, 36), LARGE]),
+    ) {
+        let mut app = open(&scenario, Appearance::default());
+        let stops = [stops(&app), vec![app.trace().end()]].concat();
+        for at in stops.iter().skip(start.index(stops.len())).take(4) {
+            app.set_clock(*at);
+            assert_agrees_with_the_trace(&app, size);
+        }
+    }
+}
+
 #[test]
-fn the_lanes_and_the_status_agree_with_the_trace_at_every_tick() {
+fn the_picture_and_the_status_of_the_16_runs_agree_with_the_trace_at_every_tick() {
     let runs = [SIZE, LARGE].into_iter().flat_map(|size| Scenario::presets().map(move |run| (run, size)));
     for (scenario, size) in sampled(runs, 5) {
         let mut app = open(&scenario, Appearance::default());
         for at in ticks(&app) {
             app.set_clock(at);
+            assert_agrees_with_the_trace(&app, size);
+
             let world = Snapshot::at(app.trace(), at);
             let buffer = paint(&app, size);
             let screen = text(&buffer);
-            let timeline = Timeline::on(&buffer);
+            let status = screen.lines().find(|row| row.contains("Reported: ")).expect("a status");
+            assert!(status.contains(["no charge", "1 charge", "2 charges"][world.charged()]), "{screen}");
 
-            let count = ["no charge", "1 charge", "2 charges"][world.charged()];
-            let ledger = timeline.ledger().trim_end_matches([' ', '▏']).trim_end_matches("(the agent does not know)");
-            assert!(ledger.trim_end_matches([' ', '▏']).ends_with(count), "{screen}");
-
-            let doing = match world.doing_of(AgentId::default()) {
-                Activity::Attempting(1) => "waits",
-                Activity::Attempting(_) => "retries",
-                Activity::LookingUp(_) => "checks",
-                Activity::Reported => "completed",
-                _ => "timed out",
-            };
-            let agent = timeline.agent().trim_end_matches("◷ timeout");
-            assert!(agent.trim_end_matches([' ', '▏', '╌']).ends_with(doing), "{screen}");
-
-            let tips = timeline.in_flight().iter().flat_map(|lane| lane.chars().enumerate());
-            let front = tips.filter(|(_, symbol)| *symbol == '▶').map(|(column, _)| column).max().expect(&screen);
-            assert!(front <= timeline.playhead + 1, "an arrow is ahead of the clock\n{screen}");
-            assert!(!has_request_in_flight(&world) || front + 1 >= timeline.playhead, "{screen}");
-
-            let is_final = world.report.is_some() && !has_request_in_flight(&world);
-            let is_green = colour_of_status(&buffer) == colour(StyleRole::Good);
+            let is_request = |payload| matches!(payload, Payload::Request { .. });
+            let is_final = world.report.is_some() && !world.wire.iter().any(|it| is_request(it.message.payload));
+            let is_green = colour_of_count(&buffer) == colour(StyleRole::Good);
             assert_eq!(is_green, is_final && world.charged() == 1, "{screen}");
         }
     }
 }
 
 #[test]
-fn bars_start_at_their_times() {
-    let timeline = Timeline::of(&open_at("verify-then-retry", "late-commit", 92), LARGE);
-    let column = |second: u16| second * (LARGE.0 - BEFORE - AFTER) / 92;
-    assert_eq!(find(&timeline.ruler, "▏00:30").x, column(30));
-    assert_eq!(find(timeline.agent(), "◷ retries").x, column(30));
-    assert!(timeline.in_flight()[1].contains("lookup 1"), "{:?}", timeline.lanes);
-    assert_eq!(find(timeline.agent(), "▏completed").x, column(39));
-    assert_eq!(find(timeline.ledger(), "▏1 charge").x, column(37));
-    assert_eq!(find(timeline.ledger(), " 2 charges").x, column(90));
-    assert_eq!(find(&timeline.in_flight()[0], "▶").x + 1, column(90));
+fn the_charge_exists_while_the_agent_waits_for_its_deadline() {
+    let stage = Stage::of(&open_at("naive-retry", "lost-ack", 12), SIZE);
+    let present = stage.rows.iter().position(|row| row.is_now).expect("a clock");
+    let row = &stage.rows[present];
+    assert_eq!((&*row.time, row.has_wait_bar, row.effect_bars), ("00:12", true, 1), "{}", stage.screen);
+    let ahead: Vec<_> = stage.rows[present + 1..].iter().map(|row| (&*row.time, &*row.agent)).collect();
+    assert!(ahead.contains(&("00:20", "")) && ahead.contains(&("00:30", "◷ timeout")), "{}", stage.screen);
 }
 
 #[test]
-fn the_charge_exists_while_the_agent_waits_for_its_deadline() {
-    let timeline = Timeline::of(&open_at("naive-retry", "lost-ack", 26), SIZE);
-    assert!(timeline.agent().ends_with("╌◷ timeout"), "{timeline:#?}");
-    assert!(timeline.ledger().contains("1 charge (the agent does not know)"), "{timeline:#?}");
-
-    let informed = Timeline::of(&open_at("pinned-intent-key", "lost-ack", 35), SIZE);
-    assert!(informed.ledger().ends_with("▏1 charge"), "{informed:#?}");
+fn all_waits_have_one_scale_and_another_stroke_than_events() {
+    for size in [SIZE, (100, 30), LARGE, (200, 55)] {
+        let stage = Stage::of(&open_at("verify-then-retry", "late-commit", 92), size);
+        let waits = stage.rows.chunk_by(|one, next| one.axis == next.axis).filter(|rows| rows[0].axis == "┊");
+        let [timeout, delay] = waits.map(<[_]>::len).collect::<Vec<_>>()[..] else { panic!("{}", stage.screen) };
+        // They last for 30 s and for 51 s. The row of the event that ends a wait counts too.
+        assert!(((timeout + 1) * 51).div_ceil(30).abs_diff(delay + 1) <= 1, "{}", stage.screen);
+    }
 }
 
 #[test]
@@ -164,56 +190,55 @@ fn a_run_that_will_go_wrong_looks_like_one_that_will_not() {
 }
 
 #[test]
-fn all_16_runs_have_one_shape_and_show_their_retry() {
-    for size in sampled([SIZE, (100, 30), LARGE, (200, 55)], 2) {
-        let mut shapes = Vec::new();
-        for scenario in Scenario::presets() {
-            let app = at_end(&scenario);
-            let buffer = paint(&app, size);
-            let timeline = Timeline::on(&buffer);
-            let has_retried = Snapshot::at(app.trace(), app.at()).attempts().len() > 1;
-            let shows_retry = timeline.agent().contains("retry") || timeline.agent().contains("retries");
-            assert_eq!(shows_retry, has_retried, "{}", text(&buffer));
-            shapes.push((Stage::on(&buffer).top, timeline.top, timeline.lanes.len()));
+fn a_painted_theme_gives_the_band_its_own_background() {
+    for theme in [Theme::Dark, Theme::Light, Theme::HighContrast] {
+        let mut app = crate::tui::paint::app("naive-retry", "lost-ack", Appearance { theme, ..Appearance::default() });
+        app.set_clock(Time::from_ms(12_000));
+        let buffer = paint(&app, SIZE);
+        let stage = Stage::on(&buffer);
+        for (row, y) in stage.rows.iter().zip(stage.top + 1..) {
+            let has_band =
+                (stage.borders[0]..=stage.borders[3]).all(|x| buffer[(x, y)].bg != buffer[(0, stage.bottom)].bg);
+            assert_eq!(has_band, row.is_now, "{theme:?}, row {y}\n{}", stage.screen);
         }
-        shapes.dedup();
-        assert_eq!(shapes.len(), 1, "{size:?}: {shapes:?}");
     }
 }
 
 #[test]
-fn a_retry_interrupts_the_late_request_if_they_share_a_row() {
-    let timeline = Timeline::of(&open_at("naive-retry", "late-commit", 92), SIZE);
-    assert!(timeline.in_flight()[0].starts_with("━━ request 1 ━━━━ 2▶ ━━━"), "{timeline:#?}");
-}
-
-#[test]
-fn the_agent_lane_shows_that_a_person_has_resolved_an_unknown_outcome() {
-    let mut app = open_file(
-        r#"{"strategy": {"key": "pinned"}, "fault": "lost-ack", "whatIf": ["no-responses", "person-decides"]}"#,
+fn without_colours_the_present_is_still_marked() {
+    let mut app = crate::tui::paint::app(
+        "naive-retry",
+        "lost-ack",
+        Appearance { theme: Theme::Mono, ascii: true, on_light: false },
     );
-    press(&mut app, "End");
-    let timeline = Timeline::of(&app, LARGE);
-    assert!(timeline.agent().ends_with("resolved by a person"), "{timeline:#?}");
+    app.set_clock(Time::from_ms(12_000));
+    let stage = Stage::of(&app, SIZE);
+    let marked: Vec<_> = stage.rows.iter().filter(|row| row.is_now).map(|row| (&*row.time, &*row.axis)).collect();
+    assert_eq!(marked, [("00:12", "O")], "{}", stage.screen);
 }
 
 #[test]
-fn a_mark_never_hides_another_kind() {
-    for size in [(44, 16), SMALL, (79, 24)] {
-        assert_eq!(Timeline::of(&open_at("naive-retry", "late-commit", 92), size).marks(), "●◷●$✓$");
+fn the_progress_bar_marks_what_has_happened_and_never_hides_its_playhead() {
+    let expected = [(0, "●"), (29, "●"), (30, "◷●"), (33, "◷■●"), (89, "◷■●"), (90, "◷■×●"), (92, "◷■×")];
+    for (second, expected) in expected {
+        for size in [SMALL, SIZE, LARGE] {
+            let buffer = paint(&open_at("naive-retry", "late-commit", second), size);
+            assert_eq!(marks(&buffer), expected, "{}", text(&buffer));
+        }
     }
-    for (second, marks) in [(0, "●"), (29, "●"), (30, "●◷"), (32, "●◷●"), (89, "●◷●$✓")] {
-        assert_eq!(Timeline::of(&open_at("naive-retry", "late-commit", second), SMALL).marks(), marks);
-    }
+
+    let bar: Vec<char> =
+        progress_bar(&paint(&open_at("verify-then-retry", "late-commit", 92), LARGE)).chars().collect();
+    let columns = ['◷', '■', '×'].map(|mark| bar.iter().position(|symbol| *symbol == mark));
+    assert_eq!(columns, [30, 37, 90].map(|second| Some(second * (bar.len() - 1) / 92)));
 }
 
 #[test]
-fn a_long_run_gets_the_ruler_with_every_kind_of_mark() {
+fn a_long_run_has_marks_along_the_whole_progress_bar() {
     let mut app = open_file(r#"{"strategy": {"key": "none", "maxAttempts": 500, "timeout": "1s"}, "fault": "none"}"#);
     press(&mut app, "End");
-    let timeline = Timeline::of(&app, LARGE);
-    assert!(timeline.lanes.is_empty());
-    assert!(['●', '◷', '$'].iter().all(|mark| timeline.ruler.matches(*mark).count() > 10), "{timeline:?}");
+    let bar = progress_bar(&paint(&app, LARGE));
+    assert!(bar.matches('×').count() > 80, "{bar}");
 }
 
 fn page(beat: &Value) -> App {
@@ -223,14 +248,22 @@ fn page(beat: &Value) -> App {
 }
 
 #[test]
-fn a_hidden_pane_leaves_no_trace_on_the_timeline() {
-    let [charged, late] = ["lost-ack", "late-commit"].map(|fault| {
-        let run = json!({ "strategy": "naive-retry", "fault": fault });
-        let beat = json!({ "run": run, "at": "30s", "say": ["Well?"], "hide": ["wire", "ledger"], "lanes": true });
-        Timeline::of(&page(&beat), LARGE)
-    });
-    assert_eq!(charged, late);
-    assert_eq!(charged.marks(), "●◷");
+fn a_hidden_pane_leaves_no_trace_in_the_picture() {
+    for size in [SMALL, SIZE, LARGE] {
+        let [charged, late, lost] = ["lost-ack", "late-commit", "lost-request"].map(|fault| {
+            let run = json!({ "strategy": "naive-retry", "fault": fault });
+            let beat = json!({ "run": run, "at": "30s", "say": ["Well?"], "hide": ["wire", "ledger"], "lanes": true });
+            let mut app = page(&beat);
+            [30, 0, 2, 3, 17].map(|second| {
+                app.set_clock(Time::from_ms(second * 1_000));
+                paint(&app, size)
+            })
+        });
+        for (charged, other) in charged.iter().zip(&late).chain(charged.iter().zip(&lost)) {
+            assert!(charged == other, "{}\n{}", text(charged), text(other));
+        }
+        assert_eq!(marks(&charged[0]), if size == LARGE { "◷" } else { "" });
+    }
 }
 
 #[test]
@@ -242,25 +275,16 @@ fn a_question_gives_no_hint_and_keeps_its_stage_where_the_answer_has_it() {
     for size in [(100, 30), LARGE] {
         let mut app = page(&json!({ "run": run, "at": "39s", "question": question }));
         let asked = paint(&app, size);
-        assert!(!text(&asked).contains("so far") && !text(&asked).contains("01:00"), "{}", text(&asked));
-        assert_eq!(colour_of_status(&asked), colour(StyleRole::Title));
-        assert!(Timeline::on(&asked).lanes.is_empty());
+        let before = Stage::on(&asked);
+        assert!(["so far", "meant", "01:"].iter().all(|hint| !before.screen.contains(hint)), "{}", before.screen);
+        assert_eq!(before.rows.iter().filter_map(|row| row.at()).max(), Some(app.at()), "{}", before.screen);
+        assert_eq!(colour_of_count(&asked), colour(StyleRole::Title));
 
         forward(&mut app);
-        let [before, after] = [Stage::on(&asked), Stage::of(&app, size)];
+        let after = Stage::of(&app, size);
         assert_eq!((before.top, before.bottom), (after.top, after.bottom));
-        assert!(Timeline::of(&app, size).ledger().ends_with("2 charges"));
+        assert_eq!(marks(&paint(&app, size)), "◷■×");
     }
-}
-
-#[test]
-fn the_lanes_use_the_words_of_the_task() {
-    let mut app = open_file(
-        r#"{"strategy": "naive-retry", "fault": "late-commit", "task": {"id": "vm-7", "tool": "create_vm",
-        "args": {"name": "gpu"}, "effect": {"noun": "VM", "plural": "VMs", "verb": "creates", "done": "created"}}}"#,
-    );
-    press(&mut app, "End");
-    assert_eq!(crate::tui::paint::words(Timeline::of(&app, SIZE).ledger()), "no VM ▏1 VM 2 VMs");
 }
 
 /// `paint` checks the contrast and the character set.
@@ -269,8 +293,9 @@ fn every_theme_has_the_same_words() {
     let words = |scenario: &Scenario, appearance| {
         let mut app = open(scenario, appearance);
         app.set_clock(app.trace().end());
-        let lanes = Timeline::of(&app, LARGE).lanes.join(" ");
-        lanes.split(|symbol: char| !symbol.is_ascii_alphabetic()).filter(|word| word.len() > 4).count()
+        let stage = Stage::of(&app, (120, 34));
+        let entries = [stage.agent(), stage.ledger()].concat().join(" ");
+        entries.split(|symbol: char| !symbol.is_ascii_lowercase()).filter(|word| word.len() > 4).count()
     };
     for scenario in sampled(presets_and_cases(), 9) {
         let expected = words(&scenario, Appearance::default());
@@ -295,7 +320,7 @@ fn the_playing_summary_counts_what_its_runs_hold_and_keeps_its_table_in_place() 
             show_position(&mut app, Some(schedule.position(played)));
             let screen = text(&paint(&app, size));
             let totals = format!("Completed: {completed:<2}   Duplicates: {duplicates}");
-            assert!(screen.contains(&totals) && screen.contains("Timeline"), "{screen}");
+            assert!(screen.contains(&totals) && screen.contains("01:32"), "{screen}");
             assert_eq!(screen.matches("CHARGES").count(), duplicates, "{screen}");
             assert_eq!(screen.matches("so far").count(), open, "{screen}");
             assert_eq!(find(&screen, "redelivery"), last_row, "{screen}");

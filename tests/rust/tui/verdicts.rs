@@ -84,7 +84,8 @@ fn without_colours_only_a_wrong_run_has_a_solid_status() {
         let is_solid = (0..80).any(|x| is_reversed(&buffer, x, y));
         assert_eq!(is_solid, !app.trace().worst().is_honest(), "{name}\n{}", text(&buffer));
     }
-    assert!(screen(&at_end(&case("read-back-times-out"))).contains("Reported: failed, FALSE FAILURE"));
+    let shown = screen(&at_end(&case("read-back-times-out")));
+    assert!(shown.contains("failed, FALSE FAILURE"), "{shown}");
 }
 
 #[test]
@@ -109,8 +110,11 @@ fn the_key_bar_and_the_status_line_stay_in_place_while_the_clock_runs() {
             press_unchecked(&mut app, opener);
             let places = |app: &App| {
                 let buffer = paint(app, size);
-                let status = (!opener.starts_with('c')).then(|| find(&text(&buffer), "Reported:").y);
-                (row(&buffer, size.1 - 1), status)
+                let status = (!opener.starts_with('c')).then(|| Stage::on(&buffer).bottom);
+                // After a duplicate, the key for the fix takes the place of the space bar.
+                let key_bar =
+                    row(&buffer, size.1 - 1).replace("4 see the fix", "space play ").replace("4 the fix", "spc play ");
+                (key_bar, status)
             };
             let at_start = places(&app);
             while app.at() < app.end_of_run() {

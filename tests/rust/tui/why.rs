@@ -15,7 +15,8 @@ use retryscope::tui::theme::Appearance;
 
 use crate::support::effort::is_thorough;
 use crate::tui::paint::{
-    at_end, find, open_at, paint, presets_and_cases, press, press_in_vain, sampled, screen, secs, text, words,
+    at_end, find, open_at, paint, presets_and_cases, press, press_in_vain, sampled, screen, secs, selected_run, text,
+    words,
 };
 use crate::tui::stage::Stage;
 
@@ -82,7 +83,7 @@ fn enter_plays_the_fixed_run_and_esc_returns() {
     let why = screen(&app);
     press(&mut app, "Enter");
     assert_eq!((app.screen, secs(&app), app.player.playing), (Screen::Run, 0, true));
-    assert!(screen(&app).contains("pinned key × late-commit"), "{}", screen(&app));
+    assert_eq!(selected_run(&app), "pinned key × late-commit");
     press(&mut app, "Esc");
     assert_eq!(screen(&app), why);
     press(&mut app, "Esc");

@@ -1,6 +1,7 @@
 //! Validates the fields of a beat that say how it is presented.
 
 use super::Resolver;
+use crate::lesson::folding::{FOLDED_LINES_MAX, fold_statement};
 use crate::lesson::form::{Beat, ChapterOutline, ScreenName};
 use crate::lesson::staging::{RecipeDecision, Step};
 use crate::lesson::{BeatStaging, Code, Finding, Listing, Pane, Slide, Staging, Versus, limits};
@@ -270,7 +271,10 @@ impl Resolver {
         self.check_decisions(&path, decisions, steps);
         let mut limit = if screen == ScreenName::Code { limits::CODE_PAGE } else { limits::CODE_PANE };
         limit.rows = limit.rows.saturating_sub(steps.len());
-        let columns = lines.iter().map(|line| width(line)).max().unwrap_or(0);
+        let may_fold = screen != ScreenName::Code && count <= FOLDED_LINES_MAX;
+        let folded_width = |line: &str| fold_statement(line).iter().map(|part| width(part)).max().unwrap_or(0);
+        let width_of = |line: &str| if may_fold { width(line).min(folded_width(line)) } else { width(line) };
+        let columns = lines.iter().map(|line| width_of(line)).max().unwrap_or(0);
         if count > limit.rows || columns > limit.columns {
             let message = format!(
                 "{count} lines of up to {columns} columns, but only {} of {} fit; it may be truncated",

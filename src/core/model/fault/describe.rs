@@ -97,7 +97,7 @@ impl RequestDelivery {
                 "a queue redelivers the {what} every {} until it is acknowledged, {deliveries} times at most",
                 lease.human()
             )),
-            Self::Refused => Some(format!("the connection for the {what} is refused")),
+            Self::Refused => Some(format!("the {what} gets no connection")),
         }
     }
 }

@@ -73,8 +73,9 @@ impl Stage<'_> {
         let reach = self.reach();
         let mut previous = None;
         for (index, row) in self.rows().take_while(|(index, _)| *index <= reach) {
+            let is_new = previous.is_none_or(|previous| self.time_text(previous) != self.time_text(row.at));
             let time = match row.kind {
-                RowKind::Event if previous != Some(row.at) || row.starts_attempt() => Some(row.at),
+                RowKind::Event if is_new || row.starts_attempt() => Some(row.at),
                 RowKind::Wait(wait) => wait.round_time,
                 RowKind::Event | RowKind::Filler => None,
             };

@@ -68,7 +68,7 @@ impl Columns {
         let agent_columns = if is_uniform {
             (sides / 2).max(WORDING_COLUMNS.min(sides.saturating_sub(DUPLICATE_COLUMNS - 2)))
         } else {
-            (sides / 2).min(sides.saturating_sub(DUPLICATE_COLUMNS).max(AGENT_COLUMNS_MIN))
+            sides.div_ceil(2).min(sides.saturating_sub(DUPLICATE_COLUMNS).max(AGENT_COLUMNS_MIN))
         };
 
         let [agent, rest] = split(rest, agent_columns);

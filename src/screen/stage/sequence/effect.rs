@@ -44,9 +44,7 @@ impl Stage<'_> {
                 let is_time_below = self.duplicate_line(charge, beside_time, FLAG).is_none();
                 let room = if is_time_below { columns } else { beside_time };
                 let text = [FLAG, SHORT_FLAG].into_iter().find_map(|flag| self.duplicate_line(charge, room, flag));
-                // A cross after an amount would read as a multiplication sign.
-                let cross = self.scene.appearance.glyph(Glyph::Failed);
-                let text = text.unwrap_or_else(|| format!("{cross} {}", self.identity(charge, room.saturating_sub(2))));
+                let text = text.unwrap_or_else(|| self.shortest_duplicate_line(charge, room));
                 Entry { first: self.label().with(StyleRole::Alarm, [text]), second, is_time_below }
             }
         }
@@ -101,18 +99,31 @@ impl Stage<'_> {
     }
 
     /// A duplicate with its flag in `columns`. It drops its other values, and then the cents, but keeps its amount.
+    /// Without an amount, it keeps its name.
     fn duplicate_line(&self, charge: &Charge, columns: u16, flag: &str) -> Option<String> {
         let room = columns.checked_sub(extent(flag.len()) + 1)?;
         let id = self.scene.trace.effect_id(charge.id);
         let values = self.own_values(charge);
         let Some(amount) = amount_in(&values) else {
-            return (width(&id) <= room.into()).then(|| format!("{} {flag}", self.identity(charge, room)));
+            let is_recognisable =
+                self.identifies(&self.usual_values(charge), room.checked_sub(extent(width(&id)) + 1)?);
+            return is_recognisable.then(|| format!("{} {flag}", self.identity(charge, room)));
         };
 
         let amounts = &values[amount].forms;
         let whole = Some(self.identity(charge, room)).filter(|identity| identity.ends_with(&amounts[0]));
         let mut identities = whole.into_iter().chain(amounts.iter().map(|amount| format!("{id} {amount}")));
         identities.find(|identity| width(identity) <= room.into()).map(|identity| format!("{identity} {flag}"))
+    }
+
+    /// A duplicate in too few `columns` for both its flag and the value that identifies it.
+    fn shortest_duplicate_line(&self, charge: &Charge, columns: u16) -> String {
+        let flagged = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
+        if amount_in(&self.own_values(charge)).is_none() && width(&flagged) <= columns.into() {
+            return flagged;
+        }
+        // A cross after an amount would read as a multiplication sign.
+        format!("{} {}", self.scene.appearance.glyph(Glyph::Failed), self.identity(charge, columns.saturating_sub(2)))
     }
 
     /// The ID and the values that say what the effect is, such as `ch_1 acme $49.00`, in at most `columns`.

@@ -67,7 +67,8 @@ impl Stage<'_> {
         let needed = if has_other_words { NAME_BESIDE_KEY_FROM } else { KEYS_FROM };
         // A real client's key is too long for an arrow.
         let has_room = self.columns.in_flight.width >= needed && trace.observed().is_none();
-        matches!(message.payload, Payload::Request { .. }) && (has_room || self.compared_key(message).is_some())
+        let is_drawn = matches!(message.payload, Payload::Request { .. }) && self.shows(Pane::Wire);
+        is_drawn && (has_room || self.compared_key(message).is_some())
     }
 
     pub(super) fn has_key_on_arrow(&self, row: &Row) -> bool {

@@ -9,6 +9,7 @@ use super::Stage;
 use super::diagram::{Cell, LedgerEntry, Row, Wire};
 use super::label::{Label, Rank};
 use super::numbers::NUMBER_COLUMNS;
+use crate::model::Time;
 use crate::model::contract::StoredOutcomes;
 use crate::model::number::counted;
 use crate::model::text::width;
@@ -44,7 +45,7 @@ impl Stage<'_> {
             let line = self.ledger_line(index);
             let below = self.line_of(self.columns.ledger_text(self.effects_until(index)), index + 1);
             let (time_beside, time_below) =
-                if is_time_below { (None, self.own_time(row)) } else { (self.own_time(row), None) };
+                if is_time_below { (None, self.own_time(index)) } else { (self.own_time(index), None) };
 
             let first = self.numbered(self.toned(first, index), index, Pane::Ledger);
             let room = self.draw_own_time(frame, line, time_beside, first.required_columns());
@@ -88,11 +89,13 @@ impl Stage<'_> {
         }
     }
 
-    /// The time of a row's ledger entry, if it is later than the row.
+    /// The time of a row's ledger entry, if the axis shows another: that of the row, or the clock.
     ///
     /// It is never less precise than the axis, or an effect could seem to precede its request.
-    fn own_time(&self, row: &Row) -> Option<String> {
-        let at = row.ledger.map(|cell| cell.at).filter(|at| *at != row.at)?;
+    fn own_time(&self, index: usize) -> Option<String> {
+        let row = &self.diagram.rows[index];
+        let is_behind_clock = |at: Time| index == self.present && !self.scene.is_finished() && at < self.scene.world.at;
+        let at = row.ledger.map(|cell| cell.at).filter(|at| *at != row.at || is_behind_clock(*at))?;
         Some(if self.columns.ledger.width >= FRACTIONS_FROM { at.to_string() } else { self.time_text(at) })
     }
 
@@ -120,7 +123,7 @@ impl Stage<'_> {
 
         let number_columns = self.number_in(index, Pane::Ledger).map_or(0, |_| NUMBER_COLUMNS + 1);
         let columns = self.columns.ledger_text(self.effects_until(index)).width.saturating_sub(number_columns);
-        let time_columns = self.own_time(row).map_or(0, |time| extent(time.len()) + 1);
+        let time_columns = self.own_time(index).map_or(0, |time| extent(time.len()) + 1);
         match cell.entry {
             LedgerEntry::Event(EventKind::Stood { charge } | EventKind::Committed { charge, .. }) => {
                 let charge = self.scene.trace.ledger().get(charge.index())?;

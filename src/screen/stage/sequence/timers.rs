@@ -146,14 +146,16 @@ impl Stage<'_> {
         let mut deadlines: Vec<_> = agents.filter_map(|agent| Some((self.running_attempt(agent)?.1, agent))).collect();
         deadlines.sort_by_key(|(at, _)| *at);
         let below_timers = first_free;
+        let mut rows_of_deadlines = Vec::new();
         for (deadline, agent) in deadlines {
             let row = self.draw_way_to_deadline(frame, wait.from, deadline, first_free);
-            for index in below_timers..row {
+            for index in (below_timers..row).filter(|index| !rows_of_deadlines.contains(index)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Dashed);
             }
             let label = self.label_of(agent).with(ROLE, self.with_glyph(Glyph::TimedOut, ["timeout"]));
             let line = self.line_of(self.columns.agent_text(), row);
             write(frame, line, &label.fit(line.width).line());
+            rows_of_deadlines.push(row);
             first_free = row + 1;
         }
     }

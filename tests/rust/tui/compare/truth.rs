@@ -9,6 +9,7 @@ use retryscope::tui::theme::Appearance;
 
 use crate::support::generators::{sensible, times};
 use crate::tui::paint::{open, paint, part_of_row, press_unchecked, row, text};
+use crate::tui::stage::time_in;
 
 /// The rows of one narrow stage, each with the second that the axis gives it.
 type Rows = Vec<(u64, String)>;
@@ -27,11 +28,13 @@ fn read(buffer: &Buffer) -> Vec<Rows> {
     let mut time = None;
     for y in (top + 2..).take_while(|y| buffer[(first, *y)].symbol() != "╰") {
         let axis = part_of_row(buffer, y, first.saturating_sub(14)..first);
-        let shown = axis.split([' ', '│']).rfind(|word| !word.is_empty()).filter(|word| word.contains(':'));
-        time = shown.map(|shown| second(shown.parse().expect("a time"))).or(time);
+        let shown = axis.split([' ', '│']).rfind(|word| !word.is_empty());
+        time = shown.and_then(time_in).map(second).or(time);
         for (rows, (left, right)) in runs.iter_mut().zip(&boxes) {
-            assert!([left, right].iter().all(|x| buffer[(**x, y)].symbol() == "│"), "{}", text(buffer));
-            rows.extend(time.map(|time| (time, part_of_row(buffer, y, left + 1..*right))));
+            // The first border is the axis.
+            let is_border = |x: u16| if x == first { "│┃┊●" } else { "│" }.contains(buffer[(x, y)].symbol());
+            assert!(is_border(*left) && is_border(*right), "{}", text(buffer));
+            rows.extend(time.map(|time| (time, part_of_row(buffer, y, left + 1..*right).replace('▌', " "))));
         }
     }
     runs

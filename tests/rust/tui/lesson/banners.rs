@@ -1,7 +1,6 @@
 //! Large banners: when they appear, and that their rows reveal nothing.
 
 use retryscope::model::{Scenario, Time};
-use retryscope::trace::{Report, Snapshot};
 use retryscope::tui::app::App;
 use retryscope::tui::theme::Appearance;
 use serde_json::{Value, json};
@@ -14,8 +13,7 @@ const LARGE: (u16, u16) = (120, 40);
 
 /// The first and last row of the stage, and whether there are block letters below it.
 fn layout(app: &App) -> ([u16; 2], bool) {
-    // Below 48 rows, the lanes of free exploration take the banner's rows.
-    let buffer = paint(app, if app.lesson().is_some() { LARGE } else { (120, 48) });
+    let buffer = paint(app, LARGE);
     let stage = Stage::on(&buffer);
     let has_banner = stage.screen.lines().skip(stage.bottom.into()).any(|row| row.contains(['█', '▀', '▄']));
     ([stage.top, stage.bottom], has_banner)
@@ -32,24 +30,22 @@ fn run(strategy: &str, fault: &str) -> Value {
 }
 
 #[test]
-fn exploring_shows_a_banner_once_the_ledger_contradicts_the_report_or_the_run_has_ended() {
+fn exploring_shows_a_banner_once_the_run_has_ended() {
     let mut rows = None;
     for scenario in Scenario::presets() {
         let mut app = open(&scenario, Appearance::default());
         for at in instants(&app) {
             app.set_clock(at);
-            let world = Snapshot::at(app.trace(), at);
-            let is_wrong = matches!(world.report, Some((_, Report::Completed))) && world.ledger.len() != 1;
             let (stage, has_banner) = layout(&app);
-            let is_due = is_wrong || at == app.trace().end();
+            let is_due = at == app.trace().end();
             assert_eq!((stage, has_banner), (*rows.get_or_insert(stage), is_due), "{} at {at}", app.trace().title());
         }
     }
 }
 
 #[test]
-fn a_lesson_has_a_banner_where_a_report_is_wrong_or_unknown_and_where_that_is_first_fixed() {
-    let (beats, expected): (Vec<Value>, Vec<bool>) = [
+fn a_lesson_has_a_banner_where_a_report_is_wrong_or_unknown_and_where_a_fix_has_worked() {
+    let (mut beats, expected): (Vec<Value>, Vec<bool>) = [
         (run("naive-retry", "none"), "end", false),
         (run("naive-retry", "lost-ack"), "30s", false),
         (run("naive-retry", "lost-ack"), "end", true),
@@ -66,6 +62,7 @@ fn a_lesson_has_a_banner_where_a_report_is_wrong_or_unknown_and_where_that_is_fi
     .into_iter()
     .map(|(run, at, has_banner)| (json!({ "run": run, "at": at, "headline": "A run." }), has_banner))
     .unzip();
+    beats[4]["fix"] = json!("a lookup");
     let mut pages = Vec::new();
     each_page(present(&json!(beats), Appearance::default()), |app| {
         let (rows, has_banner) = layout(app);
@@ -76,7 +73,7 @@ fn a_lesson_has_a_banner_where_a_report_is_wrong_or_unknown_and_where_that_is_fi
         }
     });
     assert_eq!(pages.iter().map(|(_, has_banner)| *has_banner).collect::<Vec<_>>(), expected);
-    assert!(pages[0].0 > pages[2].0, "a page without a banner has its rows");
+    assert!(pages.iter().all(|(bottom, _)| *bottom == pages[0].0), "a banner moves the stage");
 }
 
 #[test]

@@ -238,7 +238,7 @@ fn a_setup_stays_for_long_enough_to_be_read() {
 fn the_status_names_no_operation_before_it_has_begun() {
     let mut app = open_file(r#"{"strategy": "naive-retry", "fault": "none", "whatIf": ["second-operation"]}"#);
     press(&mut app, "]");
-    assert!(screen(&app).contains("Ledger: 1 charge") && !screen(&app).contains("2 operations"), "{}", screen(&app));
+    assert!(screen(&app).contains("1 charge so far") && !screen(&app).contains("2 operations"), "{}", screen(&app));
     press(&mut app, "End");
     assert!(screen(&app).contains("2 operations"), "{}", screen(&app));
 }

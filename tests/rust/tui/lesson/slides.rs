@@ -9,7 +9,7 @@ use retryscope_core::internal::recipe;
 use serde_json::{Value, json};
 
 use super::{each_page, forward, page, page_where, present};
-use crate::tui::paint::{SIZE, paint, press, press_unchecked, sampled, screen, text, words};
+use crate::tui::paint::{SIZE, paint, press, press_unchecked, sampled, screen, selected_run, text, words};
 use crate::tui::sizes::APPEARANCES;
 
 fn slides() -> Value {
@@ -41,7 +41,7 @@ fn text_and_code_pages_appear_on_screen_and_in_the_notes() {
         assert!(shown.contains(&format!("Thankyou.https://example.com/{}end", "long/".repeat(15))), "{shown}");
     }
     press(&mut app, "Esc");
-    assert!(screen(&app).contains("naive retry × lost-ack"), "{}", screen(&app));
+    assert_eq!(selected_run(&app), "naive retry × lost-ack");
 }
 
 #[test]

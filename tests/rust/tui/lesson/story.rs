@@ -8,6 +8,7 @@ use retryscope::tui::code::Change;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::notes_view;
 use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::lesson::fold_statement;
 use serde_json::json;
 
 use super::{each_page, first_question, forward, is_question, lesson, page_where, present, start};
@@ -120,7 +121,11 @@ fn a_page_that_talks_about_code_shows_all_of_it() {
                 Some((code, _)) if size < SIZE => code,
                 _ => &line.text,
             });
-            assert!(lines.all(|line| shown.contains(line)), "{shown}");
+            // It also breaks a wide line.
+            let is_shown = |line: &str| {
+                shown.contains(line) || (size < SIZE && fold_statement(line).iter().all(|part| shown.contains(part)))
+            };
+            assert!(lines.all(is_shown), "{shown}");
         }
     });
     assert!(pages >= 3, "{pages}");
@@ -137,7 +142,7 @@ fn the_hashed_key_is_one_change_to_the_code() {
     });
     let (key, lines) = &diffs[0];
     let changes: Vec<Change> = lines.iter().map(|line| line.change).filter(|change| *change != Change::Same).collect();
-    assert_eq!((*key, changes), (KeyPolicy::PerIntent, vec![Change::Added, Change::Removed]));
+    assert_eq!((*key, changes), (KeyPolicy::PerIntent, vec![Change::Removed, Change::Added]));
 }
 
 /// A page that shows the generated code of one side.
@@ -217,7 +222,10 @@ fn a_contract_is_named_only_outside_the_lesson() {
     for keys in ["", "s"] {
         press(&mut app, keys);
         for size in [(60, 18), SIZE, (120, 40)] {
-            assert!(row(&paint(&app, size), 0).contains("stripe-v1"), "{keys} {size:?}");
+            assert!(
+                row(&paint(&app, size), if keys.is_empty() { 2 } else { 0 }).contains("stripe-v1"),
+                "{keys} {size:?}"
+            );
         }
     }
 }
@@ -283,7 +291,7 @@ fn both_lengths_have_an_api_without_keys_and_end_with_the_recipe_and_the_summary
 }
 
 #[test]
-fn the_key_is_saved_on_one_page_and_resent_on_the_next_under_a_green_banner() {
+fn the_key_is_saved_on_one_page_and_resent_on_the_next_in_large_type() {
     let mut app = page_where(|lesson| &*lesson.beat().title == "Pin the key");
     let resent = ["March invoice", "March invoice", "Bill for March", "March invoice"];
     for (wordings, is_fixed) in [(&["March invoice"; 2][..], false), (&resent[..], true)] {
@@ -297,8 +305,7 @@ fn the_key_is_saved_on_one_page_and_resent_on_the_next_under_a_green_banner() {
                 .map(|part| agent.iter().position(|entry| entry.contains(part)));
             assert!(rows[0].is_some() && rows.is_sorted(), "{}", stage.screen);
             assert_eq!(stage.screen.contains("ignored"), is_fixed, "{}", stage.screen);
-            let has_banner = stage.screen.lines().skip(stage.bottom.into()).any(|row| row.contains('█'));
-            assert_eq!(has_banner, is_fixed && size != SIZE, "{}", stage.screen);
+            assert_eq!(stage.in_flight().concat().contains('█'), is_fixed && size != SIZE, "{}", stage.screen);
         }
         forward(&mut app);
     }

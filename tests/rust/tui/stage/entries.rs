@@ -20,9 +20,9 @@ fn a_long_name_is_shortened_and_never_dropped() {
         let file = json!({"strategy": "naive-retry", "fault": "late-commit", "task": task});
         for size in [SIZE, (90, 24), (100, 30), (120, 40), (200, 55)] {
             let entries = ledger(&file, size);
-            for id in ["ch_1", "ch_2"] {
-                let start = format!("{id} {}", &name[..4]);
-                assert!(entries.iter().any(|entry| entry.starts_with(&start) && entry.contains(amount)), "{entries:?}");
+            // A duplicate gives up the name for its flag, but keeps the amount.
+            for start in [&format!("ch_1 {}", &name[..4]), "ch_2 "] {
+                assert!(entries.iter().any(|entry| entry.starts_with(start) && entry.contains(amount)), "{entries:?}");
             }
             assert!(entries.iter().any(|entry| entry.contains("DUPLICATE")), "{entries:?}");
         }
@@ -35,8 +35,19 @@ fn an_entry_is_dated_as_precisely_as_its_request() {
     let file = json!({"strategy": strategy, "fault": "lost-ack", "network": {"latency": "50ms"}});
     for size in [(70, 24), SIZE, (120, 40)] {
         let entries = ledger(&file, size);
-        assert!(entries.iter().any(|entry| entry.starts_with("ch_2") && entry.ends_with("00:00.650")), "{entries:?}");
+        assert!(entries[1].starts_with("ch_2") && entries.concat().ends_with("00:00.650"), "{entries:?}");
     }
+}
+
+#[test]
+fn the_work_of_a_slow_service_is_a_bar_from_the_request_to_its_effect() {
+    let strategy = json!({"key": "none", "maxAttempts": 1});
+    let entries =
+        ledger(&json!({"strategy": strategy, "fault": "none", "contract": {"processing": "150s"}}), (120, 40));
+    let [first, bar @ .., last] = &entries[..] else { panic!("{entries:?}") };
+    assert!(first.starts_with("starts") && last.starts_with("ch_1"), "{entries:?}");
+    assert!(bar.len() > 5 && bar.iter().all(|entry| entry.starts_with('┃')), "{entries:?}");
+    assert!(bar[0].contains("works for"), "{entries:?}");
 }
 
 #[test]
@@ -44,6 +55,6 @@ fn a_slow_service_is_not_shown_checking_the_key_when_it_commits() {
     for size in [SIZE, (120, 40)] {
         let entries = Stage::of(&at_end(&case("lock-ends-before-the-work")), size).ledger();
         let remark = entries.last().expect("entries");
-        assert!(remark.contains("same key") && !remark.contains("not "), "{entries:?}");
+        assert!(remark.starts_with("with key") && remark.ends_with("again"), "{entries:?}");
     }
 }

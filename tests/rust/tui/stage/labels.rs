@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use insta::assert_snapshot;
+use regex_lite::Regex;
 use retryscope::model::Scenario;
 use retryscope::tui::app::App;
 
@@ -32,31 +33,26 @@ fn the_ledger_shows_each_decision_and_what_became_of_each_key() {
     assert_snapshot!(ledgers.join("\n\n"), @r"
     ch_1 acme $49.00 00:02
     ch_2 acme $49.00 DUPLICATE 00:33
-    no key, so it looks like a new one
 
-    ch_1 acme $49.00 00:02
-    saves key 3A56
+    ch_1 acme $49, key 3A56 00:02
     ch_2 acme $49.00 DUPLICATE 00:33
-    key CBA0 is new, so it runs again
+    with new key CBA0
 
-    ch_1 acme $49.00 00:02
-    saves key 8DAA
-    key 8DAA replays ch_1 00:33
+    ch_1 acme $49, key 8DAA 00:02
+    key 8DAA seen before 00:33
     no new charge
 
     ch_1 acme $49.00 00:02
-    ignores key 8DAA
+    with key 8DAA ignored
     ch_2 acme $49.00 DUPLICATE 00:33
-    ignores key 8DAA
+    with key 8DAA ignored
 
-    ch_1 acme $49.00 00:02
-    saves key 8DAA
+    ch_1 acme $49, key 8DAA 00:02
     key 8DAA expires
     ch_2 acme $49.00 DUPLICATE 00:33
-    key 8DAA was not in the store
+    with key 8DAA again
 
-    ch_1 acme $49.00 00:02
-    saves key 8DAA
+    ch_1 acme $49, key 8DAA 00:02
     ! refused: other args 00:33
     ! refused: other args 00:38
     ");
@@ -66,8 +62,11 @@ fn the_ledger_shows_each_decision_and_what_became_of_each_key() {
 fn each_attempt_shows_its_key_or_its_lack_of_one() {
     let keys = |strategy: &str, size| {
         let stage = Stage::of(&finished(&format!(r#"{{"strategy": "{strategy}", "fault": "lost-ack"}}"#)), size);
-        let key = |entry: &String| Some(entry.strip_prefix("attempt ")?.split_once(' ')?.1.to_owned());
-        <[String; 2]>::try_from(stage.agent().iter().filter_map(key).collect::<Vec<_>>()).expect(&stage.screen)
+        let key = Regex::new("no key|[0-9A-F]{4}").expect("a pattern");
+        let attempts = stage.rows.iter().filter(|row| row.agent.starts_with("attempt "));
+        let keys =
+            attempts.filter_map(|row| Some(key.find(&format!("{} {}", row.agent, row.in_flight))?.as_str().to_owned()));
+        <[String; 2]>::try_from(keys.collect::<Vec<_>>()).expect(&stage.screen)
     };
     for size in [(60, 18), SIZE, (120, 40)] {
         assert!(keys("naive-retry", size).iter().all(|key| key.starts_with("no ")), "{size:?}");
@@ -113,7 +112,7 @@ fn an_operation_id_gives_way_to_the_words_after_it() {
         );
         Scenario::from_json(&file).expect("a scenario")
     };
-    for (id, ending) in [("task-4", "…-47"), ("invoice-", "…e-7")] {
+    for (id, ending) in [("task-4", "-47 "), ("invoice-", "e-7 ")] {
         let mut app = at_end(&scenario(id));
         let mut entries = BTreeSet::new();
         for at in super::motion::stops(&app) {
@@ -121,10 +120,14 @@ fn an_operation_id_gives_way_to_the_words_after_it() {
             entries.extend(Stage::of(&app, (60, 18)).agent());
         }
         assert!(entries.iter().all(|entry| !entry.ends_with('…')), "{entries:#?}");
+        assert!(entries.iter().all(|entry| !entry.contains('┊')), "a bar runs through a label: {entries:#?}");
+        let whole = format!("{id}7");
         for words in ["SDK timeout", "timed out", "not found"] {
-            assert!(entries.iter().any(|entry| entry.starts_with(ending) && entry.ends_with(words)), "{entries:#?}");
+            let is_named =
+                |entry: &String| entry.starts_with(&whole) || (entry.starts_with('…') && entry.contains(ending));
+            assert!(entries.iter().any(|entry| is_named(entry) && entry.ends_with(words)), "{entries:#?}");
         }
-        assert!(entries.iter().any(|entry| entry.starts_with(&format!("{id}7 sends"))), "{entries:#?}");
+        assert!(entries.iter().any(|entry| entry.starts_with(&whole)), "{entries:#?}");
     }
 }
 
@@ -138,7 +141,7 @@ fn an_honest_unknown_is_shown_as_a_right_answer() {
     press(&mut app, "s");
     assert!(screen(&app).contains("◆ unknown, asks a person"), "{}", screen(&app));
     let shown = screen(&at_end(&case("timeout-as-success")));
-    assert!(shown.contains("no charge, MISSING") && shown.contains("but there is no charge."), "{shown}");
+    assert!(shown.contains("meant 1, got 0") && shown.contains("but there is no charge."), "{shown}");
 }
 
 #[test]
@@ -167,7 +170,6 @@ fn a_changed_call_gives_the_model_and_the_harness_a_row_each() {
     amount: $51.00
     harness sends it no key
     ✓ completed
-    believes: one charge
 
     model writes a call with
     amount: $49.00
@@ -181,7 +183,6 @@ fn a_changed_call_gives_the_model_and_the_harness_a_row_each() {
     attempt 3 key 8DAA
     ! refused: other args
     × failed
-    cannot know the outcome
     "#);
     assert!(!screen(&at_end(&case("new-key-each-call"))).contains("model"), "identical arguments are not listed");
 }
@@ -212,7 +213,7 @@ fn the_large_count_is_red_on_failure() {
         press(&mut app, "g");
         let screen = paint(&app, size);
         let top = Stage::on(&screen).bottom + 1;
-        let cells = (size.0 / 2..size.0).flat_map(|x| (top..top + 4).map(move |y| (x, y)));
+        let cells = (size.0 * 5 / 8..size.0).flat_map(|x| (top..top + 4).map(move |y| (x, y)));
         let inks = cells.map(|at| &screen[at]).filter(|cell| cell.symbol() != " ").map(|cell| cell.bg.to_string());
         (inks.collect::<BTreeSet<_>>().into_iter().collect::<String>(), text(&screen))
     };
@@ -255,7 +256,7 @@ fn long_values_are_shortened_visibly() {
         assert!(shown(&two, size).contains(expected), "{}", shown(&two, size));
     }
     let large = Stage::of(&own(serde_json::json!([]), 125_000_000, "lost-ack".into()), SIZE);
-    assert_eq!(large.ledger()[0], "ch_1 $1,250,000 00:02", "{}", large.screen);
+    assert_eq!(large.ledger()[0], "ch_1 $1,250,000.00 00:02", "{}", large.screen);
 }
 
 #[test]
@@ -267,7 +268,7 @@ fn an_operation_id_also_gives_way_beside_times_with_hours() {
     let mut app = at_end(&Scenario::from_json(file).expect("a scenario"));
     app.set_clock(retryscope::model::Time::from_ms(1_001));
     let entries = Stage::of(&app, (60, 18)).agent();
-    assert!(entries.iter().any(|entry| entry == "…44 SDK timeout"), "{entries:#?}");
+    assert!(entries.iter().any(|entry| entry == "…-44 SDK timeout"), "{entries:#?}");
 }
 
 #[test]
@@ -277,5 +278,5 @@ fn a_time_with_hours_gives_way_to_the_words_of_a_ledger_entry() {
     let mut app = at_end(&Scenario::from_json(file).expect("a scenario"));
     app.set_clock(retryscope::model::Time::from_ms(3_600_003));
     let stage = Stage::of(&app, (70, 18));
-    assert!(stage.screen.contains("refused …:00.003"), "{}", stage.screen);
+    assert!(stage.ledger().contains(&"refused …:00.003".to_owned()), "{}", stage.screen);
 }

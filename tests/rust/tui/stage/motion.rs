@@ -1,8 +1,11 @@
 //! The stage while the clock runs: something moves at every tick, the past stays in place, and the future is hidden.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
+use regex_lite::Regex;
 use retryscope::model::{Scenario, TICK, Time};
+use retryscope::trace::world::Activity;
 use retryscope::trace::{EventKind, Snapshot};
 use retryscope::tui::app::App;
 use retryscope::tui::clock::next_stop;
@@ -44,8 +47,10 @@ impl Step {
         let past = &before.rows[..before.rows.iter().position(|row| row.is_now).unwrap_or(0)];
         let keeps = |old: &Row, new: &Row| {
             let entries = [(&old.agent, &new.agent), (&old.ledger, &new.ledger)];
-            (!old.time.contains(':') || old.time == new.time)
-                && entries.iter().all(|(old, new)| old.is_empty() || old == new)
+            (old.at().is_none() || old.time == new.time)
+                && entries
+                    .iter()
+                    .all(|(old, new)| old.is_empty() || old == new || (has_counter(old) && !new.is_empty()))
         };
         let has_moved_by = |rows: usize| past[rows..].iter().zip(&after.rows).all(|(old, new)| keeps(old, new));
         let mut distances = if after.has_scrolled() { 0..=past.len() } else { 0..=0 };
@@ -54,8 +59,15 @@ impl Step {
     }
 }
 
+/// Whether an entry ends in a countdown, or in the time that the service has worked so far. Both change in place.
+fn has_counter(entry: &str) -> bool {
+    static COUNTER: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\d (ms|s|min|h|days?)( left| so far)?$").expect("a pattern"));
+    COUNTER.is_match(entry) && !["waits", "backs", "is down"].iter().any(|start| entry.starts_with(start))
+}
+
 /// The stops before the end of a run. Of a long wait, only the start, the middle and the end are included.
-pub(super) fn stops(app: &App) -> Vec<Time> {
+pub(crate) fn stops(app: &App) -> Vec<Time> {
     let trace = app.trace();
     let mut stops = Vec::new();
     for pair in trace.events().windows(2).filter(|pair| pair[0].at < pair[1].at) {
@@ -69,18 +81,16 @@ pub(super) fn stops(app: &App) -> Vec<Time> {
     stops
 }
 
-/// Checks that no time is later than the clock, except for a deadline, and that no effect or report is early.
+/// Checks that no time is later than the clock, except on the way to a deadline, and that no effect or report is early.
 pub(super) fn assert_hides_the_future(app: &App, now: Time, stage: &Stage) {
     let trace = app.trace();
     let screen = &stage.screen;
     let world = Snapshot::at(trace, now);
     let deadlines: Vec<Time> = world.attempts().filter_map(|attempt| attempt.times_out_at).collect();
-    for row in stage.rows.iter().filter(|row| row.time.contains(':')) {
-        let at: Time = row.time.parse().expect("a time");
-        // A narrow stage shows whole seconds.
-        let is_deadline = deadlines.iter().any(|deadline| *deadline >= at && deadline.since(at) < TICK);
-        assert!(at <= now || is_deadline, "{at} at {now}\n{screen}");
-        assert!(at <= now || row.ledger.is_empty(), "{at} at {now}\n{screen}");
+    for (at, row) in stage.rows.iter().filter_map(|row| Some((row.at()?, row))).filter(|(at, _)| *at > now) {
+        // The second line of an entry can reach into that part of the axis.
+        let has_entry = !row.ledger.is_empty() && row.effect_bars == 0;
+        assert!(deadlines.iter().any(|deadline| at <= *deadline) && !has_entry, "{at} at {now}\n{screen}");
     }
     let entries = [stage.agent(), stage.in_flight(), stage.ledger()].concat().join(" ");
     for charge in &trace.ledger()[world.ledger.len()..] {
@@ -95,7 +105,12 @@ pub(super) fn assert_hides_the_future(app: &App, now: Time, stage: &Stage) {
 fn assert_steps(app: &mut App, stops: impl Iterator<Item = Time>, size: (u16, u16)) {
     for at in stops {
         let step = Step::new(app, at, size);
-        step.assert_changes_something();
+        // Between two operations, only the clock moves.
+        let world = Snapshot::at(app.trace(), at);
+        let is_idle = |agent| matches!(world.doing_of(agent), Activity::Nothing | Activity::Reported);
+        if !world.wire.is_empty() || !app.trace().agents().all(is_idle) {
+            step.assert_changes_something();
+        }
         step.assert_keeps_the_past();
         assert_hides_the_future(app, step.from, &step.before);
     }
@@ -128,11 +143,11 @@ fn so_does_every_step_of_an_incident() {
 
 #[test]
 fn a_timer_counts_down_to_its_deadline() {
-    for (seconds, left) in [(0, "30 s left"), (12, "18 s left"), (29, "1 s left")] {
+    for (seconds, countdown) in [(0, "▰▰▰▰▰▰ 30 s"), (12, "▰▰▰▰▱▱ 18 s"), (29, "▰▱▱▱▱▱ 1 s"), (33, "▰▰▰▰▰▰ 28 s")]
+    {
         let stage = Stage::of(&open_at("naive-retry", "lost-ack", seconds), SIZE);
-        let timer = stage.rows.iter().position(|row| row.agent.ends_with(left)).expect(&stage.screen);
-        let deadline = stage.rows.iter().position(|row| row.time == "00:30").expect(&stage.screen);
-        assert!(timer < deadline && stage.rows[deadline].agent.contains("timeout"), "{}", stage.screen);
+        let attempt = stage.agent().into_iter().rfind(|entry| entry.starts_with("attempt "));
+        assert!(attempt.is_some_and(|entry| entry.ends_with(countdown)), "{}", stage.screen);
     }
 }
 
@@ -175,7 +190,16 @@ fn the_agent_column_is_the_same_in_runs_that_the_agent_cannot_tell_apart() {
         for second in sampled((0..=until).rev(), 2) {
             let [one, other] = faults.map(|fault| Stage::of(&open_at("naive-retry", fault, second), SIZE));
             assert!(one.agent()[0].contains("attempt 1"));
-            assert_eq!(one.agent(), other.agent(), "{}\n{}", one.screen, other.screen);
+            // The deadline appears once the clock has left the rows of the events. A key may be on its arrow.
+            let known = |stage: &Stage| {
+                stage
+                    .agent()
+                    .into_iter()
+                    .filter(|entry| entry != "◷ timeout")
+                    .map(|entry| entry.replace(" no key", ""))
+                    .collect::<Vec<_>>()
+            };
+            assert_eq!(known(&one), known(&other), "{}\n{}", one.screen, other.screen);
         }
     }
 }

@@ -73,6 +73,7 @@ static VOCABULARY: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
         "arrows.rs",
         "calls.rs",
         "effect.rs",
+        "effect_bars.rs",
         "harness.rs",
         "ledger.rs",
         "messages.rs",

@@ -2,6 +2,7 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::style::Modifier;
+use retryscope::model::Time;
 use retryscope::tui::app::App;
 
 use crate::tui::paint::{paint, part_of_row, row, text};
@@ -48,6 +49,19 @@ pub(crate) struct Row {
     /// The number of effects' bars that pass. The text is without them.
     pub(crate) effect_bars: usize,
     pub(crate) ledger: String,
+}
+
+impl Row {
+    /// The time on the axis. A narrow stage writes that of a short run as `0.125`.
+    pub(crate) fn at(&self) -> Option<Time> {
+        time_in(&self.time)
+    }
+}
+
+pub(crate) fn time_in(word: &str) -> Option<Time> {
+    let is_in_seconds = word.len() == "0.125".len() && word.contains('.');
+    let word = if is_in_seconds { format!("00:0{word}") } else { word.to_owned() };
+    word.parse().ok().filter(|_| word.contains(':'))
 }
 
 impl Stage {
@@ -125,11 +139,6 @@ impl Stage {
     /// Whether the bottom border says that rows are below the view.
     pub(crate) fn goes_on_below(&self) -> bool {
         self.footing.contains(" more")
-    }
-
-    /// The time on the clock, unless the picture is finished.
-    pub(crate) fn clock(&self) -> Option<&str> {
-        self.rows.iter().find(|row| row.is_now).map(|row| &*row.time)
     }
 
     #[track_caller]

@@ -1,4 +1,4 @@
-//! Clicks on the two time axes.
+//! Clicks on the time axis and on the progress bar.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Position;
@@ -8,8 +8,9 @@ use retryscope::tui::app::App;
 use retryscope::tui::runtime::Runtime;
 
 use super::Stage;
+use super::reader::Row;
 use crate::tui::lesson::first_question;
-use crate::tui::paint::{SIZE, drawn, find, open_at, press, row, text};
+use crate::tui::paint::{SIZE, drawn, open_at, press};
 
 /// A program that is used with the mouse.
 struct Window {
@@ -29,18 +30,19 @@ impl Window {
         drawn(self.size, |frame| self.runtime.draw(frame))
     }
 
-    /// Clicks, and returns the time in the title bar.
+    /// Clicks, and returns the time on the clock. A finished run has none, and ends with its last row.
     fn click(&mut self, position: Position) -> Time {
         self.runtime.click(position);
-        let title = row(&self.buffer(), 0);
-        title.split(' ').find_map(|word| word.parse().ok().filter(|_| word.contains(':'))).expect(&title)
+        let stage = Stage::on(&self.buffer());
+        let row = stage.rows.iter().find(|row| row.is_now);
+        row.into_iter().chain(stage.rows.iter().rev()).find_map(Row::at).expect(&stage.screen)
     }
 
-    /// The cells of the Timeline's first row.
-    fn timeline(&self) -> Vec<Position> {
-        let screen = text(&self.buffer());
-        let start = find(&screen, "Timeline ");
-        (start.x + 10..self.size.0).map(|x| Position::new(x, start.y)).collect()
+    /// The cells of the progress bar.
+    fn progress_bar(&self) -> Vec<Position> {
+        let buffer = self.buffer();
+        let cells = (0..self.size.0).map(|x| Position::new(x, self.size.1 - 2));
+        cells.filter(|cell| "━─●◷■×".contains(buffer[*cell].symbol())).collect()
     }
 
     /// The cells of the stage's time axis.
@@ -64,11 +66,11 @@ fn a_click_on_a_time_of_the_stage_seeks_to_it() {
 }
 
 #[test]
-fn clicks_along_the_timeline_reach_every_event_in_order() {
+fn clicks_along_the_progress_bar_reach_every_event_in_order() {
     let app = open_at("verify-then-retry", "late-commit", 10);
     let events: Vec<Time> = app.trace().events().iter().map(|event| event.at).collect();
     let mut window = Window::new(app, (120, 24));
-    let times: Vec<Time> = window.timeline().into_iter().map(|position| window.click(position)).collect();
+    let times: Vec<Time> = window.progress_bar().into_iter().map(|position| window.click(position)).collect();
     assert!(times.is_sorted() && events.iter().all(|at| times.contains(at)), "{times:?}");
     assert_eq!((times.first(), times.last()), (events.first(), events.last()));
 }
@@ -81,7 +83,7 @@ fn a_click_on_an_axis_pauses_playback_and_one_elsewhere_does_not() {
     let stage = Stage::on(&window.buffer());
     assert_eq!(window.click(Position::new(stage.borders[1] + 5, stage.top + 1)), Time::from_ms(10_000));
     assert!(window.runtime.wake().is_some());
-    assert_eq!(window.click(window.timeline()[0]), Time::ZERO);
+    assert_eq!(window.click(window.progress_bar()[0]), Time::ZERO);
     assert!(window.runtime.wake().is_none());
 }
 
@@ -91,8 +93,6 @@ fn no_click_seeks_past_an_open_question() {
     let asked_at = app.at();
     assert!(asked_at < app.trace().end());
     let mut window = Window::new(app, SIZE);
-    for axis in [window.timeline(), window.gutter()] {
-        let times: Vec<Time> = axis.into_iter().map(|position| window.click(position)).collect();
-        assert_eq!((times.iter().min(), times.iter().max()), (Some(&Time::ZERO), Some(&asked_at)));
-    }
+    let times: Vec<Time> = window.gutter().into_iter().map(|position| window.click(position)).collect();
+    assert_eq!((times.iter().min(), times.iter().max()), (Some(&Time::ZERO), Some(&asked_at)));
 }

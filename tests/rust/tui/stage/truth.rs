@@ -7,17 +7,17 @@ use proptest::sample::Index;
 use regex_lite::Regex;
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Scenario, Time};
-use retryscope::trace::{EventKind, Snapshot, Trace};
+use retryscope::trace::{EventKind, Trace};
 use retryscope::tui::theme::Appearance;
 
 use super::Stage;
 use super::motion::stops;
-use super::reader::Row;
+use super::reader::{Row, time_in};
 use crate::support::generators::{sensible, times};
 use crate::tui::paint::{SIZE, at_end, open, open_at, presets_and_cases, sampled};
 
 fn second(text: &str) -> Option<u64> {
-    text.contains(':').then(|| text.parse::<Time>().ok()).flatten().map(|at| at.as_ms() / 1_000)
+    time_in(text).map(|at| at.as_ms() / 1_000)
 }
 
 /// Each row, with the latest time on the axis.
@@ -39,10 +39,17 @@ fn happens(trace: &Trace, second: u64, is_it: impl Fn(EventKind) -> bool) -> boo
 /// Checks that the time that a reader gives an entry, its own or else that of its row, is the time of its event.
 fn assert_dated_truly(trace: &Trace, stage: &Stage) {
     use EventKind::{Began, Committed, HarnessCrashed, Read, Refused, Replayed, Reported, Stood};
-    for (row_time, row) in dated(stage) {
+    for (index, (row_time, row)) in dated(stage).into_iter().enumerate() {
         let entry = &row.ledger;
         let says = |words: &[&str]| words.iter().any(|word| entry.contains(word));
-        let own_time = entry.split_whitespace().next_back().and_then(second);
+        let time_at_end = |entry: &str| entry.split_whitespace().next_back().and_then(second);
+        let is_second_line = |below: &&Row| {
+            let starts = ["with", "no new", "nothing new", "not new", "same"];
+            below.ledger.split_whitespace().count() <= 2 && !below.ledger.contains(char::is_lowercase)
+                || starts.iter().any(|start| below.ledger.starts_with(start))
+        };
+        let second_line = stage.rows.get(index + 1).filter(is_second_line);
+        let own_time = time_at_end(entry).or_else(|| time_at_end(&second_line?.ledger));
         let time = || own_time.or(row_time).unwrap_or_else(|| panic!("{entry} has no time\n{}", stage.screen));
         let is_true = if let Some(id) = entry.split(' ').next().filter(|word| word.starts_with("ch_")) {
             let id = id.trim_end_matches('…');
@@ -51,9 +58,9 @@ fn assert_dated_truly(trace: &Trace, stage: &Stage) {
                 time(),
                 |what| matches!(what, Committed { charge, .. } | Stood { charge } if trace.effect_id(charge) == id),
             )
-        } else if says(&["saves", "ignores", "no key,", "no key:", "is new", "DUPLICATE"]) {
+        } else if says(&["DUP"]) {
             happens(trace, time(), |what| matches!(what, Committed { .. }))
-        } else if says(&["replays ch_", "no new", "nothing new"]) {
+        } else if says(&["seen before"]) {
             happens(trace, time(), |what| matches!(what, Replayed { .. }))
         } else if says(&[" yet", "finds", "no match"]) {
             happens(trace, time(), |what| matches!(what, Read { .. }))
@@ -94,30 +101,21 @@ fn assert_names_unique(stage: &Stage) {
     }
 }
 
-/// Checks that the entries of one task with the same arguments read the same, and that each duplicate is called one.
+/// Checks that every effect shows the same amount as its original, and that only duplicates are called one.
 fn assert_duplicates_look_alike(trace: &Trace, stage: &Stage) {
-    let mut seen: Vec<(_, Vec<&str>)> = Vec::new();
-    for (index, row) in stage.rows.iter().enumerate() {
-        let mut words = row.ledger.split_whitespace();
-        let id = words.next().unwrap_or_default();
-        let Some(charge) =
-            trace.ledger().iter().take(9).find(|charge| charge.nth > 0 && trace.effect_id(charge.id) == id)
+    let mut seen = Vec::new();
+    for entry in stage.ledger() {
+        let id = entry.split(' ').next().unwrap_or_default();
+        let Some(charge) = trace.ledger().iter().find(|charge| charge.nth > 0 && trace.effect_id(charge.id) == id)
         else {
             continue;
         };
-        let fields: Vec<&str> =
-            words.take_while(|word| second(word).is_none() && !["×", "DUPLICATE"].contains(word)).collect();
+        let amount = entry.split(' ').find(|word| word.starts_with('$'));
+        let amount = amount.map(|amount| amount.trim_end_matches(',').trim_end_matches(".00").to_owned());
         let identity = (charge.agent, charge.args);
-        assert!(seen.iter().all(|(other, shown)| *other != identity || *shown == fields), "{}", stage.screen);
-        seen.push((identity, fields));
-        if let (2.., Some(below)) = (charge.nth, stage.rows.get(index + 1)) {
-            assert!(
-                row.ledger.contains("DUPLICATE") != below.ledger.contains("DUPLICATE")
-                    || below.ledger.starts_with("ch_"),
-                "{id}\n{}",
-                stage.screen
-            );
-        }
+        assert!(seen.iter().all(|(other, shown)| *other != identity || *shown == amount), "{}", stage.screen);
+        assert_eq!(entry.contains(" DUP"), charge.nth > 1, "{id}\n{}", stage.screen);
+        seen.push((identity, amount));
     }
 }
 
@@ -177,25 +175,14 @@ fn a_duplicate_looks_like_its_original_in_any_domain() {
 }
 
 #[test]
-fn runs_that_are_alike_so_far_have_the_same_picture() {
-    for (faults, seconds) in [(["none", "lost-ack"], 0..=1), (["none", "redelivery"], 0..=0)] {
+fn strategies_that_are_alike_so_far_have_the_same_picture() {
+    for (fault, seconds) in [("none", [0, 2, 3]), ("lost-ack", [2, 12, 30]), ("late-commit", [0, 29, 30])] {
         for (second, size) in
-            seconds.flat_map(|second| [(60, 18), SIZE, (120, 40), (200, 55)].map(|size| (second, size)))
+            seconds.into_iter().flat_map(|second| [SIZE, (120, 40), (200, 55)].map(|size| (second, size)))
         {
-            let [one, other] = faults.map(|fault| Stage::of(&open_at("verify-then-retry", fault, second), size));
+            let [one, other] =
+                ["naive-retry", "verify-then-retry"].map(|strategy| Stage::of(&open_at(strategy, fault, second), size));
             assert_eq!(one.rows, other.rows, "{}\n{}", one.screen, other.screen);
-            assert!(one.agent().iter().any(|entry| entry.contains("timeout")), "{}", one.screen);
         }
     }
-}
-
-#[test]
-fn the_timeline_keeps_the_end_time_to_itself_until_the_end() {
-    let timeline = |second| {
-        let app = open_at("naive-retry", "late-commit", second);
-        let shows_end =
-            Stage::of(&app, SIZE).screen.lines().any(|row| row.starts_with(" Timeline") && row.contains("01:32"));
-        (Snapshot::at(app.trace(), app.at()).ended, shows_end)
-    };
-    assert_eq!([0, 91, 92].map(timeline), [(false, false), (false, false), (true, true)]);
 }

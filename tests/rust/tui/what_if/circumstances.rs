@@ -137,6 +137,6 @@ fn every_run_of_the_lessons_task_has_its_operation_id() {
         assert!(&*task.tool != "create_charge" || &*task.id == "invoice-7", "{}", screen(app));
     });
     let mut app = lesson();
-    press(&mut app, "End Enter");
+    press(&mut app, "End Enter C");
     assert!(text(&paint(&app, (120, 40))).contains("pin(\"invoice-7\""));
 }

@@ -189,7 +189,7 @@ fn why_plays_the_recipe_if_keys_are_ignored_or_expire() {
             assert!(words(&screen(&app)).contains(fix), "{}", screen(&app));
             press(&mut app, "Enter");
             assert_eq!((&*outcome(app.trace()), &app.trace().scenario().contract), ("1U", &contract));
-            assert!(row(&paint(&app, SIZE), 3).contains("What if"), "{}", screen(&app));
+            assert!(row(&paint(&app, SIZE), 2).contains("What if"), "{}", screen(&app));
         }
     }
 }

@@ -150,6 +150,19 @@ fn of_two_workers_the_one_whose_request_was_late_is_explained() {
     assert_eq!(causes(&run), expected);
 }
 
+/// Checks the sentence that names the request of the last duplicate, and returns the caption without it.
+fn without_last_effect(trace: &Trace, caption: &str) -> String {
+    let Some(duplicate) = trace.ledger().iter().rfind(|charge| charge.nth > 1) else { return caption.to_owned() };
+    let (before, sentence) = caption.rsplit_once(". ").expect("two sentences");
+    let request = trace.message_label(duplicate.request.expect("a request"));
+    let result = if duplicate.nth == 2 { "made a second charge." } else { "made another charge." };
+    assert!(sentence.to_lowercase().contains(&format!("{request} ")) && sentence.ends_with(result), "{caption}");
+    assert!(!sentence.contains("had no key") || duplicate.key.is_none(), "{caption}");
+    let mut others = trace.ledger().iter().filter(|charge| charge.nth == 1);
+    assert!(!sentence.contains("different key") || others.any(|other| other.key != duplicate.key), "{caption}");
+    format!("{before}.")
+}
+
 /// Checks each claim of a sentence against the events.
 fn assert_supported(trace: &Trace, sentence: &str) {
     let lower = sentence.to_lowercase();
@@ -234,14 +247,15 @@ proptest! {
         let mut app = at_end(&scenario);
         let trace = app.trace();
         let why = Why::new(trace, trace.end());
-        let closing = caption_text(&app).1;
+        let closing = without_last_effect(trace, &caption_text(&app).1);
         prop_assert!(why.links.len() <= 4 && why.links.is_sorted_by_key(|link| link.at), "{:#?}", why.links);
         for sentence in why.links.iter().map(|link| &*link.sentence).chain(closing.split_inclusive(". ").flat_map(|sentence| sentence.split("; also, "))) {
             assert_supported(trace, sentence);
         }
         if trace.ledger().iter().any(|charge| charge.nth > 1) {
             prop_assert!(why.links.len() >= 2, "a duplicate needs a repeat, and a reason why it ran");
-            prop_assert!(closing.ends_with(&why.links[why.links.len() - 1].sentence), "{closing}");
+            let names_key = caption_text(&app).1.contains(", so it made ");
+            prop_assert!(names_key || closing.ends_with(&why.links[why.links.len() - 1].sentence), "{closing}");
         }
         assert_crash_is_named(&app);
         if why.wrong.is_some() {

@@ -3,6 +3,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
 use ratatui::text::Line;
+use retryscope_core::internal::lesson::FOLDED_LINES_MAX;
 
 use super::layout::{Band, Bands, Minimums};
 use super::{RunInput, narration};
@@ -12,14 +13,11 @@ use crate::lesson::page;
 use crate::stage::scene::Scene;
 use crate::widgets::code;
 use crate::widgets::geometry::{content, split};
-use crate::widgets::headline::TALL_MARGIN_ROWS;
 use crate::widgets::lines::{columns_in, extent, lower, paragraph, write_all};
 use crate::widgets::text_block::TextBlock;
 
 /// The columns that the text keeps if code stands beside it.
 const TEXT_COLUMNS_MIN: u16 = 62;
-/// The most lines of a lesson's code that go below the text even if they would fit beside it.
-const SHORT_CODE: u16 = 4;
 const CODE_COLUMNS_USUAL: u16 = 78;
 
 pub(super) struct Text {
@@ -40,26 +38,19 @@ impl Text {
         let is_asked_for = input.page.shows_code && !input.page.is_playing_answer;
         let mut code =
             is_asked_for.then(|| input.state.code(input.page.open_lesson(), input.view.grid, &scene.world)).flatten();
-        if let Some(code) = code.as_mut().filter(|code| is_page && extent(code.lines.len()) <= SHORT_CODE) {
+        if let Some(code) = code.as_mut().filter(|code| is_page && code.lines.len() <= FOLDED_LINES_MAX) {
             let columns = columns_in(content(screen)).saturating_sub(code::MARKER_COLUMNS);
             code.lines = code.lines.iter().flat_map(|line| code::fold(line, columns)).collect();
         }
         let code_size = code.as_ref().map_or(Size::ZERO, |code| code::size(code, !is_page));
-        let is_short = code_size.height <= if is_page { SHORT_CODE } else { 0 };
+        // A page's short listing goes below the text, even if it would fit beside it.
+        let is_short = usize::from(code_size.height) <= if is_page { FOLDED_LINES_MAX } else { 0 };
         let is_code_beside = !is_short && TEXT_COLUMNS_MIN + code_size.width <= content(screen).width;
         let beside = if is_code_beside { code_size.width + 1 } else { 0 };
         let columns = content(screen).width.saturating_sub(beside + 2).into();
 
         let rows = if is_code_beside { usual_rows.max(code_size.height) } else { usual_rows };
-        let with_sentences = |most| narration::text(input, scene, narration::Room { columns, rows, screen }, most);
-        let mut block = with_sentences(usize::MAX);
-        // A page's sentences give way to its code, if the band then holds the page.
-        if is_page && code.is_some() && !is_code_beside {
-            let margin = if block.is_tall { TALL_MARGIN_ROWS } else { 0 };
-            let fits = |block: &TextBlock| extent(block.required_rows()) + margin + code_size.height <= usual_rows;
-            let shorter = (0..=input.page.lesson.narration().len()).rev().map(with_sentences).find(fits);
-            block = shorter.filter(|_| input.page.lesson.staging().headline.is_some()).unwrap_or(block);
-        }
+        let block = narration::text(input, scene, narration::Room { columns, rows, screen });
 
         let voting = input.page.open_lesson().and_then(|_| page::voting_line(input.page, columns));
         let is_voting_required = voting.is_some() && input.page.lesson.room;

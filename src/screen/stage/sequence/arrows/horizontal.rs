@@ -76,6 +76,10 @@ impl Stage<'_> {
         if message.is_outbound() && !is_beside {
             taken += (segment.from + 1).saturating_sub(label_area.x);
         }
+        if is_connection_refusal(message) && !is_beside {
+            // Its line starts within the column.
+            taken += 1;
+        }
         if is_lost && self.number_in(index, Pane::Wire).is_some() {
             taken += 3;
         }

@@ -23,6 +23,8 @@ const SCALES_MS: [u64; 33] = [
 ];
 /// At a finer scale, the axis leaves out the times of some rows.
 const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
+/// Labels at these intervals would crowd the axis.
+const TOO_DENSE_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
 /// The rows that the longest wait gets before any row is left blank.
 const BASIC_WAIT_ROWS: usize = 3;
 /// The height from which a run that is still growing has blank rows between its exchanges.
@@ -123,8 +125,7 @@ impl Spacing {
         if scale_ms >= ALL_LABELLED_FROM_MS {
             return scale_ms;
         }
-        // The multiples of 3 s do not look round.
-        let is_round = |interval: &u64| *interval != 3 * SECOND && interval.is_multiple_of(scale_ms);
+        let is_round = |interval: &u64| !TOO_DENSE_MS.contains(interval) && interval.is_multiple_of(scale_ms);
         SCALES_MS.into_iter().filter(|interval| *interval > scale_ms).find(is_round).unwrap_or(scale_ms)
     }
 }
