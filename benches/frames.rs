@@ -145,7 +145,7 @@ fn playback_run(bencher: Bencher) {
     play(bencher, &mut app, &schedule);
 }
 
-/// A frame of a lesson page with lanes.
+/// A frame of a lesson page with the progress bar.
 #[divan::bench(sample_count = 1_000)]
 fn playback_page(bencher: Bencher) {
     let mut app = first_page_with(|app| retryscope_core::internal::lesson::has_lanes(app.lesson_state().staging()));

@@ -58,7 +58,7 @@ pub fn snapshot_at_stop(trace: &Trace, at: Time, event_limit: usize) -> Snapshot
     Snapshot::after(trace, event_limit.min(trace.event_count()), at)
 }
 
-/// Whether the page asks for the Timeline's lanes.
+/// Whether the page asks for the progress bar. Files call that `lanes`.
 pub const fn has_lanes(page: &Staging) -> bool {
     page.lanes
 }

@@ -38,7 +38,7 @@ pub struct Staging {
     /// The sentence that takes the headline's place while the page plays.
     pub(crate) setup: Option<Text>,
     pub(crate) stop: Option<PageStop>,
-    /// Whether the Timeline shows its lanes, if there is room.
+    /// Whether the page has the progress bar, if there is room.
     pub(crate) lanes: bool,
 }
 

@@ -58,22 +58,22 @@ fn why_verify_then_retry_charges_twice() {
     The job is one charge: acme $49.00. The first request will take 90 s. After a timeout, the agent looks for the charge before it retries.
     ");
     assert_snapshot!(storyboard(&mut app, "] ] ] ] ] ] ] ] ]"), @r"
-    ]       00:30 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+    ]       00:30 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
             Attempt 1 times out. With no response, the agent cannot know whether the charge was made.
-    ]       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+    ]       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
             The agent checks whether attempt 1 made the charge: it sends lookup 1. Request 1 is still in flight.
-    ]       00:33 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
+    ]       00:33 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
             The lookup reads the ledger and finds no charge for acme and $49.00. Request 1 is still in flight.
-    ]       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: no charge
-            Attempt 2 starts with no idempotency key and a 30 s timeout. Request 1 is still in flight.
-    ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet Ledger: 1 charge so far
+    ]       00:35 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
+            The lookup found nothing, so the agent tries again. Request 1 is still in flight.
+    ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet 1 charge so far
             The service charges acme $49.00 for request 2: ch_1. Request 1 is still in flight.
-    ]       00:39 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 1 charge, request 1 in flight
-            The agent reports: completed. Request 1 is still in flight. Press ] to jump to the next event.
-    ]       01:30 ▮▮ paused, verify then retry × late-commit: Reported: completed Ledger: 2 charges, $98.00, DUPLICATE
+    ]       00:39 ▮▮ paused, verify then retry × late-commit: Reported: completed 1 charge so far
+            The agent reports: completed. Request 1 is still in flight.
+    ]       01:30 ▮▮ paused, verify then retry × late-commit: Reported: completed meant 1, got 2 2 charges, $98.00
             The agent believes there is one charge, but the ledger holds 2 charges. The service charges acme $49.00 for request 1: ch_2.
-    ]       01:32 ■ end, verify then retry × late-commit: Reported: completed Ledger: 2 charges, $98.00, DUPLICATE
-            The lookup ran before request 1 arrived, so the agent retried. Without a key, the service could not spot the repeat.
+    ]       --:-- ■ end, verify then retry × late-commit: Reported: completed meant 1, got 2 2 charges, $98.00
+            The lookup ran before request 1 arrived, so the agent retried. Request 1 had no key to mark it as a repeat, so it made a second charge.
     ]       Summary of the 16 runs
     ");
 }

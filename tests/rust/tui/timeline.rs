@@ -92,7 +92,7 @@ fn assert_wait_bar(world: &Snapshot<'_>, stage: &Stage, present: usize) {
     let row = &stage.rows[present];
     let is_waiting = matches!(doing, Activity::Attempting(_) | Activity::LookingUp(_));
     assert!(is_waiting || !row.has_wait_bar, "{screen}");
-    assert!(!is_waiting || row.has_wait_bar || !row.agent.is_empty() || row.in_flight.contains('◀'), "{screen}");
+    assert!(!is_waiting || row.has_wait_bar || !row.agent.is_empty() || row.in_flight.contains(['─', '━']), "{screen}");
 
     let deadline = stage.rows[present..].iter().find(|row| row.agent == "◷ timeout");
     if let Some(row) = deadline {

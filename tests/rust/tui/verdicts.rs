@@ -7,7 +7,7 @@ use retryscope::trace::OutcomeKind;
 use retryscope::tui::app::App;
 use retryscope::tui::theme::{Appearance, Theme};
 
-use crate::tui::paint::{at_end, case, find, open, open_at, paint, press, press_unchecked, row, screen, text, words};
+use crate::tui::paint::{at_end, case, open, open_at, paint, press, press_unchecked, row, screen, text, words};
 use crate::tui::stage::Stage;
 
 const LARGE: (u16, u16) = (120, 40);

@@ -165,7 +165,15 @@ impl Stage<'_> {
     fn remark(&self, index: usize, passing: &[&Track<'_>]) -> Option<Label> {
         let is_free = |row: &usize| self.diagram.rows.get(*row).is_none_or(|row| row.wire.is_none());
         let mut taken = Vec::new();
-        let track = passing.iter().filter(|track| track.lane.is_delayed).find(|track| {
+        // Copies that left together share one count.
+        let mut departures = Vec::new();
+        let mut has_own_count = |track: &Track<'_>| {
+            let sent_at = self.scene.trace.message(track.lane.message).sent_at;
+            let is_new = self.scene.is_game || !departures.contains(&sent_at);
+            departures.push(sent_at);
+            is_new
+        };
+        let track = passing.iter().filter(|track| track.lane.is_delayed && has_own_count(track)).find(|track| {
             let below_top = track.lane.top.map_or(0, |top| top + 1).max(self.top);
             let row = (below_top..=index).filter(is_free).find(|row| !taken.contains(row));
             taken.extend(row);

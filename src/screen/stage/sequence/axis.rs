@@ -109,6 +109,10 @@ impl Stage<'_> {
     }
 
     pub(super) fn draw_time(&self, frame: &mut Frame<'_>, index: usize, at: Time, style: Style) {
+        if index == self.present && !self.scene.is_finished() {
+            // The clock takes this place.
+            return;
+        }
         let line = self.line_of(self.columns.gutter(), index);
         let margin = self.gutter_margin();
         let text = self.time_text(at);

@@ -27,7 +27,7 @@ fn read(buffer: &Buffer) -> Vec<Rows> {
     let mut runs = vec![Rows::new(); boxes.len()];
     let mut time = None;
     for y in (top + 2..).take_while(|y| buffer[(first, *y)].symbol() != "╰") {
-        let axis = part_of_row(buffer, y, first.saturating_sub(14)..first);
+        let axis = part_of_row(buffer, y, first.saturating_sub(16)..first);
         let shown = axis.split([' ', '│']).rfind(|word| !word.is_empty());
         time = shown.and_then(time_in).map(second).or(time);
         for (rows, (left, right)) in runs.iter_mut().zip(&boxes) {

@@ -196,7 +196,7 @@ fn the_agent_column_is_the_same_in_runs_that_the_agent_cannot_tell_apart() {
                     .agent()
                     .into_iter()
                     .filter(|entry| entry != "◷ timeout")
-                    .map(|entry| entry.replace(" no key", ""))
+                    .map(|entry| entry.replace(" no key", "").replace(['▰', '▱'], "").replace("  ", " "))
                     .collect::<Vec<_>>()
             };
             assert_eq!(known(&one), known(&other), "{}\n{}", one.screen, other.screen);

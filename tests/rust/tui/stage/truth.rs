@@ -70,7 +70,9 @@ fn assert_dated_truly(trace: &Trace, stage: &Stage) {
             !says(&["starts", "claims"]) || happens(trace, time(), |what| matches!(what, Began { .. }))
         };
         assert!(is_true, "{entry}\n{}", stage.screen);
-        let at_row = |is_it: fn(EventKind) -> bool| row_time.is_some_and(|time| happens(trace, time, is_it));
+        // The clock covers the time of its row.
+        let at_row =
+            |is_it: fn(EventKind) -> bool| row.is_now || row_time.is_some_and(|time| happens(trace, time, is_it));
         if row.agent.contains("completed") {
             assert!(at_row(|what| matches!(what, Reported(_))), "{}\n{}", row.agent, stage.screen);
         }
