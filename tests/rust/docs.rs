@@ -84,34 +84,6 @@ fn the_reference_lists_the_commands_as_the_help_groups_them() {
     assert_shows("docs/reference/commands.md", begin, "<!-- end of commands -->", &table);
 }
 
-/// The keys and the results are read from the page, and each run plays to its end before the next key.
-#[test]
-fn the_keys_of_the_tutorial_lead_where_it_says() {
-    let page = std::fs::read_to_string(crate::support::repository("docs/tutorial.md")).expect("the tutorial");
-    let paragraph = page.split("\n\n").find(|text| text.starts_with("Run `retryscope")).expect("the first step");
-    let parts = regex_lite::Regex::new(r#"`([^`]+)`|"([^"]+)""#).expect("a pattern");
-    let mut parts = parts.captures_iter(paragraph);
-
-    let command = parts.next().expect("a command")[1].to_owned();
-    let ["retryscope", "--strategy", strategy, "--fault", fault] = command.split(' ').collect::<Vec<_>>()[..] else {
-        panic!("{command}")
-    };
-    let mut app = crate::tui::paint::open_at(strategy, fault, 0);
-    let mut flow = retryscope::tui::ControlFlow::Continue;
-    let mut results = 0;
-    for part in parts {
-        if let Some(key) = part.get(1) {
-            flow = crate::tui::paint::press(&mut app, key.as_str());
-            app.advance(std::time::Duration::from_secs(30));
-        } else {
-            let shown = crate::tui::paint::screen(&app);
-            assert!(shown.contains(&part[2]) && app.at() == app.trace().end(), "{}\n{shown}", &part[2]);
-            results += 1;
-        }
-    }
-    assert_eq!((results, flow), (2, retryscope::tui::ControlFlow::Quit(0)));
-}
-
 #[test]
 fn the_reference_shows_the_run_screen() {
     let screen = output_of(&["export", "--format", "txt", "--size", "80x24"]);

@@ -29,6 +29,7 @@ mod stage;
 mod stories;
 mod summary;
 mod timeline;
+mod tutorial;
 mod verdicts;
 mod vocabulary;
 mod what_if;

@@ -65,17 +65,17 @@ fn closing(scene: &Scene<'_>, reason: String) -> String {
     let Some((request, original)) = duplicate.request.zip(History { trace, world }.original_of(duplicate)) else {
         return reason;
     };
-    let name = capital(&message_name(trace, trace.message(request)));
+    let name = message_name(trace, trace.message(request));
     let noun = &trace.task_of(duplicate.agent).effect().noun;
     let result = if duplicate.nth == 2 { format!("a second {noun}") } else { format!("another {noun}") };
 
     let is_plain = !is_recorded(scene) && trace.scenario().contract.stores_keys();
     match (original.key, duplicate.key) {
-        (None, None) if is_plain => format!("{name} had no key to mark it as a repeat, so it made {result}."),
+        (None, None) if is_plain => format!("No key linked the requests, so {name} made {result}."),
         (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if is_plain && original.key != duplicate.key => {
-            format!("{name} had a different key, so it made {result}.")
+            format!("The requests had different keys, so {name} made {result}.")
         }
-        _ => format!("{reason} {name} made {result}."),
+        _ => format!("{reason} {} made {result}.", capital(&name)),
     }
 }
 

@@ -73,7 +73,7 @@ fn why_verify_then_retry_charges_twice() {
     ]       01:30 ▮▮ paused, verify then retry × late-commit: Reported: completed meant 1, got 2 2 charges, $98.00
             The agent believes there is one charge, but the ledger holds 2 charges. The service charges acme $49.00 for request 1: ch_2.
     ]       --:-- ■ end, verify then retry × late-commit: Reported: completed meant 1, got 2 2 charges, $98.00
-            The lookup ran before request 1 arrived, so the agent retried. Request 1 had no key to mark it as a repeat, so it made a second charge.
+            The lookup ran before request 1 arrived, so the agent retried. No key linked the requests, so request 1 made a second charge.
     ]       Summary of the 16 runs
     ");
 }

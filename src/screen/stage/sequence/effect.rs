@@ -175,8 +175,8 @@ impl Stage<'_> {
             let whole = width(&value.forms[0]);
             let short = cut(self.scene.appearance, &value.forms[0], usize::from(room).saturating_sub(taken));
             value.forms = vec![short];
-            // A single letter names nobody.
-            (width(&value.forms[0]) > 2 || width(&value.forms[0]) == whole).then_some(value)
+            // Two letters name nobody.
+            (width(&value.forms[0]) > 3 || width(&value.forms[0]) == whole).then_some(value)
         };
         values.into_iter().enumerate().filter_map(shortened).collect()
     }

@@ -92,7 +92,7 @@ impl Stage<'_> {
             Key::Attempt(..) if attempt == 1 => Some(&["makes a key", "new key"]),
             Key::Attempt(..) => Some(&["makes a new key", "new key"]),
             Key::Intent(_) | Key::Given(_) if self.scene.trace.spec().key().is_hashed() => {
-                Some(&["hashes the call", "hashes it"])
+                Some(&["hashes the call", "hashed key"])
             }
             Key::Intent(_) | Key::Run(..) | Key::Given(_) => None,
         }

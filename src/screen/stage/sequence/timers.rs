@@ -104,7 +104,10 @@ impl Stage<'_> {
             return label.fit(columns);
         };
 
-        let line = label.fit(extent(room));
+        // Without its bar, the time would read as part of the words about the key.
+        let bar_columns = if self.compares_keys() { COUNTDOWN_CELLS.start() + 1 } else { 0 };
+        let words_columns = room.saturating_sub(bar_columns).max(label.required_columns());
+        let line = label.fit(extent(words_columns));
         let free = room.saturating_sub(line.width() + 1);
         let word = if free >= CELLS_WITH_WORD + " left".len() { " left" } else { "" };
         let cells = (free - word.len()).min(*COUNTDOWN_CELLS.end());
