@@ -62,8 +62,10 @@ impl Stage<'_> {
     /// Whether the arrow of a request shows its key, or that it has none. Otherwise the Agent column does.
     pub(super) fn carries_key(&self, message: &Message) -> bool {
         let trace = self.scene.trace;
+        let is_resend =
+            matches!(message.payload, Payload::Request { copy_of: None, .. }) && names::is_repeat(trace, message.id);
         let has_other_words =
-            message.arrives_at().is_none() || trace.agents().len() > 1 || self.diagram.lanes.len() > 1;
+            message.arrives_at().is_none() || is_resend || trace.agents().len() > 1 || self.diagram.lanes.len() > 1;
         let needed = if has_other_words { NAME_BESIDE_KEY_FROM } else { KEYS_FROM };
         // A real client's key is too long for an arrow.
         let has_room = self.columns.in_flight.width >= needed && trace.observed().is_none();
