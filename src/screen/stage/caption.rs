@@ -1,7 +1,7 @@
 //! The caption: a headline and one more sentence about the current event or, at the end, about the outcome.
 
 use retryscope_core::internal::Argument;
-use retryscope_core::internal::names::{Vocabulary, headline_in};
+use retryscope_core::internal::names::{Vocabulary, headline_in, of_report};
 use retryscope_core::internal::steps;
 
 use super::opening;
@@ -48,6 +48,8 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     } else if world.ended {
         let Explanation { headline, detail, .. } = history.explain();
         (StyleRole::Bad, vec![headline, detail])
+    } else if let Some(sentence) = outlived_report(scene) {
+        (StyleRole::Title, vec![sentence])
     } else if trace.events_at(world.at).is_empty() {
         (StyleRole::Text, vec![event(scene), hidden(scene).unwrap_or_default(), late(scene).unwrap_or_default()])
     } else {
@@ -71,7 +73,7 @@ fn closing(scene: &Scene<'_>, reason: String) -> String {
 
     let is_plain = !is_recorded(scene) && trace.scenario().contract.stores_keys();
     match (original.key, duplicate.key) {
-        (None, None) if is_plain => format!("No key linked the requests, so {name} made {result}."),
+        (None, None) if is_plain => format!("Without an idempotency key, {name} made {result}."),
         (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if is_plain && original.key != duplicate.key => {
             format!("The requests had different keys, so {name} made {result}.")
         }
@@ -227,6 +229,20 @@ fn hidden(scene: &Scene<'_>) -> Option<String> {
     let shown = Argument::texts(effect, &task.args);
     let of = shown.last().map_or_else(String::new, |last| format!(" of {last}"));
     Some(format!("The ledger already holds {}{of}, which {} cannot see.", effect.one(), agent_name(trace, agent)))
+}
+
+/// Describes the time from a single agent's report until the next event, if one of its requests is still in flight.
+fn outlived_report(scene: &Scene<'_>) -> Option<String> {
+    let Scene { trace, world, .. } = scene;
+    let (reported_at, report) = world.report.filter(|_| trace.agents().len() == 1)?;
+    let request = world.wire.iter().find(|in_flight| matches!(in_flight.message.payload, Payload::Request { .. }))?;
+    let verb = match trace.events_at(world.at) {
+        _ if world.at == reported_at => "reports",
+        [] => "has reported",
+        _ => return None,
+    };
+    let name = trace.message_label(request.message.id);
+    Some(format!("The agent {verb} \"{}\", but {name} is still in flight.", of_report(report)))
 }
 
 /// Describes a message that is in flight although the agent no longer waits for it.

@@ -157,7 +157,7 @@ fn without_last_effect(trace: &Trace, caption: &str) -> String {
     let request = trace.message_label(duplicate.request.expect("a request"));
     let result = if duplicate.nth == 2 { "made a second charge." } else { "made another charge." };
     assert!(sentence.to_lowercase().contains(&format!("{request} ")) && sentence.ends_with(result), "{caption}");
-    assert!(!sentence.contains("No key linked") || duplicate.key.is_none(), "{caption}");
+    assert!(!sentence.contains("Without an idempotency key") || duplicate.key.is_none(), "{caption}");
     let mut others = trace.ledger().iter().filter(|charge| charge.nth == 1);
     assert!(!sentence.contains("different key") || others.any(|other| other.key != duplicate.key), "{caption}");
     format!("{before}.")
@@ -254,7 +254,7 @@ proptest! {
         }
         if trace.ledger().iter().any(|charge| charge.nth > 1) {
             prop_assert!(why.links.len() >= 2, "a duplicate needs a repeat, and a reason why it ran");
-            let names_key = ["No key linked", "had different keys, so"].iter().any(|words| caption_text(&app).1.contains(words));
+            let names_key = ["Without an idempotency key", "had different keys, so"].iter().any(|words| caption_text(&app).1.contains(words));
             prop_assert!(names_key || closing.ends_with(&why.links[why.links.len() - 1].sentence), "{closing}");
         }
         assert_crash_is_named(&app);

@@ -27,8 +27,8 @@ const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
 const TOO_DENSE_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
 /// The rows that the longest wait gets before any row is left blank.
 const BASIC_WAIT_ROWS: usize = 3;
-/// The height from which a run that is still growing has blank rows between its exchanges.
-const STEADY_GAPS_FROM: usize = 18;
+/// The height from which a stage counts as tall, and has more blank rows.
+const GAPS_FROM: usize = 18;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::stage::sequence) struct Spacing {
@@ -48,7 +48,7 @@ impl Spacing {
 
     /// The spacing of a run whose length is not known yet.
     pub(super) fn steady(trace: &Trace, height: usize) -> Self {
-        let is_tall = height >= STEADY_GAPS_FROM;
+        let is_tall = height >= GAPS_FROM;
         let scale_ms = match (trace.observed().is_some(), is_tall) {
             (true, _) => 5 * SECOND,
             (false, true) => 10 * SECOND,
@@ -61,7 +61,8 @@ impl Spacing {
     /// The spacing that fills `height` rows best, given the rows that each one would take.
     ///
     /// Spare rows go to a basic scale, then to a blank row between exchanges, then to a finer scale, and last to the
-    /// other gaps. Those stay small beside a wait, which they would otherwise resemble.
+    /// other gaps. A tall stage opens those once a wait has a third of its height. They stay small beside a wait, which
+    /// they would otherwise resemble.
     pub(super) fn filling(height: usize, longest_wait: Option<SimDuration>, rows: impl Fn(Self) -> usize) -> Self {
         let fits = |spacing: Self| rows(spacing) + spacing.margin <= height;
         let or_wider = |spacing: Self, wider: Self| if fits(wider) { wider } else { spacing };
@@ -79,6 +80,10 @@ impl Spacing {
         let bounded = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
         let mut spacing = finest(bounded, BASIC_WAIT_ROWS);
         spacing = or_wider(spacing, Self { before_exchange: 1, ..spacing });
+        if height >= GAPS_FROM && longest_wait.is_some() {
+            spacing = finest(spacing, height / 3);
+            spacing = or_wider(spacing, Self { before_event: 1, before_exchange: 2, ..spacing });
+        }
         spacing = finest(spacing, height);
         spacing = or_wider(spacing, Self { margin: 1, ..spacing });
 
