@@ -27,11 +27,12 @@ const SEVENTH: &str = "fc4156b8";
 const EIGHTH: &str = "fcd44bd1";
 const NINTH: &str = "62daf67d";
 const TENTH: &str = "53cc1689";
-const RELEASES: [&str; 10] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH];
+const ELEVENTH: &str = "2d0c0110";
+const RELEASES: [&str; 11] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH];
 /// The releases that have the lab, challenges and saved progress.
-const SINCE_SECOND: [&str; 9] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH];
+const SINCE_SECOND: [&str; 10] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH];
 /// The releases that have the probe.
-const SINCE_THIRD: [&str; 8] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH];
+const SINCE_THIRD: [&str; 9] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH];
 
 fn fixtures(release: &str) -> PathBuf {
     support::data("releases").join(release)
