@@ -98,5 +98,5 @@ pub mod steps {
 
 pub mod what_if {
     pub use crate::sim::alternatives::delay::delay_in;
-    pub use crate::what_if::{Obstacle, Question, RunChange};
+    pub use crate::what_if::{Obstacle, Question, RunChange, has_restart};
 }

@@ -3,9 +3,9 @@
 use strum::VariantArray;
 
 use crate::model::circumstance::{Circumstance, CircumstanceKind, Rewording};
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::{HasSpec as _, RunSpec, rewording_in};
 use crate::model::{AgentId, Fault, Scenario, SimDuration, Task, Time};
-use crate::trace::{EventKind, Message, Payload, Trace};
+use crate::trace::{Event, EventKind, Message, Payload, Trace, steps};
 
 /// The questions, in the order of their list. Speakers learn that order, so it must not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
@@ -84,8 +84,10 @@ impl Question {
     ) -> Result<RunChange, Obstacle> {
         let scenario = run.scenario();
         let Some(kind) = self.kind() else { return lost_request(scenario) };
-        // A speaker may lengthen the timeout again, until it exceeds a delay.
-        if kind != CircumstanceKind::LongerTimeout && in_force.iter().any(|other| other.kind() == kind) {
+        if kind == CircumstanceKind::KeyExpiry && !scenario.contract.stores_keys() {
+            return Err(Obstacle::NoStoredKeys);
+        }
+        if in_force.iter().any(|other| other.kind() == kind && settles_question(other, run)) {
             return Err(Obstacle::AlreadySo);
         }
 
@@ -99,6 +101,25 @@ impl Question {
         check(&circumstance, run)?;
         Ok(RunChange::Circumstance(circumstance))
     }
+}
+
+/// Whether a circumstance in force leaves nothing to ask about its kind.
+fn settles_question(circumstance: &Circumstance, run: &Trace) -> bool {
+    match circumstance {
+        // A speaker may lengthen the timeout again, until it exceeds a delay.
+        Circumstance::LongerTimeout(_) => false,
+        // The run may have ended before it was due.
+        Circumstance::Restart { .. } => has_restart(run),
+        _ => !run.spec().left_out().contains(&circumstance),
+    }
+}
+
+/// Whether an agent crashes in this run. A repeated turn is no crash.
+pub fn has_restart(run: &Trace) -> bool {
+    let is_crash = |event: &Event| {
+        matches!(event.what, EventKind::HarnessCrashed { .. }) && !steps::repeats_turn(run, event.agent, event.at)
+    };
+    run.events().iter().any(is_crash)
 }
 
 fn lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
@@ -125,9 +146,8 @@ fn check(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
             if !run.agents().all(is_decided) {
                 return Err(Obstacle::UndecidedKey);
             }
-            run.scenario().strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty())
+            rewording_in(spec.plain()).is_some()
         }
-        Circumstance::KeyExpiry(_) if !run.scenario().contract.stores_keys() => return Err(Obstacle::NoStoredKeys),
         Circumstance::ErrorAfterEffect => has_same_settings && has_error_after_first_effect(run),
         Circumstance::NoResponses => loses_every_response(run),
         Circumstance::TurnRepeats(_) | Circumstance::Rejected | Circumstance::PersonDecides(_) => {
@@ -136,7 +156,7 @@ fn check(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
         Circumstance::SecondWorker(_) => other_tasks.any(|other| other.id == task.id),
         Circumstance::SecondOperation(_) => other_tasks.any(|other| other.is_second_operation_of(task)),
         Circumstance::Restart { crash, .. } => {
-            run.scenario().strategy.crash.as_ref().is_some_and(|own| own.overlaps(crash))
+            has_restart(run) && run.scenario().strategy.crash.as_ref().is_some_and(|own| own.overlaps(crash))
         }
         Circumstance::LongerTimeout(_)
         | Circumstance::NoRetry

@@ -1,5 +1,6 @@
-//! The reasons that What if gives for its answers.
+//! The answers of What if, and the reasons for them.
 
+pub(crate) mod answer;
 mod counterfactual;
 mod facts;
 pub(crate) mod reason;

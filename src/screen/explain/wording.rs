@@ -1,13 +1,14 @@
 //! Plain terms for outcomes, settings and fault plans, shared by the screens around the lesson.
 
 use retryscope_core::internal::circumstance::Circumstance;
+use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::{caveat, fault, names, outcome};
 
 use crate::model::by_name::Preset as _;
 use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{AgentId, Contract, Fault, FaultPlan, Strategy};
 use crate::runs::grid::Grid;
-use crate::trace::{Message, OutcomeKind, Trace};
+use crate::trace::{Message, OutcomeKind, Payload, Trace};
 
 /// What happened to the task, and what the agent reported.
 pub(crate) const fn outcome(kind: OutcomeKind) -> &'static str {
@@ -88,6 +89,13 @@ pub(crate) fn circumstances(grid: &Grid) -> Vec<String> {
 pub(crate) fn simulated_circumstances(grid: &Grid) -> Vec<Circumstance> {
     let left_out = grid.open_spec().left_out();
     grid.circumstances().into_iter().filter(|one| !left_out.contains(&one)).collect()
+}
+
+/// Whether any call has other arguments than its task, whether or not it was sent.
+pub(crate) fn has_changed_call(run: &Trace) -> bool {
+    let differs = |agent, args| *run.args(args) != run.task_of(agent).args;
+    run.messages().any(|sent| matches!(sent.payload, Payload::Request { args, .. } if differs(sent.agent, args)))
+        || steps::all(run).iter().any(|step| matches!(step.what, StepKind::Called(args) if differs(step.agent, args)))
 }
 
 /// `a`, `a and b`, or `a, b and c`.

@@ -2,7 +2,6 @@
 
 use ratatui::text::Line;
 use retryscope_core::internal::names;
-use retryscope_core::internal::steps::{self, StepKind};
 
 use crate::explain::wording;
 use crate::frame::input::ViewInput;
@@ -11,7 +10,6 @@ use crate::model::FaultPlan;
 use crate::model::text::{capital, width};
 use crate::runs::grid::Cell;
 use crate::theme::StyleRole;
-use crate::trace::{Payload, Trace};
 use crate::widgets::lines::{LineBuilder, best_fit};
 
 /// The name of a run whose circumstances the screen states. The fault `none` would seem to deny those, so it is left out.
@@ -48,7 +46,7 @@ pub(crate) fn unshared_change(input: &ViewInput<'_>, columns: usize) -> Option<L
     let grid = input.grid;
     let changes = |index: &usize| {
         grid.strategies[*index].drift.is_some()
-            && grid.run(Cell { strategy: *index, ..grid.chosen }).is_some_and(|run| has_changed_call(run))
+            && grid.run(Cell { strategy: *index, ..grid.chosen }).is_some_and(|run| wording::has_changed_call(run))
     };
     let numbers: Vec<String> =
         (0..grid.strategies.len()).filter(changes).map(|index| (index + 1).to_string()).collect();
@@ -58,11 +56,4 @@ pub(crate) fn unshared_change(input: &ViewInput<'_>, columns: usize) -> Option<L
     let subject = if numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };
     let sentence = capital(&format!("the arguments change only in {subject} {}.", wording::listed(&numbers)));
     Some(LineBuilder::new(input.appearance).cut(StyleRole::Late, &format!(" {sentence}"), columns).line())
-}
-
-/// Whether any call has other arguments than its task, whether or not it was sent.
-fn has_changed_call(run: &Trace) -> bool {
-    let differs = |agent, args| *run.args(args) != run.task_of(agent).args;
-    run.messages().any(|sent| matches!(sent.payload, Payload::Request { args, .. } if differs(sent.agent, args)))
-        || steps::all(run).iter().any(|step| matches!(step.what, StepKind::Called(args) if differs(step.agent, args)))
 }

@@ -1,5 +1,6 @@
 //! The What if screen, and the circumstances that it puts in force.
 
+mod answers;
 mod attribution;
 mod circumstances;
 mod messages;

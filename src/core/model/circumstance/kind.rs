@@ -51,9 +51,10 @@ impl CircumstanceKind {
         match self {
             Self::Restart => ["the agent restarts"; 2],
             Self::IgnoredKeys => ["the service ignores keys"; 2],
-            Self::SlowService => ["the service is still working", "the service is slow"],
+            Self::SlowService => ["the service is slow"; 2],
             Self::Rewording => ["the model rewords its retry", "the model rewords"],
-            Self::KeyExpiry => ["the key expires before the retry", "the key expires first"],
+            // It can expire before the retry, or after it and before a late first request.
+            Self::KeyExpiry => ["the key expires early"; 2],
             Self::SecondOperation if is_payment => ["the customer buys it again", "the customer buys again"],
             Self::SecondOperation => ["the user wants the same again", "the user wants another"],
             Self::SecondWorker => ["two workers take the task", "two workers take it"],

@@ -7,6 +7,7 @@ use retryscope_core::internal::steps::{self, StepKind};
 
 use crate::explain::causes::History;
 use crate::explain::causes::initiator::Initiator;
+use crate::explain::wording::has_changed_call;
 use crate::model::strategy::KeyPolicy;
 use crate::model::{AgentId, SimDuration};
 use crate::trace::{EventKind, Key, Message, OutcomeKind, Payload, Refusal, Response, Snapshot, Trace};
@@ -52,6 +53,11 @@ impl<'a> Facts<'a> {
     /// The number of requests of all agents, without the network's copies.
     pub(super) fn all_requests(self) -> usize {
         self.0.messages().filter(|message| matches!(message.payload, Payload::Request { copy_of: None, .. })).count()
+    }
+
+    /// Whether a model wrote a call with other arguments than its task's, or an agent sent one.
+    pub(super) fn has_changed_call(self) -> bool {
+        has_changed_call(self.0)
     }
 
     /// Whether a harness sent its saved arguments in place of the other ones that its model had just written.

@@ -4,10 +4,11 @@
 //! it states. One that credits or blames a key, a retry or a restart also needs the run without that to end otherwise.
 //! Any other run gets the explanation that Why gives.
 
+use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Pin};
 use retryscope_core::internal::steps::StepKind;
-use retryscope_core::internal::what_if::{Obstacle, Question};
+use retryscope_core::internal::what_if::{Obstacle, Question, has_restart};
 
 use super::counterfactual::TrueLifetime;
 use super::facts::Facts;
@@ -28,7 +29,7 @@ pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
         Question::Restart => restart(before, after),
         Question::IgnoredKeys => ignored_keys(before, after),
         Question::SlowService => slow_service(after),
-        Question::Rewording => rewording(after),
+        Question::Rewording => rewording(before, after),
         Question::KeyExpiry => key_expiry(before, after),
         Question::SecondOperation => second_operation(after),
         Question::SecondWorker => second_worker(after),
@@ -41,12 +42,18 @@ pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
     sentence.unwrap_or_else(|| after.explanation())
 }
 
-pub(crate) fn of_obstacle(question: Question, obstacle: Obstacle) -> String {
+pub(crate) fn of_caveat(caveat: Caveat, changed: &Trace) -> String {
+    let [statement, detail] = caveat.sentences(changed);
+    match caveat {
+        // The headline has made the statement.
+        Caveat::OtherArguments(_) => detail,
+        Caveat::LateRequest(_) | Caveat::LeftOut => format!("{statement} {detail}"),
+    }
+}
+
+pub(crate) fn of_obstacle(obstacle: Obstacle) -> String {
     match obstacle {
-        Obstacle::AlreadySo if question == Question::Rewording => {
-            "In this run, the model already changes its retry.".to_owned()
-        }
-        Obstacle::AlreadySo => "That is already the case in this run.".to_owned(),
+        Obstacle::AlreadySo => "This run already assumes that.".to_owned(),
         Obstacle::NoStoredKeys => "This service stores no keys, so none can expire.".to_owned(),
         Obstacle::UndecidedKey => {
             "The key per-intent could be pinned or hashed. Set the key to \"pinned\" or \"hashed\" to find out."
@@ -58,6 +65,10 @@ pub(crate) fn of_obstacle(question: Question, obstacle: Obstacle) -> String {
 }
 
 fn restart(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
+    if !has_restart(run.0) {
+        return Some("The agent has finished before the time of the restart.".to_owned());
+    }
+
     let noun = run.noun();
     let attempts = run.effective_attempts();
     let is_resent = run.initiators().first() == Some(&Initiator::Restart);
@@ -154,11 +165,16 @@ fn slow_service(run: Facts<'_>) -> Option<String> {
     })
 }
 
-fn rewording(run: Facts<'_>) -> Option<String> {
+fn rewording(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
     const TO_COMPARE: &str = "New words break a hashed key: press Enter and then c.";
     let task = &run.0.scenario().task;
-    if !run.has_step(|step| matches!(step, StepKind::Called(args) if *run.0.args(args) != task.args)) {
+    if !run.has_changed_call() {
         return Some("The model writes no retry in this run, so it has nothing to reword.".to_owned());
+    }
+    // The usual sentences would blame the words for what another amount does.
+    if before.has_changed_call() {
+        let is_same = run.ends_like(before);
+        return is_same.then(|| "The retry changes its arguments anyway, so new words make no difference.".to_owned());
     }
 
     let has_new_words =
@@ -232,7 +248,7 @@ fn second_operation(run: Facts<'_>) -> Option<String> {
         return None;
     }
     if run.0.task_of(second).args != run.0.scenario().task.args {
-        return Some(format!("{id} is a new operation with its own ID in its arguments, so its {noun} is right."));
+        return Some(format!("{id} is a new operation with its own ID in its arguments, so its {noun} is no duplicate."));
     }
 
     Some(if run.pin().is_some_and(Pin::sends_once) {
@@ -243,10 +259,10 @@ fn second_operation(run: Facts<'_>) -> Option<String> {
         )
     } else if run.is_duplicate() {
         format!(
-            "{id} is a new operation, so its {noun} is right. The service cannot tell it from the repeat of {first_id}."
+            "{id} is a new operation, so its {noun} is no duplicate. The service cannot tell it from the repeat of {first_id}."
         )
     } else {
-        format!("{id} is a new operation and not a retry, so its {noun} is right, although the arguments are equal.")
+        format!("{id} is a new operation, so its {noun} is no duplicate, although the arguments are equal.")
     })
 }
 

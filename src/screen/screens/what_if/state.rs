@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use rayon::prelude::*;
-use retryscope_core::internal::caveat::{self, Caveat};
+use retryscope_core::internal::caveat;
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::internal::what_if::{Obstacle, Question, RunChange};
 
+use crate::explain::what_if::answer::Ending;
 use crate::explain::what_if::reason;
 use crate::runs::grid::Grid;
 use crate::runs::side_by_side::{Row, Runs};
 use crate::sim::Simulator;
-use crate::trace::{OutcomeKind, Tally, Trace};
+use crate::trace::Trace;
 
 #[derive(Clone, Debug)]
 pub(crate) struct QuestionList {
@@ -32,10 +33,7 @@ pub(crate) struct QuestionList {
 pub(crate) struct Variation {
     pub(crate) change: RunChange,
     pub(crate) spec: RunSpec,
-    pub(crate) tally: Tally,
-    pub(crate) kind: OutcomeKind,
-    /// The reason why an outcome that looks right or honest is not final.
-    pub(crate) caveat: Option<Caveat>,
+    pub(crate) ending: Ending,
 }
 
 impl QuestionList {
@@ -56,6 +54,11 @@ impl QuestionList {
         self.answers[self.selected].as_ref().ok()
     }
 
+    /// How the run of the question at `index` ends.
+    pub(crate) fn ending(&self, index: usize) -> Result<&Ending, Obstacle> {
+        self.answers[index].as_ref().map(|variation| &variation.ending).map_err(|obstacle| *obstacle)
+    }
+
     pub(crate) fn select(&mut self, grid: &Grid, index: usize) {
         self.selected = index;
         let original = grid.open();
@@ -65,12 +68,12 @@ impl QuestionList {
             Ok(variation) => {
                 let changed = Arc::new(variation.spec.simulate().expect("the same run was counted"));
                 rows.push(Row::of("what if", "the changed run", &changed));
-                match variation.caveat {
-                    Some(caveat) => caveat.sentences(&changed).join(" "),
+                match variation.ending.caveat {
+                    Some(caveat) => reason::of_caveat(caveat, &changed),
                     None => reason::of_run(self.question(), original, &changed),
                 }
             }
-            Err(obstacle) => reason::of_obstacle(self.question(), *obstacle),
+            Err(obstacle) => reason::of_obstacle(*obstacle),
         };
         let last = rows.len() - 1;
         self.runs = Runs::new(rows, last);
@@ -95,6 +98,7 @@ impl Variation {
         let (tally, kind) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;
         // Only this needs a trace, and a wrong run has no caveat.
         let caveat = if kind.is_honest() { spec.simulate().ok().as_ref().and_then(caveat::of_run) } else { None };
-        Ok(Self { change, spec, tally, kind, caveat })
+        let ending = Ending::new(spec.settings(), &tally, kind, caveat);
+        Ok(Self { change, spec, ending })
     }
 }

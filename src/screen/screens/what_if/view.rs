@@ -5,7 +5,6 @@ mod questions;
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
-use retryscope_core::internal::names;
 
 use super::state::QuestionList;
 use crate::frame::input::ViewInput;
@@ -15,7 +14,6 @@ use crate::stage::circumstances;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::narrow;
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::Report;
 use crate::widgets::geometry;
 use crate::widgets::pane::fill;
 
@@ -72,8 +70,4 @@ fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes
     let appearance = first.scene.appearance;
     fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
     list
-}
-
-fn report_word(report: Option<Report>) -> &'static str {
-    report.map_or("none", names::of_report)
 }

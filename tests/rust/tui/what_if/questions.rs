@@ -65,8 +65,16 @@ fn each_question_opens_the_run_that_its_row_announces() {
                 let list = screen(&app);
                 let line = list.lines().find(|line| line.starts_with('▸')).expect("a selection");
                 let announced = line.split('│').next().expect("a row").trim_end();
-                let counts = expected.replace("1+1", "1 each").replace("2+1", "1 too many").replace("1+0", "1 missing");
-                let shown = counts.replace('F', ", failed").replace('U', ", unknown");
+                let shown = match expected {
+                    "1" => "1 charge",
+                    "2" => "2 charges",
+                    "3" | "3F" => "3 charges",
+                    "1U" => "asks a person",
+                    "1+1" => "1 charge each",
+                    "2+1" => "1 charge too many",
+                    "1+0" => "1 charge missing",
+                    other => panic!("{other}"),
+                };
                 assert!(announced.ends_with(&format!(" {shown}")), "{shown}\n{list}");
                 press(&mut app, "Enter");
                 assert_eq!(
@@ -94,7 +102,8 @@ fn the_list_shows_the_selected_run_beside_the_original() {
 /// The headline and the reason.
 pub(super) fn answer(app: &App, size: (u16, u16)) -> String {
     let shown = text(&paint(app, size));
-    let lines = shown.lines().skip(1).take_while(|line| !line.contains("What if…"));
+    let starts_list = |line: &str| line.contains("What if…") || line.starts_with(" 1 ") || line.starts_with("▸1 ");
+    let lines = shown.lines().skip(1).take_while(|line| !starts_list(line));
     words(&lines.collect::<Vec<_>>().join("\n"))
 }
 
@@ -255,7 +264,7 @@ fn a_run_that_a_request_after_the_horizon_would_spoil_gets_no_tick() {
     let mut app = open(&Scenario::from_json(file).expect("a scenario"), Appearance::default());
     select(&mut app, 2);
     let shown = screen(&app);
-    assert!(shown.contains("the service ignores keys ? 1") && shown.contains("horizon"), "{shown}");
+    assert!(shown.contains("the service ignores keys ? not final yet") && shown.contains("horizon"), "{shown}");
 }
 
 #[test]
