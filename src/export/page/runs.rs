@@ -52,7 +52,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let aside = element("nav").attribute("id", "runs").attribute("aria-label", "Runs");
     let page = Page {
         kind: "matrix",
-        title: "Four retry strategies under four faults",
+        title: "Four retry strategies, with and without faults",
         keys: &[KEYS, MATRIX_KEYS],
         sections,
         aside: Some(aside.child(table).child(element("p").text(totals))),

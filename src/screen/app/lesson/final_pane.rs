@@ -15,14 +15,17 @@ impl App {
         self.lesson().is_some_and(LessonState::offers_next_steps)
     }
 
-    /// If an arrow has led to the summary, or a talk is below it, `←` leads back as it does on the last page.
-    pub(in crate::app) fn act_in_summary(&mut self, action: Action) -> Reply {
+    /// Whether `←` leaves the summary instead of selecting a run. Some clickers send arrows, so it leads back to a talk,
+    /// or to the run that an arrow has come from, until the selection has moved and at the left edge.
+    pub(in crate::app) fn left_leaves_summary(&self) -> bool {
         let is_over_page =
             self.place_below().is_some_and(|below| below.view() == View::Page) && !self.is_over_summary();
-        let arrow_leads_back =
-            self.lesson().is_none() && (is_over_page || matches!(self.place.origin, Origin::EndOfRun));
-        let is_at_edge = !self.place.is_selecting || self.grid().choice.strategy == 0;
-        if action == Action::Move(Direction::Left) && arrow_leads_back && is_at_edge {
+        let has_way_back = self.lesson().is_some() || is_over_page || matches!(self.place.origin, Origin::EndOfRun);
+        has_way_back && (!self.place.is_selecting || self.grid().choice.strategy == 0)
+    }
+
+    pub(in crate::app) fn act_in_summary(&mut self, action: Action) -> Reply {
+        if action == Action::Move(Direction::Left) && self.lesson().is_none() && self.left_leaves_summary() {
             return Reply::Close;
         }
         let before = self.grid().choice;
@@ -40,7 +43,7 @@ impl App {
         let has_next_page = self.talk.lesson.next_index().is_some();
         match action {
             // Some clickers send arrows, so those turn the page until the speaker starts to select, and at the edges.
-            Action::Move(Direction::Left) if is_unmoved || strategy == 0 => {
+            Action::Move(Direction::Left) if self.left_leaves_summary() => {
                 // One press leaves the summary, without returning to its stop.
                 self.place.progress = Progress::Skipped;
                 self.act(Action::PageBack);

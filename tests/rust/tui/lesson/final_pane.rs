@@ -7,7 +7,7 @@ use retryscope::tui::theme::Appearance;
 use serde_json::json;
 
 use super::{forward, lesson, page, present};
-use crate::tui::paint::{SIZE, opened, paint, press, press_in_vain, screen, text};
+use crate::tui::paint::{SIZE, opened, paint, press, press_in_vain, press_unchecked, screen, text};
 
 fn last_page() -> App {
     let mut app = lesson();
@@ -68,6 +68,26 @@ fn a_clicker_pages_back_whatever_is_selected() {
     let mut app = last_page();
     press_in_vain(&mut app, "s");
     assert!(is_on_last_page(&app), "there is no second summary");
+}
+
+#[test]
+fn the_key_bar_says_whether_the_left_arrow_selects_or_leaves() {
+    let starts: [(fn() -> App, &str); 4] = [(lesson, "End"), (lesson, "→ s"), (opened, "s"), (opened, "End →")];
+    for (start, opening) in starts {
+        for keys in ["", "↓", "↓ →", "↓ → →", "↓ 1", "↓ 4"] {
+            let mut app = start();
+            press_unchecked(&mut app, &format!("{opening} {keys}"));
+            let before = screen(&app);
+            let bar = before.lines().last().expect("a key bar");
+            assert!(app.screen == Screen::Summary && bar.contains(" select"), "{opening} {keys}\n{before}");
+
+            let is_last_page = is_on_last_page(&app);
+            press_unchecked(&mut app, "←");
+            let has_stayed = app.screen == Screen::Summary;
+            assert_eq!(bar.contains("←↑↓→ select"), has_stayed, "{opening} {keys}\n{before}");
+            assert!(has_stayed || !is_last_page || bar.contains(" back"), "{opening} {keys}\n{before}");
+        }
+    }
 }
 
 #[test]
