@@ -3,7 +3,8 @@
 use strum::VariantArray;
 
 use crate::model::circumstance::{Circumstance, CircumstanceKind, Rewording};
-use crate::model::spec::{HasSpec as _, RunSpec, rewording_in};
+use crate::model::spec::conversion::rewording_in;
+use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::{AgentId, Fault, Scenario, SimDuration, Task, Time};
 use crate::trace::{Event, EventKind, Message, Payload, Trace, steps};
 

@@ -6,7 +6,7 @@
 //! A message has a [`noun`], which says only what kind it is, and a name for [what it says](of_message). For example,
 //! "response 2" is a "conflict". The public [`Message::word`] and [`Trace::message_label`] give the noun.
 
-use crate::model::Strategy;
+use crate::model::{Effect, Strategy};
 use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Response, Trace};
 
 /// The words for one kind of message.
@@ -188,4 +188,9 @@ pub fn of_strategy(strategy: &Strategy) -> String {
 /// [`Trace::client_name`] on a screen.
 pub fn of_client(trace: &Trace) -> String {
     if trace.observed().is_some() { trace.client_name() } else { of_strategy(&trace.scenario().strategy) }
+}
+
+/// The verb that takes an effect as its object: a retry `makes` a charge, and `sends` an e-mail.
+pub fn of_making(effect: &Effect) -> &str {
+    if effect.is_charge() { "makes" } else { &effect.verb }
 }

@@ -90,12 +90,17 @@ fn words(text: &str) -> Filling {
 
 fn vocabulary(task: &Task) -> Placeholders {
     let effect = task.effect();
+    // Nobody "charges a charge".
+    let [creates, create] =
+        if effect.is_charge() { ["creates", "create"].map(str::to_owned) } else { [effect.verb.to_string(), effect.infinitive()] };
     vec![
         ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
         ("earlier entry", Filling::Args(task.args.clone())),
         ("noun", words(&brief(&effect.noun))),
         ("nouns", words(&brief(&effect.plural))),
         ("a noun", words(&effect.one())),
+        ("creates", words(&fit(&creates, WORD_COLUMNS, "…"))),
+        ("Create", words(&capital(&fit(&create, WORD_COLUMNS, "…")))),
         ("made", words(&brief(effect.made()))),
         ("Done", words(&capital(&effect.done))),
         ("id 1", words(&effect.id(1))),

@@ -57,7 +57,7 @@ pub(super) fn sent(trace: &Trace, message: &Message, event: &Event) -> String {
         (Payload::Lookup { attempt, .. }, delivery) => {
             let purpose = match attempt {
                 0 => format!("Before its first attempt, the agent looks for the {noun}"),
-                _ => format!("The agent checks whether attempt {attempt} made the {noun}"),
+                _ => format!("The agent checks whether attempt {attempt} {} the {noun}", effect.made()),
             };
             let result =
                 if delivery == Delivery::Lost { format!("{label} is lost") } else { format!("it sends {label}{late}") };

@@ -5,7 +5,7 @@
 //! | Phrase | Headline |
 //! |---|---|
 //! | 2 charges | If the agent restarts, there are 2 charges instead of 1. |
-//! | 1 charge too many | If the customer buys it again, 2 operations make 3 charges. |
+//! | 1 charge too many | If the customer buys it again, 2 operations end with 3 charges. |
 //! | asks a person | If we never retry, the agent reports "unknown" after 1 charge. |
 
 use retryscope_core::internal::caveat::{self, Caveat};
@@ -113,7 +113,7 @@ impl Ending {
             let whole = match (self.total(), operations) {
                 (0, _) => format!("{start}, and there is {count}"),
                 (_, 1) => format!("{start} after {count}"),
-                _ => format!("{start}, and {operations} operations make {count}"),
+                _ => format!("{start}, and {operations} operations end with {count}"),
             };
             return vec![whole, start];
         }
@@ -129,7 +129,7 @@ impl Ending {
                 let verb = if self.missing() == 1 { "has" } else { "have" };
                 return vec![format!("{} of the {operations} operations {verb} no {}", self.missing(), effect.noun)];
             }
-            _ => format!("{operations} operations make {count}"),
+            _ => format!("{operations} operations end with {count}"),
         };
         vec![whole, plain]
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, Pin};
 use retryscope_core::internal::steps::{self, StepKind};
 
@@ -77,6 +78,10 @@ impl<'a> Facts<'a> {
 
     pub(super) fn noun(self) -> &'a str {
         &self.0.scenario().task.effect().noun
+    }
+
+    pub(super) fn verb(self) -> &'a str {
+        names::of_making(self.0.scenario().task.effect())
     }
 
     /// The effects of the agent's operation.

@@ -85,7 +85,7 @@ fn restart(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
     let sentence = if run.has_no_key() && is_repeated && verifies {
         "The restarted agent has forgotten request 1, and it makes no lookup before a first attempt.".to_owned()
     } else if run.has_no_key() && is_repeated {
-        format!("The restarted agent has forgotten request 1 and sends it again, which makes another {noun}.")
+        format!("The restarted agent has forgotten request 1 and sends it again, which {} another {noun}.", run.verb())
     } else if run.has_key_per_attempt() && is_repeated && run.lacks_one_key() {
         "The restarted agent has forgotten request 1, and sends it again with a new key.".to_owned()
     } else if run.has_hashed_key() && is_repeated && run.has_effects_with(false) && run.lacks_one_key() {
@@ -313,7 +313,7 @@ fn error_after_effect(run: Facts<'_>) -> Option<String> {
     }
     let is_repeated = run.is_duplicated_by_retry() && !is_found && run.retry_adds_effect();
     is_repeated
-        .then(|| format!("A 500 does not mean that nothing happened: the {noun} exists, and the retry makes another."))
+        .then(|| format!("A 500 does not mean that nothing happened: the {noun} exists, and the retry {} another.", run.verb()))
 }
 
 fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
@@ -384,7 +384,7 @@ fn lost_request(run: Facts<'_>) -> Option<String> {
     if run.kind() != OutcomeKind::Right || run.effective_attempts() != [2] || !run.retry_adds_effect() {
         return None;
     }
-    let retry = format!("Request 1 never arrives, so the retry makes the only {}.", run.noun());
+    let retry = format!("Request 1 never arrives, so the retry {} the only {}.", run.verb(), run.noun());
     let verifies = run.0.scenario().strategy.verify != Verify::None;
     Some(if run.has_no_key() && verifies {
         format!("{retry} But to the lookup, a late request looks the same.")

@@ -15,7 +15,7 @@ use serde_json::json;
 
 use super::navigation::QUIZ;
 use super::{each_page, is_question, start};
-use crate::tui::paint::{SIZE, built_in_lesson, paint, press, sampled, screen, text};
+use crate::tui::paint::{SIZE, built_in_lesson, open_file, paint, press, sampled, screen, text};
 use crate::tui::stage::Stage;
 
 const EMAIL: &str = include_str!("../../../../assets/scenario-email.json");
@@ -120,6 +120,23 @@ fn a_retold_challenge_keeps_its_progress() {
     press(&mut app, "j");
     let solved = app.challenges().each().filter(|(_, status)| status.is_some());
     assert_eq!(solved.map(|(challenge, _)| &*challenge.name).collect::<Vec<_>>(), ["The missing support ticket"]);
+}
+
+#[test]
+fn the_lesson_and_what_if_use_the_verb_of_the_task() {
+    let task = Scenario::from_json(TICKET).expect("a scenario").task;
+    let mut words = full_text(&task);
+    for (number, fault) in [(1, "none"), (6, "lost-ack"), (8, "none"), (12, "lost-ack")] {
+        let mut app = open_file(&TICKET.replace("lost-ack", fault));
+        press(&mut app, &format!("x {}", "↓ ".repeat(number - 1)));
+        words += &text(&paint(&app, (200, 55)));
+    }
+
+    let generic = regex_lite::Regex::new(r"(?i)(create|make|made)s? (a second|another|the only|\d+) ?(support|ticket|one|\.)");
+    assert_eq!(generic.expect("a pattern").find(&words).map(|found| found.as_str()), None);
+    for phrase in ["opens a second support", "Open a second support", "opens another support ticket", "opens the only"] {
+        assert!(words.contains(phrase), "{phrase}");
+    }
 }
 
 fn sms(body: &str) -> Task {

@@ -145,7 +145,7 @@ fn false_claim(headline: &str, original: &Trace, run: &Trace) -> Option<&'static
         ("still unknown", !says("still reports \"unknown\"") || asks_person(original)),
         ("failed", !says("\"failed\"") || run.agents().any(|agent| has_failed(run, agent))),
         ("completed", !says("\"completed\"") || has_completed(run)),
-        ("a count alone", says("reports") || !(says("there ") || says(" make ")) || has_completed(run)),
+        ("a count alone", says("reports") || !(says("there ") || says(" end with ")) || has_completed(run)),
         ("luck", !says("by luck") || (has_completed(run) && counts(run).iter().all(|count| *count == 1))),
     ];
     claims.into_iter().find(|(_, is_true)| !is_true).map(|(claim, _)| claim)
