@@ -93,20 +93,31 @@ function showTitle(title) {
 function showProgress(shown) {
   const part = currentPart();
   const index = part.indexOf(current);
-  const number = `${index + 1} / ${part.length}`;
+  // The advanced chapters are numbered like an appendix.
+  const prefix = isAdvanced(current) ? "A" : "";
+  const number = `${prefix}${index + 1} / ${prefix}${part.length}`;
   // Even the lesson's title can give an answer away.
   showTitle(`${shown.classList.contains("question") ? "Question" : fullTitle} · ${number}`);
   byId("sections").setAttribute("aria-live", "polite");
   setText(byId("number"), number);
   byId("number").setAttribute("href", `#${current.id}`);
   byId("progress").replaceChildren(...part.map((section, n) => {
-    const link = Object.assign(document.createElement("a"), { href: `#${section.id}`, title: `Page ${n + 1}`, tabIndex: -1 });
+    const link = Object.assign(document.createElement("a"), { href: `#${section.id}`, title: `Page ${prefix}${n + 1}`, tabIndex: -1 });
     link.classList.toggle("read", n <= index);
     return link;
   }));
   const questions = part.filter((section) => section.classList.contains("question"));
   for (const score of all(shown, ".score")) setText(score, answers.score(questions));
   setEnabled({ canGoBack: current !== sections[0] || (hasStopped && !isUnfinished), canGoForward: isUnfinished || index < part.length - 1 });
+}
+
+/** Adds an estimate for the main lesson to its first page: the time to read its words, and to watch its runs. */
+function showReadingTime() {
+  const WORDS_PER_MINUTE = 200;
+  /** @type {(page: HTMLElement) => number} */
+  const minutesOf = (page) => (page.textContent ?? "").split(/\s+/).length / WORDS_PER_MINUTE + (stepsOf(page).at(-1)?.startMs ?? 0) / 60_000;
+  const minutes = Math.round(pages.filter((page) => !isAdvanced(page)).reduce((sum, page) => sum + minutesOf(page), 0));
+  if (minutes > 1) all(pages[0], ".place")[0].append(` · ${minutes}\u00a0min\u00a0read`);
 }
 
 /** @type {(ways: {canGoBack: boolean, canGoForward: boolean}) => void} A disabled button would lose the focus. */
@@ -461,6 +472,7 @@ async function main() {
   root.dataset.theme = matchMedia("(prefers-color-scheme: light)").matches ? "light" : "dark";
   film = await unpackFilm();
   all(document, "body:not(.lesson) h2, .cell-run h2, details pre").forEach((text) => setText(text, isolateNames(text.textContent ?? "")));
+  showReadingTime();
   root.classList.add("ready");
   listen();
   const first = sectionAt(location.hash) ?? sections.find((section) => section.classList.contains("start")) ?? sections[0];

@@ -71,7 +71,8 @@ pub(super) struct ExportArgs {
     pub(super) screen: Option<Screen>,
     /// Colour theme
     ///
-    /// By default, an SVG follows the viewer's light or dark mode, and a recording uses the terminal's colours.
+    /// By default, an SVG follows the viewer's light or dark mode, and a recording uses the terminal's colours. In
+    /// Safari, an SVG that a web page embeds as an image stays light.
     #[arg(long, value_name = "THEME", help_heading = IMAGES)]
     pub(super) theme: Option<Theme>,
     /// Draw with ASCII characters only

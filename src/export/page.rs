@@ -45,6 +45,8 @@ struct Page<'a> {
     /// The class of the body: `lesson`, `run` or `matrix`.
     kind: &'static str,
     title: &'a str,
+    /// The preview of a shared link.
+    description: &'a str,
     keys: &'a [Keys],
     sections: Vec<Element>,
     /// Stays beside the text of every section.
@@ -66,6 +68,7 @@ impl Page<'_> {
             &[
                 ("kind", self.kind),
                 ("title", &escape(self.title)),
+                ("description", &escape(self.description)),
                 ("script-hash", &hash(&script)),
                 ("style-hash", &hash(&style)),
                 ("style", &style),

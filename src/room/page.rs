@@ -13,7 +13,8 @@ pub(super) const FOLLOW_SCRIPT: &str = include_str!("../../assets/room/follow.js
 
 pub(super) struct Page {
     document: Bytes,
-    /// The Content Security Policy, which allows only that script and style, and same-origin requests.
+    /// The Content Security Policy, which allows only that script and style, same-origin requests, and the empty
+    /// icon that keeps a browser from asking for `/favicon.ico`.
     policy: String,
 }
 
@@ -24,8 +25,8 @@ impl Page {
         let [html, script, style] = [html, script, style].map(|asset| asset.replace("\r\n", "\n"));
         let hash = |text: &str| format!("'sha256-{}'", STANDARD.encode(Sha256::digest(text)));
         let policy = format!(
-            "default-src 'none'; script-src {}; style-src {}; connect-src 'self'; base-uri 'none'; form-action 'none'; \
-             frame-ancestors 'none'",
+            "default-src 'none'; script-src {}; style-src {}; connect-src 'self'; img-src data:; base-uri 'none'; \
+             form-action 'none'; frame-ancestors 'none'",
             hash(&script),
             hash(&style)
         );

@@ -1,4 +1,4 @@
-// Runs every check, or those named as arguments, in one browser, and says how many passed. See .ci/browser.
+// Runs every check, or those named as arguments, and says how many passed. See .ci/browser.
 import { launch, results, close } from './browser.mjs';
 import { runPages } from './runs.mjs';
 import { matrixPage } from './matrix.mjs';
@@ -8,8 +8,9 @@ import { room } from './room.mjs';
 import { seats } from './seats.mjs';
 import { handout } from './handout.mjs';
 import { workshop } from './workshop.mjs';
+import { firefoxTour, webkitTour } from './tour.mjs';
 
-const CHECKS = [runPages, matrixPage, lessonPage, pictures, diagrams, room, seats, handout, workshop];
+const CHECKS = [runPages, matrixPage, lessonPage, pictures, diagrams, room, seats, handout, workshop, firefoxTour, webkitTour];
 const names = process.argv.slice(2);
 
 await launch();

@@ -14,7 +14,7 @@ export const HOME = '\u001b[H';
 export const END = '\u001b[F';
 
 /** @type {() => Promise<number>} */
-const freePort = () => new Promise((resolve) => {
+export const freePort = () => new Promise((resolve) => {
   const server = createServer().listen(0, '127.0.0.1', () => {
     const { port } = server.address();
     server.close(() => resolve(port));

@@ -9,7 +9,7 @@ const SMALL = { width: 360, height: 560, theme: 'dark' };
 const KEY = 'Idempotency key';
 const LIFETIME = 'Assumed lifetime';
 /** A part of the text of each button that solves a level, and then leads to the next. */
-const SOLUTIONS = [
+export const SOLUTIONS = [
   ['deliver', 'lose', 'deliver', 'next'],
   ['hold', 'skip ahead', 'release', 'next'],
   ['deliver', 'lose', 'new words', 'next'],

@@ -161,6 +161,9 @@ impl Figures {
         self.pieces.dedup_by(|next, last| last.extend_right(*next));
         self.pieces.sort_by_key(|piece| (piece.pen, piece.colour, piece.x, piece.width, piece.y));
         self.pieces.dedup_by(|next, last| last.extend_down(*next));
+        if has_chips {
+            self.join_caps();
+        }
         let backgrounds = &self.pieces[..self.pieces.partition_point(|piece| piece.pen == Pen::Tile)];
         let is_chip = |piece: &Piece| has_chips && !backgrounds.iter().any(|other| other.is_beside(piece));
         // Block letters have hundreds of pieces, which come and go together.
@@ -178,6 +181,15 @@ impl Figures {
         }
         self.shapes.extend(blocks.into_iter().map(|(colour, data)| Shape::Path { pen: Pen::Block, colour, data }));
         self.shapes
+    }
+
+    /// Half blocks above and below a background make a tall label. They become part of it, so that it has one outline.
+    fn join_caps(&mut self) {
+        let mut others = self.pieces.split_off(self.pieces.partition_point(|piece| piece.pen == Pen::Tile));
+        for tile in &mut self.pieces {
+            others.retain(|other| other.pen != Pen::Block || !tile.join_cap(*other));
+        }
+        self.pieces.append(&mut others);
     }
 }
 
@@ -198,6 +210,16 @@ impl Piece {
         let continues = next == Self { y: self.y + self.height, height: next.height, ..*self };
         self.height += if continues { next.height } else { 0 };
         continues
+    }
+
+    /// Grows by a block of its colour and width that touches it from above or below, and returns whether it did.
+    fn join_cap(&mut self, block: Self) -> bool {
+        let mut cap = Self { pen: self.pen, ..block };
+        if cap.extend_down(*self) {
+            *self = cap;
+            return true;
+        }
+        self.extend_down(cap)
     }
 
     const fn is_beside(&self, other: &Self) -> bool {
@@ -256,6 +278,18 @@ mod tests {
             paths(&["━┓", " ┃", " ▼"]),
             ["M18 25V18Q18 12 12 12h-1", "M11 47 18 63 25 47z", "M0 12h12", "M18 24v24"]
         );
+    }
+
+    #[test]
+    fn a_label_between_half_blocks_is_one_chip() {
+        let colour = Rgb::default();
+        let mut figures = Figures::new(24);
+        figures.add("▄", 0, 0, colour);
+        figures.add_background(0, 24, 12, colour);
+        figures.add("▀", 0, 48, colour);
+
+        let tall = Piece { pen: Pen::Tile, colour, x: 0, y: 12, width: 12, height: 48 };
+        assert_eq!(figures.into_shapes(true), [Shape::Path { pen: Pen::Chip, colour, data: tall.rounded() }]);
     }
 
     #[test]

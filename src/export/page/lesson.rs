@@ -11,7 +11,7 @@ use super::summary::Summaries;
 use super::{Keys, Page, code, link, progress, question};
 use crate::export::film::{Film, Rows};
 use crate::export::markup::{Element, element};
-use crate::lesson::{Chat, Pane, Roles, Slide};
+use crate::lesson::{Chat, Lesson, Pane, Roles, Slide};
 use crate::model::Text;
 use crate::model::text::fit;
 use crate::trace::{Message, Payload, Snapshot};
@@ -42,8 +42,9 @@ pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
     let mut sections = Vec::new();
     visit_pages(lesson, ascii, |app| sections.push(section(app, &mut recording)))?;
     sections.extend(recording.summaries.into_sections());
-    let title = &lesson.lesson.title;
-    Ok(Page { kind: "lesson", title, keys: &[KEYS], sections, aside: None, transcript: None }.html(&recording.film))
+    let Lesson { title, about, .. } = &lesson.lesson;
+    Ok(Page { kind: "lesson", title, description: about, keys: &[KEYS], sections, aside: None, transcript: None }
+        .html(&recording.film))
 }
 
 /// The pictures of the pages so far.

@@ -31,7 +31,8 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
     let title = if name.is_empty() { run.title() } else { format!("{name}: {}", run.title()) };
     let sections = vec![section(&mut film, run, &title, ascii)?.attribute("id", "run")];
     let transcript = Some(transcript([run]));
-    Ok(Page { kind: "run", title: &title, keys: &[KEYS], sections, aside: None, transcript }.html(&film))
+    let description = "Step through the requests, the responses and the ledger of one run.";
+    Ok(Page { kind: "run", title: &title, description, keys: &[KEYS], sections, aside: None, transcript }.html(&film))
 }
 
 /// All sixteen runs, and the table of their outcomes.
@@ -53,9 +54,10 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let page = Page {
         kind: "matrix",
         title: "Four retry strategies, with and without faults",
+        description: &totals,
         keys: &[KEYS, MATRIX_KEYS],
         sections,
-        aside: Some(aside.child(table).child(element("p").text(totals))),
+        aside: Some(aside.child(table).child(element("p").text(&totals))),
         transcript: Some(transcript(&runs)),
     };
     Ok(page.html(&film))

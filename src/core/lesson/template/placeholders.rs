@@ -91,8 +91,11 @@ fn words(text: &str) -> Filling {
 fn vocabulary(task: &Task) -> Placeholders {
     let effect = task.effect();
     // Nobody "charges a charge".
-    let [creates, create] =
-        if effect.is_charge() { ["creates", "create"].map(str::to_owned) } else { [effect.verb.to_string(), effect.infinitive()] };
+    let [creates, create] = if effect.is_charge() {
+        ["creates", "create"].map(str::to_owned)
+    } else {
+        [effect.verb.to_string(), effect.infinitive()]
+    };
     vec![
         ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
         ("earlier entry", Filling::Args(task.args.clone())),

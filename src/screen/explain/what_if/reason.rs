@@ -248,7 +248,9 @@ fn second_operation(run: Facts<'_>) -> Option<String> {
         return None;
     }
     if run.0.task_of(second).args != run.0.scenario().task.args {
-        return Some(format!("{id} is a new operation with its own ID in its arguments, so its {noun} is no duplicate."));
+        return Some(format!(
+            "{id} is a new operation with its own ID in its arguments, so its {noun} is no duplicate."
+        ));
     }
 
     Some(if run.pin().is_some_and(Pin::sends_once) {
@@ -312,8 +314,9 @@ fn error_after_effect(run: Facts<'_>) -> Option<String> {
         return Some(format!("A 500 does not mean that nothing happened, and the lookup finds the {noun}."));
     }
     let is_repeated = run.is_duplicated_by_retry() && !is_found && run.retry_adds_effect();
-    is_repeated
-        .then(|| format!("A 500 does not mean that nothing happened: the {noun} exists, and the retry {} another.", run.verb()))
+    is_repeated.then(|| {
+        format!("A 500 does not mean that nothing happened: the {noun} exists, and the retry {} another.", run.verb())
+    })
 }
 
 fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<String> {

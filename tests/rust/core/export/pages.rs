@@ -76,8 +76,9 @@ impl Page {
 
     fn assert_small_and_self_contained(&self) {
         assert!(self.html.len() <= BYTES_MAX, "{} bytes", self.html.len());
+        let (markup, _) = self.html.split_once("id=\"film\"").expect("a film");
+        let markup = markup.replace(r#"<link rel="icon" href="data:,">"#, "");
         for word in ["<link", "src=", "@import", "url(", "docs/", "assets/", "src/"] {
-            let (markup, _) = self.html.split_once("id=\"film\"").expect("a film");
             assert!(!markup.contains(word), "the page holds {word}");
         }
         assert!(self.html.contains("default-src 'none'"));

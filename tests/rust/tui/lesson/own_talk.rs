@@ -132,9 +132,11 @@ fn the_lesson_and_what_if_use_the_verb_of_the_task() {
         words += &text(&paint(&app, (200, 55)));
     }
 
-    let generic = regex_lite::Regex::new(r"(?i)(create|make|made)s? (a second|another|the only|\d+) ?(support|ticket|one|\.)");
+    let generic =
+        regex_lite::Regex::new(r"(?i)(create|make|made)s? (a second|another|the only|\d+) ?(support|ticket|one|\.)");
     assert_eq!(generic.expect("a pattern").find(&words).map(|found| found.as_str()), None);
-    for phrase in ["opens a second support", "Open a second support", "opens another support ticket", "opens the only"] {
+    for phrase in ["opens a second support", "Open a second support", "opens another support ticket", "opens the only"]
+    {
         assert!(words.contains(phrase), "{phrase}");
     }
 }

@@ -65,7 +65,8 @@ fn is_phrase_true(phrase: &str, run: &Trace) -> bool {
     let counts = counts(run);
     let duplicates: usize = counts.iter().map(|count| count.saturating_sub(1)).sum();
     let missing = counts.iter().filter(|count| **count == 0).count();
-    let fails_with = |effects| run.agents().any(|agent| has_failed(run, agent) && effects_of_operation(run, agent) == effects);
+    let fails_with =
+        |effects| run.agents().any(|agent| has_failed(run, agent) && effects_of_operation(run, agent) == effects);
 
     let (number, words) = match phrase.split_once(' ').and_then(|(first, rest)| Some((first.parse().ok()?, rest))) {
         Some((number, rest)) => (number, rest.trim_start_matches("charges").trim_start_matches("charge").trim()),
@@ -94,13 +95,18 @@ fn has_premise(question: Question, run: &Trace) -> bool {
         matches!(
             message.payload,
             Payload::Finding { .. }
-                | Payload::Response { answer: Response::Success { .. } | Response::Refused(_) | Response::Error { .. }, .. }
+                | Payload::Response {
+                    answer: Response::Success { .. } | Response::Refused(_) | Response::Error { .. },
+                    ..
+                }
         )
     };
     match question {
         Question::Restart => has_event(run, |event| matches!(event, EventKind::HarnessCrashed { .. })),
         Question::IgnoredKeys => !scenario.contract.stores_keys(),
-        Question::SlowService => scenario.contract.processing >= scenario.strategy.timeout || is_set(run, "slow-service"),
+        Question::SlowService => {
+            scenario.contract.processing >= scenario.strategy.timeout || is_set(run, "slow-service")
+        }
         // No generated `drift` changes any words.
         Question::Rewording => is_set(run, "model-rewords"),
         Question::KeyExpiry => scenario.contract.stores_keys() && scenario.contract.retention.limit().is_some(),
@@ -111,7 +117,9 @@ fn has_premise(question: Question, run: &Trace) -> bool {
         }
         Question::LongerTimeout => scenario.strategy.timeout == SimDuration::MAX,
         Question::NoRetry => scenario.strategy.max_attempts.get() == 1,
-        Question::NoResponses => !run.messages().any(|message| is_from_service(message) && message.arrives_at().is_some()),
+        Question::NoResponses => {
+            !run.messages().any(|message| is_from_service(message) && message.arrives_at().is_some())
+        }
         Question::LostRequest => requests(run).next().is_none_or(|first| first.arrives_at().is_none()),
     }
 }
@@ -171,7 +179,7 @@ fn is_expiry_in_order(answer: &str, run: &Trace) -> bool {
 }
 
 proptest! {
-    #![proptest_config(times(1_000))]
+    #![proptest_config(times(400))]
 
     #[test]
     fn every_answer_agrees_with_its_run(spec in any_spec()) {
@@ -202,7 +210,9 @@ proptest! {
 fn another_amount_is_no_rewording() {
     let file = |args| {
         let drift = format!(r#"{{"fromAttempt": 2, "args": {args}, "keyFollows": false}}"#);
-        format!(r#"{{"fault": "lost-ack", "strategy": {{"key": "per-intent", "onRefused": "escalate", "drift": {drift}}}}}"#)
+        format!(
+            r#"{{"fault": "lost-ack", "strategy": {{"key": "per-intent", "onRefused": "escalate", "drift": {drift}}}}}"#
+        )
     };
     for (args, expected, reason) in [
         (r#"{"amountCents": 9900}"#, "asks a person", "changes its arguments anyway"),

@@ -156,7 +156,10 @@ fn the_list_has_words_instead_of_notations() {
     press(&mut app, "x");
     for rows in 24..=40 {
         let shown = text(&paint(&app, (80, rows)));
-        assert!(shown.contains("× 1 charge too many") && shown.contains("× 3 charges") && !shown.contains('‡'), "{shown}");
+        assert!(
+            shown.contains("× 1 charge too many") && shown.contains("× 3 charges") && !shown.contains('‡'),
+            "{shown}"
+        );
     }
 }
 

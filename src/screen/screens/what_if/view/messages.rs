@@ -10,8 +10,8 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::{caveat, names};
 use retryscope_core::internal::what_if::delay_in;
+use retryscope_core::internal::{caveat, names};
 
 use super::draw_beside_list;
 use crate::explain::wording;
@@ -70,7 +70,9 @@ fn headline(trace: &Trace, what_if: &WhatIf, is_idle: bool) -> String {
 }
 
 fn reports(tally: &Tally, trace: &Trace) -> String {
-    join_values(tally.said(trace.scenario()).into_iter().map(|report| report.map_or("none", names::of_report).to_owned()))
+    join_values(
+        tally.said(trace.scenario()).into_iter().map(|report| report.map_or("none", names::of_report).to_owned()),
+    )
 }
 
 /// Draws each option with its outcome below it.
