@@ -51,6 +51,7 @@ struct Argument {
     /// `None` if the call lacks it.
     value: Option<String>,
     other: Option<String>,
+    needs_name: bool,
 }
 
 impl Stage<'_> {
@@ -120,6 +121,7 @@ impl Stage<'_> {
             let value = args.map().get(name);
             let other = if value == Some(changed) { original.map().get(name) } else { Some(changed) };
             Argument {
+                needs_name: !changed.is_string() && name != "amountCents",
                 // An amount is shown as money, and no longer in cents.
                 name: Text::new(if name == "amountCents" { "amount" } else { name }),
                 value: value.map(|value| quoted(name, &near_difference(value, other), args)),
@@ -128,7 +130,7 @@ impl Stage<'_> {
         })
     }
 
-    /// The forms of a call's words, without the name of their argument.
+    /// The forms of a call's words. Only a value that is neither text nor money has the name of its argument.
     pub(super) fn value_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(words) = self.scripted(agent, call) {
@@ -136,6 +138,10 @@ impl Stage<'_> {
             return distinct(appearance, name_and_value(words).1, other);
         }
         match self.arguments(agent, call).next() {
+            // Words and money speak for themselves, but a bare `2` does not.
+            Some(Argument { name, value: Some(value), other, needs_name: true }) => {
+                argument_forms(appearance, (Some(&name), &value), other.as_deref())
+            }
             Some(Argument { value: Some(value), other, .. }) => distinct(appearance, &value, other.as_deref()),
             Some(Argument { name, .. }) => vec![format!("no {name}")],
             None => Vec::new(),
@@ -195,7 +201,7 @@ impl Stage<'_> {
             return self.with_words(self.label(), is_changed, self.value_forms(agent, call));
         }
 
-        let changed = self.arguments(agent, call).map(|Argument { name, value, other }| match value {
+        let changed = self.arguments(agent, call).map(|Argument { name, value, other, .. }| match value {
             Some(value) => argument_forms(appearance, (Some(&name), &value), other.as_deref()),
             None => vec![format!("no {name} yet"), format!("no {name}")],
         });

@@ -141,6 +141,28 @@ fn the_lesson_and_what_if_use_the_verb_of_the_task() {
     }
 }
 
+#[test]
+fn a_changed_number_has_its_name_and_a_value_that_fits_is_whole() {
+    const AMBULANCE: &str = r#"{"task": {"id": "call-311", "tool": "dispatch_ambulance",
+        "args": {"address": "12 Elm Street", "priority": 2, "note": "Elderly man fell on the stairs"},
+        "effect": {"noun": "ambulance", "plural": "ambulances", "verb": "dispatches", "done": "dispatched"}},
+        "strategy": "naive-retry", "fault": "lost-ack"}"#;
+    let mut pages = 0;
+    each_page(own_talk(AMBULANCE), |app| {
+        let drift = &app.trace().scenario().strategy.drift;
+        if !drift.as_ref().is_some_and(|drift| drift.args.contains_key("priority")) {
+            return;
+        }
+        for size in [SIZE, (120, 40)] {
+            let shown = text(&paint(app, size));
+            assert!(shown.contains("priority: 4"), "{shown}");
+            assert!(size == SIZE || shown.contains("12 Elm Street"), "{shown}");
+        }
+        pages += 1;
+    });
+    assert_eq!(pages, 2);
+}
+
 fn sms(body: &str) -> Task {
     let effect = json!({ "noun": "SMS", "plural": "SMSes", "verb": "sends", "done": "sent" });
     let args = json!({ "to": "+15550100", "body": body });
