@@ -65,7 +65,10 @@ export function inspectText(selector) {
     const middle = new DOMPoint(x + width / 2, y + height / 2);
     const fill = [...picture.querySelectorAll('.g, .k')].findLast((shape) => shape.isPointInFill(middle));
     const ground = fill ? getComputedStyle(fill).color : getComputedStyle(ancestors(picture).find(isPainted)).backgroundColor;
-    const box = label.getBoundingClientRect();
+    // A single symbol is centred in its cell, and the blank sides of its box may stick out.
+    const whole = label.getBoundingClientRect();
+    const margin = label.classList.contains('m') ? whole.width / 4 : 0;
+    const box = new DOMRect(whole.x + margin, whole.y, whole.width - 2 * margin, whole.height);
 
     if (width === 0) return 'has no size';
     if (Number(picture.getAttribute('font-size')) * Math.max(a, d) < PICTURE_PIXELS_MIN) return 'is too small';
