@@ -1,6 +1,7 @@
 //! The server for seats: its turns and its limits.
 
 use std::net::{Ipv4Addr, SocketAddr};
+use std::time::{Duration, Instant};
 
 use retryscope::internal::SeatRoom;
 use retryscope::tui::challenges::Challenges;
@@ -100,8 +101,10 @@ fn a_submission_is_graded_in_the_background() {
     let room = seats();
     let mut browser = Browser::seated(room.address());
     browser.keys("Esc 4 Enter → Enter");
+    let deadline = Instant::now() + Duration::from_secs(120);
     while let Some(wake) = browser.reply["wake"].as_u64() {
-        std::thread::sleep(std::time::Duration::from_millis(wake));
+        assert!(Instant::now() < deadline, "the grading has not ended: {}", browser.spoken("prompt"));
+        std::thread::sleep(Duration::from_millis(wake));
         browser.keys("");
     }
     assert!(browser.spoken("result").contains("Solved"), "{}", browser.reply);
