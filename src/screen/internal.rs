@@ -3,11 +3,14 @@
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
+use crossterm::event::KeyEvent;
 use retryscope_core::internal::challenge::{ChallengeSpec, Game};
 use retryscope_core::internal::spec::RunSpec;
 
 use crate::app::App;
+use crate::keys::ControlFlow;
 use crate::lesson::state::LessonState;
 use crate::lesson::voting::Phones;
 use crate::model::Fault;
@@ -168,7 +171,7 @@ pub fn start_motion(app: &mut App) {
     app.start_motion();
 }
 
-/// Whether the terminal drops a key that was last pressed `interval` ago.
-pub fn ignores_repeat(app: &App, key: &crossterm::event::KeyEvent, interval: std::time::Duration) -> bool {
-    app.ignores_repeat(key, interval)
+/// Like [`App::key`]. `repeated_after` is the time since the previous key, if that was the same one.
+pub fn timed_key(app: &mut App, key: KeyEvent, repeated_after: Option<Duration>) -> ControlFlow {
+    app.timed_key(key, repeated_after)
 }

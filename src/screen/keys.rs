@@ -189,6 +189,13 @@ pub fn label(key: &'static str, ascii: bool) -> &'static str {
     }
 }
 
+/// The display name of a key that was pressed.
+pub(crate) fn display_name(event: &KeyEvent, ascii: bool) -> Option<String> {
+    let name = name(event)?;
+    let mut known = BINDINGS.iter().flat_map(|binding| binding.aliases().chain([binding.main_key()]));
+    Some(known.find(|key| *key == name).map_or(name.as_str(), |key| label(key, ascii)).to_owned())
+}
+
 /// A hint for an unbound key, naming a screen on which it does work.
 pub(crate) fn unbound_key_hint(context: Context, event: &KeyEvent) -> Option<String> {
     let KeyCode::Char(_) = event.code else { return None };

@@ -43,8 +43,8 @@ pub(crate) fn threads() -> Spawner {
 pub(crate) struct Extensions<P> {
     /// The lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
     page: fn(&P) -> Option<Page>,
-    /// Whether to drop a key that was last pressed this long ago.
-    ignores_repeat: fn(&P, &KeyEvent, Duration) -> bool,
+    /// Replaces [`Program::key`]. It also gets the time since the previous key, if that was the same one.
+    key: fn(&mut P, KeyEvent, Option<Duration>) -> ControlFlow,
     /// Called once the terminal has shown that it can draw a line in double size.
     enable_double_lines: fn(&mut P),
     /// Replaces [`Program::draw`]. Returns the upper one of two rows that form a line in double size.
@@ -57,7 +57,7 @@ impl<P: Program> Extensions<P> {
             program.draw(frame);
             None
         };
-        Self { page: |_| None, ignores_repeat: |_, _, _| false, enable_double_lines: |_| {}, draw }
+        Self { page: |_| None, key: |program, key, _| program.key(key), enable_double_lines: |_| {}, draw }
     }
 }
 
@@ -173,7 +173,6 @@ fn event_loop<P: Program>(
     let mut since: Option<Instant> = None;
     let mut last_size = None;
     let mut last_page = None;
-    let mut last_key: Option<(KeyEvent, Instant)> = None;
     loop {
         let size = output::size().map_err(cannot(WRITE))?;
         if last_size.replace(size) != Some(size) {
@@ -196,13 +195,6 @@ fn event_loop<P: Program>(
             since = Some(now);
         }
         for message in messages {
-            if let Message::Input(InputEvent::Key(key)) = &message
-                && let Some((previous, pressed)) = last_key.replace((*key, Instant::now()))
-                && previous == *key
-                && (extensions.ignores_repeat)(program, key, pressed.elapsed())
-            {
-                continue;
-            }
             if let Some(status) = handle(message, program, screen, choice, extensions)? {
                 return Ok(status);
             }
@@ -219,11 +211,11 @@ fn handle<P: Program>(
     extensions: &Extensions<P>,
 ) -> Result<Option<u8>, Error> {
     match message {
-        Message::Input(InputEvent::Key(key)) => {
+        Message::Key { key, repeated_after } => {
             if key.code == KeyCode::Char('!') {
                 inject_test_fault();
             }
-            return apply(program.key(key));
+            return apply((extensions.key)(program, key, repeated_after));
         }
         Message::Input(InputEvent::Click { column, row }) => return apply(program.click(Position::new(column, row))),
         Message::Input(InputEvent::Pasted(text)) => program.paste(&text),

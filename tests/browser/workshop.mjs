@@ -55,8 +55,8 @@ async function takeQuiz({ host, player, listener }, form, scores) {
       await vote(page, index < scores[n] ? right : (right + 1) % 4);
     }
     same('the lesson is not served during a quiz', await statusOf(`${host.address}lesson.html`), 404);
-    // A quicker press would count as skimming.
-    await sleep(600);
+    // A quicker press would count as a held key.
+    await sleep(800);
     host.press(RIGHT);
   }
 }
@@ -183,7 +183,7 @@ async function finish({ host, player, listener }) {
   await listener.getByText('You got 3 of 6 right.', { exact: true }).waitFor();
   check('the lesson is offered again', await player.isVisible('#links'));
   await audit('the scores', player);
-  await sleep(600);
+  await sleep(800);
   host.press(RIGHT);
   await player.getByText('Answer 1 of 6').waitFor();
   host.press(`${END}q${CTRL_S}`);

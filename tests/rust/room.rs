@@ -1,5 +1,6 @@
 //! Phone voting: the server's responses, its limits, and the speaker's screen.
 
+mod gate;
 mod handout;
 pub(crate) mod seats;
 mod workshop;
@@ -319,10 +320,11 @@ fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
     assert_eq!(counted(&app), "1 1");
     app.update(Some(Action::Join));
     assert_eq!(app.overlay, Some(Overlay::Join), "a key shows how to join");
-    // Home clears the votes only on the second press.
+    // Home clears the votes only on the second press, and its first leaves the vote open.
     app.update(Some(Action::Close));
+    let page = app.lesson_state().page();
     app.update(Some(Action::FirstPage));
-    assert_eq!((app.lesson_state().progress().0, room.votes(number, 2)), (1, vec![0, 1]));
+    assert_eq!((app.lesson_state().page(), room.votes(number, 2)), (page, vec![0, 1]));
     app.update(Some(Action::FirstPage));
     assert_eq!(room.votes(number, 2), [0, 0]);
 }

@@ -17,7 +17,7 @@ mod ladder;
 mod lesson;
 mod nouns;
 mod pace;
-mod paint;
+pub(crate) mod paint;
 mod places;
 mod recorded;
 mod reload;

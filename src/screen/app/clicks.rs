@@ -2,9 +2,12 @@
 
 use ratatui::layout::Position;
 
+use super::command::Command;
+use super::gate::Source;
 use super::{App, Layer, Modal, Origin, View, draw};
 use crate::frame::input::Click;
 use crate::keys::Action;
+use crate::runs::grid::Cell;
 use crate::screens::game::state::GameState;
 
 impl App {
@@ -35,32 +38,29 @@ impl App {
     }
 
     pub(super) fn click(&mut self, click: Click) {
-        match click {
-            Click::Action(action) => _ = self.apply(Some(action)),
-            Click::Seek(at) => {
-                self.apply(None);
-                self.seek(at);
-                self.sync_phones();
+        self.adopt_screen();
+        let command = match click {
+            Click::Action(action) => self.resolve(Some(action)),
+            Click::Seek(at) => Command::Seek(at),
+            Click::Run(cell) => Command::OpenRun(cell),
+        };
+        self.submit(command, Source::Click);
+    }
+
+    /// Opens a cell of the summary, or switches to an option of a selector.
+    pub(super) fn open_clicked_run(&mut self, cell: Cell) {
+        if self.picture() != View::Summary {
+            if self.page_keys_resume() {
+                self.place.origin = Origin::Ordinary;
             }
-            Click::Run(_) if self.is_locked() => {}
-            Click::Run(cell) if self.picture() == View::Summary => {
-                self.apply(None);
-                self.finish_playback();
-                if self.lesson().is_some() && !self.is_on_final_pane() {
-                    self.apply(Some(Action::Summary));
-                }
-                self.place.grid.choice = cell;
-                self.apply(Some(Action::Open));
-            }
-            Click::Run(cell) => {
-                self.apply(None);
-                if self.page_keys_resume() {
-                    self.place.origin = Origin::Ordinary;
-                }
-                self.switch_run(cell);
-                self.update_tasks();
-                self.sync_phones();
-            }
+            return self.switch_run(cell);
         }
+
+        self.finish_playback();
+        if self.lesson().is_some() && !self.is_on_final_pane() {
+            self.act(Action::Summary);
+        }
+        self.place.grid.choice = cell;
+        self.act(Action::Open);
     }
 }

@@ -7,22 +7,25 @@
 //! 4. The screen uses the key itself, to stop a search or the grading of a fix, or to go from the result of Advice back
 //!    towards its questions.
 //! 5. The screen closes, and the screen from which it was opened returns as it was left. This pops the stack of places.
-//!    If that would discard an edited run, Esc has to be pressed twice.
+//!    The gate asks first if that would discard edits or answers, or close a vote.
 //! 6. The first screen, which the command has opened, stays. Only a run of `import` returns to the list of findings.
 //!
 //! A talk has three exceptions. The first comes before rule 5, and the second replaces rule 6.
 //!
 //! - Directly after a jump to another page, Esc undoes the jump.
 //! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns by rule 5.
-//! - A clicker has no Esc, so its keys lead back to the page from most screens: [`App::clicker_action`].
+//! - A clicker has no Esc, so its keys lead back to the page from most screens: [`App::clicker_command`].
 
 use crossterm::event::KeyCode;
 
+use super::command::Command;
 use super::{App, Layer, Modal, Opener, Origin, Place, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::StepDirection;
+use crate::model::Time;
 use crate::screens::advice::state::AdviceState;
+use crate::screens::why::state::Why;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Escape {
@@ -41,19 +44,19 @@ pub(super) enum Escape {
 impl App {
     /// Whether Esc has a prompt, a message or the notes to dismiss.
     pub(super) fn has_notice(&self) -> bool {
-        if self.is_seat() || self.pending_confirmation == Some(Action::Close) {
+        if self.is_seat() || self.is_asking_about(Command::Act(Action::Close)) {
             return false;
         }
         let shows_notes = self.notes && matches!(self.view(), View::Page | View::Run | View::Summary);
         // A message about a list or a jump goes with that list or jump.
         let is_about_list_or_jump = self.is_covered() || self.talk.before_jump.is_some();
-        self.pending_confirmation == Some(Action::Quit)
+        self.is_asking_about(Command::Act(Action::Quit))
             || (!is_about_list_or_jump && (self.told.is_some() || shows_notes))
     }
 
     /// Removes the prompt or the message or, if there is none, the notes.
     pub(super) fn dismiss_notice(&mut self) {
-        self.pending_confirmation = None;
+        self.prompt = None;
         if self.told.take().is_none() {
             self.notes = false;
         }
@@ -78,18 +81,12 @@ impl App {
     }
 
     pub(super) fn escape(&mut self) {
-        let is_confirmed = self.pending_confirmation.take().is_some();
         match self.next_escape() {
             Some(Escape::CloseList(_)) => self.modal = None,
             Some(Escape::UndoJump) => self.undo_jump(),
             Some(Escape::StopSearch) => _ = self.evidence.stop(),
             Some(Escape::StopGrading) => self.analysis.challenges.grading.cancel_submission(),
             Some(Escape::PreviousAdvicePage) => self.analysis.advising.iter_mut().for_each(AdviceState::go_back),
-            Some(Escape::Back(_)) if matches!(self.place.origin, Origin::Edit) && !is_confirmed => {
-                self.pending_confirmation = Some(Action::Close);
-                self.told =
-                    Some(StatusMessage::Elsewhere("Press Esc again to go back and discard your edits.".to_owned()));
-            }
             Some(Escape::Back(_)) if self.is_on_workshop_quiz() => {
                 self.pop();
                 self.told = Some(StatusMessage::Elsewhere(
@@ -137,15 +134,16 @@ impl App {
         below == Some(View::Summary) || (below == Some(View::Page) && self.talk.lesson.offers_next_steps())
     }
 
-    /// The action with which a clicker's key leads back to the page. `None` if the key has its usual `action`.
-    pub(super) fn clicker_action(&self, key: KeyCode, action: Option<Action>) -> Option<Action> {
+    /// The command with which a clicker's key leads back to the page. `None` if the key has its usual `action`.
+    pub(super) fn clicker_command(&self, key: KeyCode, action: Option<Action>) -> Option<Command> {
         if self.is_covered() {
             let has_no_earlier_page = match self.layer() {
                 Layer::Help { page: 0 } | Layer::Details { first_paragraph: 0 } => true,
                 Layer::Modal(Modal::Menu { .. }) => !self.is_on_chapters(),
                 _ => false,
             };
-            return (key == KeyCode::PageUp && self.lesson().is_some() && has_no_earlier_page).then_some(Action::Close);
+            let closes = key == KeyCode::PageUp && self.lesson().is_some() && has_no_earlier_page;
+            return closes.then_some(Command::InCover(Action::Close));
         }
 
         let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
@@ -154,9 +152,22 @@ impl App {
         let leads_back = if self.page_keys_resume() {
             is_page_key || (steps_past_end && self.is_mid_talk())
         } else {
-            is_page_key && self.covers_page()
+            self.covers_page() && (is_page_key || self.is_arrow_at_edge(key))
         };
-        leads_back.then_some(Action::Lesson)
+        leads_back.then_some(Command::BackToPage)
+    }
+
+    /// Whether the key is `←` or `→`, and the screen has nothing further in that direction. Some clickers send only those.
+    fn is_arrow_at_edge(&self, key: KeyCode) -> bool {
+        let why = self.analysis.why.as_ref();
+        match (self.view(), key) {
+            (View::WhatIf, KeyCode::Left) => self.at() == Time::ZERO,
+            (View::WhatIf, KeyCode::Right) => self.at() >= self.end_on_screen(),
+            (View::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
+            (View::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),
+            (View::Incidents | View::Levels, KeyCode::Left | KeyCode::Right) => true,
+            _ => false,
+        }
     }
 
     /// Whether the screen was opened from a page without a run in between, and leaves the page keys to the lesson.

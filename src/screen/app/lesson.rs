@@ -10,6 +10,9 @@ use std::time::Duration;
 
 use retryscope_core::lesson::Slide;
 
+use super::command::Command;
+use super::gate::Prompt;
+use super::risk::Risk;
 use super::{App, Layer, Modal, Origin, Overlay, View};
 use crate::frame::input::{Medium, StatusMessage};
 use crate::keys::step::StepDirection;
@@ -20,7 +23,6 @@ use crate::model::Text;
 use crate::runs::grid::Cell;
 
 pub(super) use playback::Progress;
-pub(super) use unsaved::QuizSave;
 
 impl App {
     /// The lesson, if it currently controls the screen.
@@ -185,29 +187,28 @@ impl App {
         }
     }
 
-    /// A second consecutive press also clears the answers, which cannot be undone.
+    /// Jumps at once, and lets a second press restart the lesson.
     fn go_to_first_page(&mut self) {
-        // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
-        if self.unsaved_quizzes().iter().any(|(quiz, _)| Some(*quiz) == self.talk.lesson.workshop_quiz) {
-            self.told =
-                Some(StatusMessage::Elsewhere("To start this quiz again, first save it with Ctrl-S.".to_owned()));
-            return;
+        self.talk.lesson.first_page();
+        let risk = Risk::ClearsAnswers;
+        self.prompt = Some(Prompt { command: Command::Restart, confirmation: self.confirmation_for(risk) });
+        if self.talk.lesson.has_answers() {
+            self.told = Some(StatusMessage::Elsewhere(risk.question("Press Home again")));
         }
-        let is_confirmed = self.pending_confirmation.take().is_some();
-        if self.talk.lesson.items().any(|(.., poll)| !poll.is_unanswered()) {
-            let message = if is_confirmed { "All answers cleared." } else { "Press Home again to clear all answers." };
-            self.told = Some(StatusMessage::Elsewhere(message.to_owned()));
+    }
+
+    /// Clears all answers, which cannot be undone, and returns to the first page.
+    pub(super) fn restart_lesson(&mut self) {
+        if self.talk.lesson.has_answers() {
+            self.told = Some(StatusMessage::Elsewhere("All answers cleared.".to_owned()));
         }
-        if is_confirmed {
-            self.talk.lesson.restart();
-            self.forget_votes();
-            if !self.is_in_menu_quiz() {
-                self.talk.time = Duration::ZERO;
-            }
-        } else {
-            self.talk.lesson.first_page();
-            self.pending_confirmation = Some(Action::FirstPage);
+        self.talk.lesson.restart();
+        self.forget_votes();
+        if !self.is_in_menu_quiz() {
+            self.talk.time = Duration::ZERO;
         }
+        self.show_page();
+        self.close_finished_answer(Action::FirstPage);
     }
 
     /// Whether all keys except the presentation keys are silently ignored.
@@ -223,25 +224,10 @@ impl App {
     }
 
     /// Whether a talk has reached its last page or shows its summary. Either stays up while the audience asks questions.
-    fn is_taking_questions(&self) -> bool {
+    pub(super) fn is_taking_questions(&self) -> bool {
         let lesson = self.main_lesson();
         let shows_summary = self.is_talk() && self.picture() == View::Summary;
         lesson.begun && !lesson.has_results_page() && (shows_summary || !lesson.is_first_page())
-    }
-
-    /// Asks for confirmation if quitting would lose answers or end a talk. Returns whether it asked.
-    pub(super) fn confirms_quit(&mut self) -> bool {
-        if self.pending_confirmation.take().is_some() {
-            return false;
-        }
-        let about_place = self.is_mid_talk().then_some("Press q again to quit and lose your place in the lesson.");
-        let about_questions = self.is_taking_questions().then_some("Press q again to quit.");
-        let Some(warning) = self.quit_warning_about_answers().or(about_place).or(about_questions) else { return false };
-
-        self.pending_confirmation = Some(Action::Quit);
-        self.overlay = None;
-        self.told = Some(StatusMessage::Elsewhere(warning.to_owned()));
-        true
     }
 
     fn reading_time(&self) -> Duration {

@@ -1,5 +1,6 @@
 //! Reasons why a bound key is currently unavailable. The footer and the help omit such keys.
 
+use super::command::Command;
 use super::{Analysis, App, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action::{
@@ -14,12 +15,32 @@ use crate::screens::challenges::actions as challenges;
 use crate::screens::why::actions as why;
 
 impl App {
-    /// Shows the reason if the action is unavailable, and returns whether it is.
-    pub(super) fn reject_if_unavailable(&mut self, action: Action) -> bool {
-        let message = if self.lesson().is_some() { StatusMessage::Elsewhere } else { StatusMessage::News };
-        let Some(why) = self.refusal(action) else { return false };
-        self.told = Some(message(why.to_owned()));
-        true
+    /// The message with which the gate refuses a command, if it is unavailable.
+    pub(super) fn reason_to_refuse(&self, command: Command) -> Option<StatusMessage> {
+        let in_footer = |reason: &str| StatusMessage::Elsewhere(reason.to_owned());
+        let action = match command {
+            Command::InCover(action) => return self.refusal_of_seat(action).map(in_footer),
+            Command::Restart | Command::Act(Action::FirstPage) if self.is_on_unsaved_quiz() => {
+                // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
+                return Some(in_footer("To start this quiz again, first save it with Ctrl-S."));
+            }
+            _ => command.action()?,
+        };
+
+        if let Some(reason) = self.refusal_of_seat(action) {
+            return Some(in_footer(reason));
+        }
+        if let Some(reason) = self.refusal(action) {
+            let has_own_caption = self.lesson().is_some() || self.is_covered();
+            return Some(if has_own_caption { in_footer(reason) } else { StatusMessage::News(reason.to_owned()) });
+        }
+
+        let Nth(index) = action else { return None };
+        let count = self.selectable_count();
+        if count == 0 {
+            return Some(in_footer("There is nothing to select here."));
+        }
+        (index >= count).then(|| StatusMessage::unlisted(index, count))
     }
 
     pub(crate) fn refusal(&self, action: Action) -> Option<&'static str> {

@@ -6,11 +6,11 @@ use std::ops::Range;
 use crossterm::event::KeyEvent;
 use retryscope_core::lesson::{Talk, quizzes};
 
+use super::command::Command;
 use super::{App, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::menu::WORKSHOP_ENTRIES;
 use crate::keys::{self, Action, Context};
-use crate::lesson::quiz_score::QuestionScore;
 use crate::lesson::state::{LessonState, PageKind};
 use crate::lesson::voting::{quiz_rounds, right_votes};
 use crate::lesson::workshop::{Activity, Broadcast, Moment, Still, WorkshopQuiz};
@@ -34,20 +34,20 @@ pub(super) struct Workshop {
     pub(super) server: Box<dyn WorkshopServer>,
     /// The quizzes that have been opened, and are not open now.
     closed_quizzes: [Option<LessonState>; 2],
-    /// The results of each quiz when they were last saved.
-    saved: [Vec<QuestionScore>; 2],
     published: Broadcast,
+}
+
+impl Workshop {
+    pub(super) fn mark_closed_quizzes_saved(&mut self) {
+        self.closed_quizzes.iter_mut().flatten().for_each(LessonState::mark_saved);
+    }
 }
 
 impl App {
     /// Adds the quizzes and the levels to a lesson whose room is open.
     pub(crate) fn host_workshop(&mut self, server: Box<dyn WorkshopServer>) {
-        self.workshop = Some(Box::new(Workshop {
-            server,
-            closed_quizzes: [None, None],
-            saved: Default::default(),
-            published: Broadcast::default(),
-        }));
+        self.workshop =
+            Some(Box::new(Workshop { server, closed_quizzes: [None, None], published: Broadcast::default() }));
         self.sync_phones();
     }
 
@@ -98,36 +98,19 @@ impl App {
 
     /// The quizzes that have answers which no file holds.
     pub(crate) fn unsaved_quizzes(&self) -> Vec<(WorkshopQuiz, &LessonState)> {
-        let Some(workshop) = &self.workshop else { return Vec::new() };
-        let if_unsaved = |which: WorkshopQuiz| {
-            let quiz = self.workshop_quiz(which)?;
-            (quiz.participants() > 0 && quiz.results() != workshop.saved[which as usize]).then_some((which, quiz))
-        };
-        WorkshopQuiz::BOTH.into_iter().filter_map(if_unsaved).collect()
-    }
-
-    pub(super) fn record_workshop_save(&mut self, outcome: &Result<String, String>) {
-        let results = WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(LessonState::results));
-        if let (Some(workshop), Ok(_)) = (&mut self.workshop, outcome) {
-            workshop.saved = results.map(Option::unwrap_or_default);
-        }
-        // A page of results shows the outcome itself.
-        if self.is_covered() || self.lesson().is_none_or(|lesson| lesson.page().kind != PageKind::Results) {
-            self.show_save_result(outcome.clone());
-        }
+        let opened = WorkshopQuiz::BOTH.into_iter().filter_map(|which| Some((which, self.workshop_quiz(which)?)));
+        opened.filter(|(_, quiz)| quiz.has_unsaved_results()).collect()
     }
 
     /// The menu's key for saving the results also works in a quiz, and while the program asks whether to quit.
     pub(super) fn saves_results(&self, key: &KeyEvent) -> bool {
-        let is_asking = self.pending_confirmation == Some(Action::Quit);
+        let is_asking = self.is_asking_about(Command::Act(Action::Quit));
         let is_offered = is_asking || self.is_on_workshop_quiz() || self.context() == Context::Menu;
         self.workshop.is_some() && is_offered && keys::action(Context::Menu, key) == Some(Action::Export)
     }
 
     pub(super) fn save_results(&mut self) {
-        self.pending_confirmation = None;
         self.overlay = None;
-        self.sync_phones();
         match self.reason_not_to_save() {
             Some(reason) => self.told = Some(StatusMessage::Elsewhere(reason.to_owned())),
             None => self.save = Some(SaveRequest::Quiz),

@@ -42,7 +42,7 @@ impl Reply {
 }
 
 /// A place to which a screen can lead.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
     /// The screen that an action of the menu opens.
     Screen(Action),

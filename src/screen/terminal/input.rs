@@ -4,9 +4,10 @@
 //! the event loop does not respond to a termination request.
 
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{io, process, thread};
 
+use crossterm::event::KeyEvent;
 use retryscope_platform::input::{InputEvent, read_events};
 use retryscope_platform::terminal::is_closed;
 use retryscope_platform::{SIGHUP, Signal, signals};
@@ -27,6 +28,12 @@ const BATCH_MAX: usize = 1000;
 
 #[derive(Debug)]
 pub(crate) enum Message {
+    Key {
+        key: KeyEvent,
+        /// The time since the previous key, if that was the same one.
+        repeated_after: Option<Duration>,
+    },
+    /// Any input other than a key.
     Input(InputEvent),
     Signal(Signal),
     Unreadable(io::Error),
@@ -86,7 +93,15 @@ fn terminate(sender: &Sender<Message>, signal: i32) -> ! {
 
 /// Forwards input. A closed terminal ends the program even if `SIGHUP` is ignored.
 fn read_keys(sender: &Sender<Message>) {
-    match read_events(|event| sender.send(Message::Input(event)).is_ok()) {
+    // Keys are timed here, because a slow frame would make a held key look like separate presses.
+    let mut last_key: Option<(KeyEvent, Instant)> = None;
+    let mut message_of = |event| {
+        let InputEvent::Key(key) = event else { return Message::Input(event) };
+        let previous = last_key.replace((key, Instant::now())).filter(|(previous, _)| *previous == key);
+        Message::Key { key, repeated_after: previous.map(|(_, pressed)| pressed.elapsed()) }
+    };
+
+    match read_events(|event| sender.send(message_of(event)).is_ok()) {
         Ok(()) => {}
         Err(error) if is_closed(&error) => terminate(sender, SIGHUP),
         Err(error) => _ = sender.send(Message::Unreadable(error)),

@@ -208,7 +208,7 @@ fn the_results_stay_on_screen_and_every_message_says_what_is_saved() {
     assert!(shown(&failed).contains("discard all answers"), "{}", shown(&failed));
 
     let mut changed = finished_quiz(true);
-    for code in [KeyCode::Left, KeyCode::Char('2'), KeyCode::Char('q')] {
+    for code in [KeyCode::Left, KeyCode::Left, KeyCode::Char('2'), KeyCode::Char('q')] {
         changed.key(code.into());
     }
     assert!(shown(&changed).contains("The latest answers are not saved."), "{}", shown(&changed));

@@ -447,7 +447,8 @@ fn an_abandoned_challenge_does_not_grade_other_runs() {
     play(&mut app, "↓ ← Esc");
     assert_eq!(app.screen, Screen::Run);
     assert!(app.challenges().progress.is_empty());
-    // The list closes the challenge, so file watching works again.
+    // The list closes the challenge, so file watching works again. It asks first, because of the edit.
+    press_in_vain(&mut app, "j");
     play(&mut app, "j");
     assert!(app.follows_file());
 }

@@ -269,7 +269,8 @@ fn jumping_over_a_chapter_skips_its_question() {
 #[test]
 fn home_asks_before_clearing_answers() {
     let mut app = first_question();
-    press(&mut app, "v 1 Home");
+    press(&mut app, "v 1");
+    press_in_vain(&mut app, "Home");
     assert!(screen(&app).ends_with("Press Home again to clear all answers."), "{}", screen(&app));
     press_unchecked(&mut app, "Home");
     assert!(screen(&app).ends_with("All answers cleared."), "{}", screen(&app));
@@ -431,8 +432,8 @@ fn a_second_terminal_shows_the_notes_and_the_next_page() {
     assert_eq!((notes.say, notes.next), (Vec::new(), app.lesson_state().page_text()));
     press(&mut app, "PgUp");
     // The notes say so if the audience cannot see the page.
-    for (keys, message) in [(".", "The screen is blank."), (". s", "F5 goes back to this page.")] {
-        press(&mut app, keys);
+    for (keys, message) in [(".", "The screen is blank."), (". s s", "F5 goes back to this page.")] {
+        press_unchecked(&mut app, keys);
         presenter.publish(app.presenter_notes()).expect("the folder is ours");
         notes_view.advance(Duration::ZERO);
         assert!(picture(&notes_view).contains(message), "{}", picture(&notes_view));

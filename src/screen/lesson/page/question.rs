@@ -125,18 +125,23 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
         return format!("Hands for answer {}: {hands}. Type the number, and press Enter.", option + 1);
     }
     if lesson.phones {
-        let round = if is_first_round { "Tab: second vote" } else { "This is the second vote" };
         let toggle = if poll.is_shown { "v hides them" } else { "v shows them" };
         // Only the speaker can tell a room behind one router from one person voting repeatedly.
         let most = input.most_of_one_address;
         let warning = if most >= SAME_ADDRESS_WARNING { format!(", {most} from one address") } else { String::new() };
-        return format!("{} voted{warning}; {toggle}. {round}. k: how to join.", poll.voted());
+        let count = format!("{} voted{warning}; {toggle}", poll.voted());
+        // A narrow screen drops the last sentences, and a stray Tab must not go unnoticed.
+        return if is_first_round {
+            format!("{count}. Tab: second vote. k: how to join.")
+        } else {
+            format!("Second vote; Tab goes back. {count}. k: how to join.")
+        };
     }
     match (poll.picked, lesson.is_quiz()) {
         _ if lesson.room && is_first_round => {
             format!("First count: 1-{options} adds a hand, V types numbers. Tab: discuss and count again.")
         }
-        _ if lesson.room => format!("Second count: 1-{options} adds a hand, V types numbers. Enter plays the answer."),
+        _ if lesson.room => format!("Second count; Tab goes back. 1-{options} adds a hand, V types numbers."),
         _ if poll.is_closed => "Already revealed. Press Home twice to start over.".to_owned(),
         (Some(_), true) => "Enter continues. You can change answers until the end.".to_owned(),
         (None, true) => format!("Press 1-{options} to answer. Results come at the end."),

@@ -6,12 +6,17 @@ use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::{RunSpec, rewording_in};
 use retryscope_core::lesson::View;
 
-use super::{LessonState, PageKind};
+use super::{LessonState, Page, PageKind};
 
 impl LessonState {
     /// The index of a chapter's first page.
     fn first_page_of(&self, chapter: usize) -> Option<usize> {
-        self.pages.iter().position(|page| self.lesson.beats[page.beat].chapter == chapter)
+        self.pages.iter().position(|page| self.chapter_of(*page) == Some(chapter))
+    }
+
+    /// The results of a quiz belong to no chapter.
+    fn chapter_of(&self, page: Page) -> Option<usize> {
+        (page.kind != PageKind::Results).then(|| self.lesson.beats[page.beat].chapter)
     }
 
     /// The indices of the current chapter's pages.
@@ -171,7 +176,7 @@ impl LessonState {
     pub fn chapter_forward(&mut self) {
         self.is_detour = self.is_on_detour();
         let chapter = self.beat().chapter;
-        let next = self.pages.iter().position(|page| self.lesson.beats[page.beat].chapter > chapter);
+        let next = self.pages.iter().position(|page| self.chapter_of(*page) > Some(chapter));
         self.open = next.unwrap_or(self.open);
         // Questions that were jumped over count as skipped.
         for page in self.pages[..self.open].iter().filter(|page| page.kind == PageKind::Answer) {

@@ -47,6 +47,11 @@ impl LessonState {
         if self.room { self.polls.iter().map(votes).max().unwrap_or(0) } else { 1 }
     }
 
+    /// Whether any question has a pick, a hand or a vote.
+    pub(crate) fn has_answers(&self) -> bool {
+        self.polls.iter().any(|poll| !poll.is_unanswered())
+    }
+
     /// The answers to each question that a quiz counts. In a room, those are the votes of the first round.
     pub(crate) fn results(&self) -> Vec<QuestionScore> {
         let result = |(_, question, poll): (_, &ResolvedQuestion, &Poll)| {

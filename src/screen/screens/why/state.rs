@@ -80,6 +80,11 @@ impl Why {
         self.charges.iter().filter(|charge| charge.nth > 1)
     }
 
+    /// Whether no duplicate comes before the explained charge.
+    pub(crate) fn is_on_first_duplicate(&self) -> bool {
+        self.duplicates().all(|charge| charge.id.index() >= self.charge)
+    }
+
     /// The duplicate that is explained, if there is one.
     pub(crate) fn duplicate(&self) -> Option<&Charge> {
         self.charges.get(self.charge).filter(|charge| charge.nth > 1)

@@ -207,6 +207,13 @@ fn the_menu_lists_and_opens_every_chapter() {
 /// The keys that open the quiz.
 pub(super) const QUIZ: &str = "m ↓ ↓ ↓ ↓ ↓ ↓ ↓ Enter";
 
+/// Presses a key that has to ask first, and then again.
+#[track_caller]
+fn confirm(app: &mut App, key: &str) {
+    press_in_vain(app, key);
+    press(app, key);
+}
+
 #[test]
 fn the_quiz_in_the_menu_leaves_the_lesson_as_it_was() {
     let mut app = first_question();
@@ -216,7 +223,8 @@ fn the_quiz_in_the_menu_leaves_the_lesson_as_it_was() {
     press(&mut app, QUIZ);
     assert!(app.lesson_state().is_quiz() && screen(&app).contains("Question 1/"), "{}", screen(&app));
     assert!(screen(&app).contains("Esc back"), "{}", screen(&app));
-    press(&mut app, "1 → Esc");
+    press(&mut app, "1 →");
+    confirm(&mut app, "Esc");
     assert_eq!(screen(&app), before, "it can be abandoned");
 
     press(&mut app, QUIZ);
@@ -228,7 +236,7 @@ fn the_quiz_in_the_menu_leaves_the_lesson_as_it_was() {
     }
     assert!(screen(&app).contains(&format!("You got {questions} of {questions} right.")), "{}", screen(&app));
     forward(&mut app);
-    press(&mut app, "l");
+    confirm(&mut app, "l");
     assert_eq!(screen(&app), before);
 }
 
@@ -237,6 +245,7 @@ fn esc_leads_from_the_quiz_back_to_the_run_that_it_was_opened_from() {
     let mut app = opened();
     press(&mut app, "] ]");
     let before = screen(&app);
-    press(&mut app, &format!("{QUIZ} 1 → Esc"));
+    press(&mut app, &format!("{QUIZ} 1 →"));
+    confirm(&mut app, "Esc");
     assert_eq!(screen(&app), before);
 }

@@ -7,7 +7,7 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::lesson::PageKind;
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::{ignores_repeat, start_motion};
+use retryscope_screen::internal::{start_motion, timed_key};
 use serde_json::json;
 
 use super::{first_question, is_question, lesson, page, play_out, present, question};
@@ -134,19 +134,23 @@ fn the_summary_plays_only_if_the_talk_leads_there() {
 
 #[test]
 fn a_held_key_stops_on_the_outcome_and_at_the_question_of_a_room() {
-    let is_dropped = |app: &App, ms| ignores_repeat(app, &key("→"), Duration::from_millis(ms));
+    let is_dropped = |app: &mut App, ms| {
+        let before = screen(app);
+        timed_key(app, key("→"), Some(Duration::from_millis(ms)));
+        screen(app) == before
+    };
     let mut app = opened();
-    assert!(!is_dropped(&app, 30));
+    assert!(!is_dropped(&mut app, 30));
     press(&mut app, "End");
-    assert!(is_dropped(&app, 30) && !is_dropped(&app, 300));
     let outcome = screen(&app);
-    press(&mut app, "→ ←");
+    assert!(is_dropped(&mut app, 30) && !is_dropped(&mut app, 300));
+    press(&mut app, "←");
     assert_eq!(screen(&app), outcome);
 
+    assert!(!is_dropped(&mut first_question(), 300));
     let mut app = first_question();
-    assert!(!is_dropped(&app, 300));
     press(&mut app, "v");
-    assert!(is_dropped(&app, 300) && !is_dropped(&app, 600));
+    assert!(is_dropped(&mut app, 660) && !is_dropped(&mut app, 700));
 }
 
 #[test]

@@ -1,0 +1,149 @@
+//! Resolves an input to the command that it will perform.
+//!
+//! An action can stand for another one. Space turns a finished page, and Enter in the menu opens the selected screen. All
+//! of that is settled here, before the gate decides, so that the gate's rules apply to every way of doing a thing.
+
+use super::{App, Layer, Modal, Origin, View};
+use crate::keys::step::StepDirection;
+use crate::keys::{Action, ControlFlow};
+use crate::lesson::state::PageKind;
+use crate::model::Time;
+use crate::runs::grid::Cell;
+use crate::screens::reply::{Reply, Target};
+use crate::screens::{audience_questions, details, menu};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Command {
+    /// Any key stops autoplay, and closes the blank screen and the join screen. This does nothing else.
+    Nothing,
+    DismissNotice,
+    /// An action that stays within the help, the details or a list.
+    InCover(Action),
+    /// An action for the top place, or for the app as a whole.
+    Act(Action),
+    /// An entry of the menu or of the list of prepared answers.
+    Choose(Target),
+    /// Closes the screens that cover a page.
+    BackToPage,
+    /// Clears the answers of the open lesson or quiz.
+    Restart,
+    /// Saves the quizzes of a workshop.
+    SaveResults,
+    Seek(Time),
+    OpenRun(Cell),
+}
+
+impl Command {
+    /// The action that decides whether the command is available.
+    pub(super) const fn action(self) -> Option<Action> {
+        match self {
+            Self::Act(action) | Self::Choose(Target::Screen(action)) => Some(action),
+            Self::Choose(Target::Chapter(_)) => Some(Action::Lesson),
+            _ => None,
+        }
+    }
+}
+
+impl App {
+    /// `action` is `None` for an unbound key. A cover that passes the action on is closed here.
+    pub(super) fn resolve(&mut self, action: Option<Action>) -> Command {
+        let Some(action) = action else { return Command::Nothing };
+        if action.control_flow() != ControlFlow::Continue {
+            return Command::Act(action);
+        }
+        if action == Action::Close && self.has_notice() {
+            return Command::DismissNotice;
+        }
+        if self.is_kiosk() {
+            return Command::Nothing;
+        }
+
+        match self.layer() {
+            Layer::Join if action == Action::Menu && self.workshop.is_some() => {
+                self.overlay = None;
+                Command::Act(action)
+            }
+            Layer::Blank | Layer::Join => Command::Nothing,
+            Layer::Place(_) => self.resolve_in_place(self.action_on_page(action)),
+            cover => self.resolve_in_cover(cover, action),
+        }
+    }
+
+    fn resolve_in_place(&self, action: Action) -> Command {
+        if action == Action::FirstPage && self.home_restarts() { Command::Restart } else { Command::Act(action) }
+    }
+
+    /// Home restarts at its second press. It skips the jump of its first press if that would close or reopen a room's vote.
+    fn home_restarts(&self) -> bool {
+        let Some(lesson) = self.lesson() else { return false };
+        let guarded_page = if lesson.is_quiz() { PageKind::Results } else { PageKind::Question };
+        self.is_asking_about(Command::Restart) || (lesson.room && lesson.page().kind == guarded_page)
+    }
+
+    /// Asks the cover what it would do. It acts on a copy of its selection.
+    fn resolve_in_cover(&mut self, cover: Layer, action: Action) -> Command {
+        let reply = match cover {
+            Layer::Details { mut first_paragraph } => {
+                details::actions::act(&mut first_paragraph, action, self.details_input().paragraphs.len())
+            }
+            Layer::Modal(Modal::Menu { mut selected }) => {
+                menu::actions::act(&mut selected, action, &self.menu_contents())
+            }
+            Layer::Modal(Modal::Questions { mut selected }) => {
+                audience_questions::actions::act(&mut selected, action, &self.talk.lesson)
+            }
+            _ => Reply::Handled,
+        };
+
+        match reply {
+            Reply::Go(target) => Command::Choose(target),
+            Reply::Ignored => Command::Act(action),
+            Reply::CloseAndPassOn => {
+                self.close_cover();
+                Command::Act(action)
+            }
+            _ => Command::InCover(action),
+        }
+    }
+
+    /// The depth of the highest place that stays open after the command. The gate protects what is above it.
+    pub(super) fn depth_after(&self, command: Command) -> usize {
+        let below = |is_closed: fn(&Origin) -> bool| {
+            self.places().position(|place| is_closed(&place.origin)).map_or(self.depth(), |depth| depth - 1)
+        };
+        let below_quiz = below(|origin| matches!(origin, Origin::Quiz { .. }));
+        let below_answer = below(|origin| matches!(origin, Origin::Answer { .. }));
+        let down_to =
+            |view, from: usize| self.places().take(from + 1).rposition(|place| place.view() == view).unwrap_or(from);
+
+        let chapter = match command {
+            Command::Choose(Target::Chapter(chapter) | Target::Answer(chapter)) => Some(chapter),
+            Command::Choose(Target::AllAnswers) => Some(self.main_lesson().advanced_chapters().start),
+            _ => None,
+        };
+        if let Some(chapter) = chapter {
+            let depth = below_quiz.min(below_answer);
+            let opens_over = self.main_lesson().advanced_chapters().contains(&chapter);
+            return if opens_over { depth } else { down_to(View::Page, depth) };
+        }
+
+        let is_on_answer = matches!(self.place.origin, Origin::Answer { .. });
+        match command.action() {
+            _ if command == Command::BackToPage => down_to(View::Page, self.depth()),
+            Some(Action::Close) if matches!(self.next_escape(), Some(super::Escape::Back(_))) => {
+                self.depth().saturating_sub(1)
+            }
+            Some(Action::Lesson) => down_to(View::Page, below_quiz),
+            Some(Action::PageBack | Action::PageForward) if self.view() == View::Summary => {
+                down_to(View::Page, below_quiz)
+            }
+            Some(Action::FirstPage | Action::Chapter(StepDirection::Back)) if is_on_answer => {
+                down_to(View::Page, below_answer)
+            }
+            Some(Action::Quiz | Action::QuizBefore | Action::QuizAfter) => below_quiz,
+            Some(Action::Challenges) if self.talk.lesson.workshop_quiz.is_some() => down_to(View::Levels, below_quiz),
+            Some(Action::Challenges) => down_to(View::Levels, self.depth()),
+            _ => self.depth(),
+        }
+    }
+}

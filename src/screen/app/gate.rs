@@ -1,0 +1,170 @@
+//! The one gate for input. Every key, click and tap passes it, after `command` has settled what the input will do.
+//!
+//! The first row that applies decides:
+//!
+//! | The command | Verdict |
+//! |---|---|
+//! | comes from a held key or a burst, and would rush past a question, a prompt or the end of a run | ignored |
+//! | is not for presenting, and the lesson is locked | disabled |
+//! | is unavailable (see `refusal`) | refused, with the reason |
+//! | risks an answer, votes or edits (see `risk`) | asks first, and runs if the next input is the same command |
+//! | is anything else | runs |
+//!
+//! For example, Esc at a room's question asks, and a second Esc leaves the question. A clicker's start button sends F5 and
+//! Esc in turn, so it never gives the same command twice.
+
+use std::time::Duration;
+
+use crossterm::event::{KeyCode, KeyEvent};
+
+use super::command::Command;
+use super::risk::Risk;
+use super::{App, Origin};
+use crate::frame::input::StatusMessage;
+use crate::keys::step::StepDirection::{Back, Forward};
+use crate::keys::{self, Action, Context};
+
+/// A key that is held down repeats faster than this, once it has begun to.
+const HELD_WITHIN: Duration = Duration::from_millis(140);
+/// The two presses of a double press are closer than this. The first repeat of a held key comes later.
+const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
+/// A key that has been quiet for this long was released. The first repeat comes after 500 ms on macOS and GNOME, and
+/// after 660 ms on X11.
+const RELEASED_AFTER: Duration = Duration::from_millis(700);
+
+/// How a command was given.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Source {
+    Key {
+        key: KeyEvent,
+        /// The time since the previous key, if that was the same one.
+        repeated_after: Option<Duration>,
+    },
+    Click,
+    /// A call of the library.
+    Program,
+}
+
+impl Source {
+    fn repeats_within(self, limit: Duration) -> bool {
+        matches!(self, Self::Key { repeated_after: Some(interval), .. } if interval < limit)
+    }
+
+    fn is_f5(self) -> bool {
+        matches!(self, Self::Key { key, .. } if key.code == KeyCode::F(5))
+    }
+}
+
+/// A command that waits for its confirmation.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Prompt {
+    pub(super) command: Command,
+    pub(super) confirmation: Confirmation,
+}
+
+/// Which second press of a key confirms a prompt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Confirmation {
+    AnyPress,
+    /// A double press does, but the repeat of a held key does not.
+    NotHeld,
+    /// Only a press after the key has been released for long enough to read the prompt.
+    AfterPause,
+}
+
+#[derive(Debug)]
+pub(super) enum Verdict {
+    Run,
+    /// Nothing changes, not even the message on screen.
+    Ignore,
+    /// The input counts as an unbound key.
+    Disable,
+    Refuse(StatusMessage),
+    Ask(Prompt, StatusMessage),
+}
+
+impl App {
+    pub(super) fn verdict(&self, command: Command, source: Source) -> Verdict {
+        if self.rushes(command, source) {
+            return Verdict::Ignore;
+        }
+        if self.is_locked() && !self.works_while_locked(command) {
+            return Verdict::Disable;
+        }
+        if let Some(reason) = self.reason_to_refuse(command) {
+            return Verdict::Refuse(reason);
+        }
+
+        let risk = self.risk(command);
+        let leaves_rooms_quiz = self.is_on_workshop_quiz() && command.action() == Some(Action::Lesson);
+        if source.is_f5() && (risk.is_some() || leaves_rooms_quiz) {
+            return Verdict::Refuse(StatusMessage::Elsewhere("Press l to go back to the lesson.".to_owned()));
+        }
+        match risk {
+            Some(risk) if !self.is_asking_about(command) => self.prompt_for(command, risk, source),
+            _ => Verdict::Run,
+        }
+    }
+
+    pub(super) fn is_asking_about(&self, command: Command) -> bool {
+        self.prompt.is_some_and(|prompt| prompt.command == command)
+    }
+
+    /// Whether the input repeats a key so soon that its owner cannot have seen what it would pass.
+    fn rushes(&self, command: Command, source: Source) -> bool {
+        if !source.repeats_within(RELEASED_AFTER) {
+            return false;
+        }
+        if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
+            return match prompt.confirmation {
+                Confirmation::AnyPress => false,
+                Confirmation::NotHeld => !source.repeats_within(DOUBLE_PRESS_WITHIN),
+                Confirmation::AfterPause => true,
+            };
+        }
+
+        let is_held = source.repeats_within(HELD_WITHIN);
+        match command {
+            Command::Act(Action::PageForward | Action::Chapter(Forward)) => self.holds_page(),
+            Command::Act(Action::PageBack | Action::Chapter(Back)) => self.holds_page() && self.talk.lesson.room,
+            Command::Act(Action::Tick(Forward) | Action::Event(Forward)) => {
+                is_held && self.context() == Context::Run && self.at() >= self.end_of_run()
+            }
+            Command::BackToPage => is_held,
+            _ => false,
+        }
+    }
+
+    /// Whether the page shows a question that is about to be answered, or the results of a workshop's quiz.
+    fn holds_page(&self) -> bool {
+        let is_waiting = self.awaits_answers() || (self.is_on_workshop_quiz() && self.talk.lesson.is_quiz());
+        is_waiting && !self.is_page_unfinished()
+    }
+
+    fn works_while_locked(&self, command: Command) -> bool {
+        match command {
+            // Esc can still undo a jump or close a prepared answer.
+            Command::Act(Action::Close) => {
+                self.talk.before_jump.is_some() || matches!(self.place.origin, Origin::Answer { .. })
+            }
+            Command::Act(action) | Command::InCover(action) => action.works_while_locked(),
+            Command::Restart | Command::OpenRun(_) => false,
+            Command::Nothing
+            | Command::DismissNotice
+            | Command::Choose(_)
+            | Command::BackToPage
+            | Command::SaveResults
+            | Command::Seek(_) => true,
+        }
+    }
+
+    fn prompt_for(&self, command: Command, risk: Risk, source: Source) -> Verdict {
+        let key = match source {
+            Source::Key { key, .. } => keys::display_name(&key, self.appearance().ascii),
+            Source::Click | Source::Program => None,
+        };
+        let again = key.map_or_else(|| "Do it again".to_owned(), |key| format!("Press {key} again"));
+        let prompt = Prompt { command, confirmation: self.confirmation_for(risk) };
+        Verdict::Ask(prompt, StatusMessage::Elsewhere(risk.question(&again)))
+    }
+}
