@@ -6,6 +6,7 @@
 //! A device is identified by a random session cookie and has one vote per round, which it can change until the round
 //! closes. Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
 
+pub(crate) mod address;
 mod ballot;
 mod gate;
 pub(crate) mod handout;
@@ -17,13 +18,14 @@ mod server;
 pub(crate) mod workshop;
 
 use std::io;
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 
 use crate::tui::ballot::{self as tui, Question, Reveal, Slide};
 
+pub use address::address_here;
 use ballot::Ballot;
 pub use ballot::NEW_OF_ADDRESS;
 
@@ -82,12 +84,4 @@ impl tui::Ballot for Room {
     fn joined(&self) -> usize {
         self.ballot.lock().visitors.len()
     }
-}
-
-/// This machine's address on the local network. Connecting a UDP socket selects a route without sending anything.
-pub fn address_here() -> Option<IpAddr> {
-    let socket = UdpSocket::bind("0.0.0.0:0").ok()?;
-    // Reserved for documentation (RFC 5737).
-    socket.connect("192.0.2.1:9").ok()?;
-    socket.local_addr().ok().map(|address| address.ip()).filter(|ip| !ip.is_unspecified())
 }

@@ -1,10 +1,10 @@
 //! `--room`: a whole workshop around a lesson, voting for a quiz, or seats for the challenges.
 
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use clap::Args;
-use retryscope_screen::internal::host;
+use retryscope_screen::internal::{JoinAddress, host, phones_with_addresses};
 
 use super::terminal::on_a_terminal;
 use crate::model::text::cause;
@@ -12,11 +12,14 @@ use crate::room::handout::offer_lesson;
 use crate::room::quiz::number_questions;
 use crate::room::seats::SeatRoom;
 use crate::room::workshop::open_workshop;
-use crate::room::{Room, address_here};
+use crate::room::{Room, address};
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
 
 const ONLY_LOOPBACK: &str = "Only this machine can connect. Use --bind 0.0.0.0 to let phones join.";
+const NO_NETWORK: &str = "This computer is on no network, so phones cannot join yet.";
+const VOTING_REACH: &str = "Anyone on this network can join. Voting is anonymous.";
+const SEATS_REACH: &str = "Join the same network as this computer.";
 
 #[derive(Clone, Debug, Args)]
 pub struct RoomOptions {
@@ -40,13 +43,7 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
         return Err("--room needs a terminal to show the lesson in".to_owned());
     }
     let room = listen(options, Room::open)?;
-    let address = address_to_show(room.address());
-    let reach = if room.address().ip().is_loopback() {
-        ONLY_LOOPBACK
-    } else {
-        "Anyone on this network can join. Voting is anonymous."
-    };
-    let mut phones = Phones::new(room.clone(), address, reach);
+    let mut phones = phones_of(&room);
     if app.lesson_state().is_quiz() {
         number_questions(&room, app.lesson_state());
         app.open_room(phones);
@@ -61,10 +58,8 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
 /// Starts the server for seats, which get the app's challenges.
 pub(super) fn open_seats(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     let room = listen(options, |address| SeatRoom::open(address, app.challenges()))?;
-    let address = address_to_show(room.address());
-    let reach =
-        if room.address().ip().is_loopback() { ONLY_LOOPBACK } else { "Join the same network as this computer." };
-    host(app, room.audience(address, reach));
+    let JoinAddress { url, reach } = join_addresses(room.address(), SEATS_REACH).swap_remove(0);
+    host(app, room.audience(url, reach));
     Ok(())
 }
 
@@ -79,7 +74,26 @@ fn listen<T>(options: &RoomOptions, open: impl FnOnce(SocketAddr) -> io::Result<
     })
 }
 
-fn address_to_show(bound: SocketAddr) -> String {
-    let ip = if bound.ip().is_unspecified() { address_here().unwrap_or(bound.ip()) } else { bound.ip() };
-    format!("http://{}", SocketAddr::new(ip, bound.port()))
+fn phones_of(room: &Room) -> Phones {
+    let bound = room.address();
+    if bound.ip().is_unspecified() {
+        return phones_with_addresses(room.clone(), move || join_addresses(bound, VOTING_REACH));
+    }
+    let JoinAddress { url, reach } = join_addresses(bound, VOTING_REACH).swap_remove(0);
+    Phones::new(room.clone(), url, reach)
+}
+
+/// At least one address, the best first. `reach` describes those that other devices can use.
+fn join_addresses(bound: SocketAddr, reach: &'static str) -> Vec<JoinAddress> {
+    let at = |address: SocketAddr, reach| JoinAddress { url: format!("http://{address}"), reach };
+    if !bound.ip().is_unspecified() {
+        return vec![at(bound, if bound.ip().is_loopback() { ONLY_LOOPBACK } else { reach })];
+    }
+
+    let candidates = address::candidates(bound);
+    if candidates.is_empty() {
+        let loopback: IpAddr = if bound.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() };
+        return vec![at(SocketAddr::new(loopback, bound.port()), NO_NETWORK)];
+    }
+    candidates.into_iter().map(|address| at(address, reach)).collect()
 }

@@ -11,8 +11,9 @@ use retryscope_core::internal::spec::RunSpec;
 
 use crate::app::App;
 use crate::keys::ControlFlow;
+use crate::lesson::join_address::AddressChoice;
 use crate::lesson::state::LessonState;
-use crate::lesson::voting::Phones;
+use crate::lesson::voting::{Ballot, Phones};
 use crate::model::Fault;
 use crate::screens::challenges::state::{Challenges, Progress};
 use crate::screens::findings::state::FindingEntry;
@@ -24,6 +25,7 @@ use crate::terminal::{self, Extensions, Program};
 pub use crate::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
 pub use crate::app::workshop::WorkshopServer;
 pub use crate::frame::annotations::Announcement;
+pub use crate::lesson::join_address::JoinAddress;
 pub use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores, total_share};
 pub use crate::lesson::voting::quiz_rounds;
 pub use crate::lesson::workshop::{Activity, Broadcast, Moment, RightVote, Still, WorkshopQuiz};
@@ -38,6 +40,13 @@ pub use crate::terminal::output::contain_panic;
 /// Makes the list of challenges show how to join a room, and count its seats.
 pub fn host(app: &mut App, audience: Audience) {
     app.host(audience);
+}
+
+/// Like [`Phones::new`], for a room whose address can change. `find` returns the candidates, the best first.
+pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> Vec<JoinAddress> + 'static) -> Phones {
+    let choice = AddressChoice::new(find);
+    let (url, reach) = choice.chosen().map(|address| (address.url.clone(), address.reach)).unwrap_or_default();
+    Phones { address_choice: Some(choice), ..Phones::new(ballot, url, reach) }
 }
 
 /// Adds the quizzes and the levels to a lesson whose room is open.

@@ -2,6 +2,7 @@
 
 pub(crate) mod chat;
 pub(crate) mod input;
+pub(crate) mod join_address;
 pub(crate) mod notes;
 pub(crate) mod page;
 pub(crate) mod quiz_score;

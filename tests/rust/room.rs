@@ -5,8 +5,10 @@ mod handout;
 pub(crate) mod seats;
 mod workshop;
 
+use std::cell::RefCell;
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
+use std::rc::Rc;
 use std::sync::{Arc, Barrier};
 use std::time::{Duration, Instant};
 use std::{fmt, thread};
@@ -20,6 +22,9 @@ use retryscope::tui::keys::Action;
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::{Appearance, Theme};
+use retryscope_screen::internal::{JoinAddress, phones_with_addresses};
+
+use crate::tui::paint::press_unchecked;
 
 /// A test client. Each request uses a new connection.
 struct Phone {
@@ -419,4 +424,26 @@ fn the_join_key_explains_how_to_open_a_room() {
     let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
     app.update(Some(Action::Join));
     assert!(screen(&app, 80, 24).contains("--room"));
+}
+
+#[test]
+fn the_join_key_looks_for_the_address_again_and_offers_the_others() {
+    let hosts = Rc::new(RefCell::new(vec!["192.168.7.20", "10.8.0.6"]));
+    let found = Rc::clone(&hosts);
+    let address = |host: &&str| JoinAddress { url: format!("http://{host}:4243"), reach: "" };
+    let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
+    app.open_room(phones_with_addresses(room(), move || found.borrow().iter().map(address).collect()));
+    assert!(screen(&app, 120, 40).contains("If phones cannot connect, k tries http://10.8.0.6:4243"));
+
+    let mut shown_after = |keys: &str| {
+        press_unchecked(&mut app, keys);
+        assert_eq!(app.overlay, Some(Overlay::Join));
+        app.analysis.phones.as_ref().unwrap().address.clone()
+    };
+    assert_eq!(shown_after("k"), "http://10.8.0.6:4243");
+    hosts.borrow_mut().push("172.17.0.1");
+    assert_eq!(shown_after("Enter k"), "http://10.8.0.6:4243", "a new container leaves the choice alone");
+    hosts.borrow_mut()[0] = "172.20.10.2";
+    assert_eq!(shown_after("Enter k"), "http://172.20.10.2:4243", "the computer has joined a hotspot");
+    assert_eq!(shown_after("k k k"), "http://172.20.10.2:4243");
 }

@@ -63,6 +63,7 @@ impl App {
                 self.overlay = None;
                 Command::Act(action)
             }
+            Layer::Join if action == Action::Join && self.has_address_choice() => Command::Act(action),
             Layer::Blank | Layer::Join => Command::Nothing,
             Layer::Place(_) => self.resolve_in_place(self.action_on_page(action)),
             cover => self.resolve_in_cover(cover, action),

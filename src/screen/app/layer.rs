@@ -49,7 +49,11 @@ impl App {
 
     /// The context in which the next key is looked up.
     pub(super) fn context_of_keys(&self) -> Context {
-        if matches!(self.layer(), Layer::Help { .. }) { Context::Help } else { self.context_of_bindings() }
+        match self.layer() {
+            Layer::Help { .. } => Context::Help,
+            Layer::Join => Context::Lesson,
+            _ => self.context_of_bindings(),
+        }
     }
 
     /// The context whose keys the key bar and the help list. The opening page has more keys than other pages.

@@ -18,6 +18,15 @@ pub(super) enum Role {
 impl App {
     pub(crate) fn host(&mut self, audience: Audience) {
         self.role = Role::Host(audience);
+        self.share_address_with_seats();
+    }
+
+    /// In a workshop, the list of levels shows the same address as the join screen.
+    pub(super) fn share_address_with_seats(&mut self) {
+        if let (Role::Host(audience), Some(phones)) = (&mut self.role, &self.analysis.phones) {
+            audience.address.clone_from(&phones.address);
+            audience.reach = phones.reach;
+        }
     }
 
     pub(super) const fn audience(&self) -> Option<&Audience> {

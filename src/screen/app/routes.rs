@@ -81,7 +81,7 @@ impl App {
             }
             Action::Details => self.open_overlay(Overlay::Details(0)),
             Action::Blank => self.open_overlay(Overlay::Blank),
-            Action::Join if self.analysis.phones.is_some() => self.open_overlay(Overlay::Join),
+            Action::Join if self.analysis.phones.is_some() => self.show_join_screen(),
             Action::Join => self.notify("No room is open: retryscope --room opens one."),
             Action::Help => self.open_overlay(Overlay::Help(0)),
             _ => {

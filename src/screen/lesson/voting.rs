@@ -8,6 +8,7 @@ use std::time::Duration;
 use retryscope_core::internal::lesson::{bars, steps};
 use retryscope_core::lesson::{self, Choice, Code};
 
+use super::join_address::AddressChoice;
 use super::state::{HandoutStatus, LessonState, PageKind};
 use super::workshop::{RightVote, WorkshopQuiz, rounds_of};
 
@@ -109,6 +110,8 @@ pub struct Phones {
     /// Has no effect: a QR code is always black on white.
     pub has_colours: bool,
     pub most_of_one_address: usize,
+    /// The candidates for `address`, if the room listens on all interfaces.
+    pub(crate) address_choice: Option<AddressChoice>,
     pub(crate) asked: Option<Question>,
     /// Shared with the voting server, which then offers the lesson as a file.
     pub(crate) has_reached_summary: Arc<AtomicBool>,
@@ -124,6 +127,7 @@ impl Phones {
             reach,
             has_colours: true,
             most_of_one_address: 0,
+            address_choice: None,
             asked: None,
             has_reached_summary: Arc::default(),
             export: None,

@@ -15,6 +15,28 @@ impl App {
         self.sync_phones();
     }
 
+    /// Shows the join screen with the computer's current address. On that screen, it moves on to the next candidate.
+    pub(in crate::app) fn show_join_screen(&mut self) {
+        let was_shown = self.overlay == Some(Overlay::Join);
+        self.open_overlay(Overlay::Join);
+        let Some(phones) = &mut self.analysis.phones else { return };
+        let Some(choice) = &mut phones.address_choice else { return };
+
+        let has_changed = choice.refresh();
+        if was_shown && !has_changed {
+            choice.choose_next();
+        }
+        if let Some(address) = choice.chosen() {
+            phones.address.clone_from(&address.url);
+            phones.reach = address.reach;
+        }
+        self.share_address_with_seats();
+    }
+
+    pub(in crate::app) fn has_address_choice(&self) -> bool {
+        self.analysis.phones.as_ref().is_some_and(|phones| phones.address_choice.is_some())
+    }
+
     /// Publishes the current question to the room and collects its votes.
     pub(in crate::app) fn sync_phones(&mut self) {
         let in_lesson = self.lesson().is_some();

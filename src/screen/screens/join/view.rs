@@ -5,6 +5,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Text};
 
 use crate::frame::chrome;
+use crate::lesson::join_address::AddressChoice;
 use crate::lesson::voting::Phones;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{extent, lower, wrapped};
@@ -50,6 +51,10 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
     let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::Key))];
     let columns = usize::from(columns.saturating_sub(2));
     lines.extend(wrapped(appearance, StyleRole::Text, phones.reach, columns));
+    if let Some(next) = phones.address_choice.as_ref().and_then(AddressChoice::next) {
+        let offer = format!("If phones cannot connect, k tries {}", next.url);
+        lines.extend(wrapped(appearance, StyleRole::Dim, &offer, columns));
+    }
     lines.extend(wrapped(appearance, StyleRole::Dim, keys, columns));
     lines
 }
