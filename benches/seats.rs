@@ -2,7 +2,7 @@
 //!
 //! Run it with `--profile dev`, for the build that `cargo run` gives. With 30 seats, the targets are 100 ms for 95 % of the
 //! moves, 2 MB for each seat, and a host whose keys take at most twice as long as in an empty room. The last target
-//! also holds for a talk that 200 phones follow.
+//! also holds for a talk that 200 phones follow, and for a question on which they vote while the workshop is saved.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -24,6 +24,8 @@ type Keys = [(&'static str, &'static str); 2];
 const MENU_KEYS: Keys = [("m", "Learn"), ("m", "Playing")];
 /// They go to the lesson's last and first page.
 const PAGE_KEYS: Keys = [("\u{1b}[F", "redelivery"), ("\u{1b}[H", "start")];
+/// They show and hide the votes, which changes the saved state too.
+const VOTE_KEYS: Keys = [("v", "hide"), ("v", "show")];
 const LEVELS: &[&str] = &["challenge", "--no-save"];
 
 fn main() {
@@ -43,6 +45,18 @@ fn talk() {
     let mut phones: Vec<Seat> = (0..200).map(|_| Seat::join(&host.address)).collect();
     let (pages, keys) = host.time_keys_during(|| in_parallel(&mut phones, Seat::follow));
     println!("empty talk: host keys {empty}\n200 phones: pages {pages}, host keys {keys} ({})", keys.ratio_to(&empty));
+
+    // These keys open the first quiz.
+    host.press(("m\u{1b}[H\r", "voted"));
+    host.keys = VOTE_KEYS;
+    let empty = host.time_keys_during(|| thread::sleep(Duration::from_secs(10))).1;
+    // While the count grows, it shifts the words for which the keys wait.
+    for phone in &phones {
+        phone.vote_for(0);
+    }
+    thread::sleep(Duration::from_secs(1));
+    let (votes, keys) = host.time_keys_during(|| in_parallel(&mut phones, Seat::vote));
+    println!("empty quiz: host keys {empty}\n200 voters: votes {votes}, host keys {keys} ({})", keys.ratio_to(&empty));
 }
 
 fn levels() {
@@ -125,6 +139,10 @@ impl Host {
         command.args(subcommand);
         command.args(["--room", "--port", "0"]);
         command.env("TERM", "xterm-256color");
+        // The program is killed at the end, and a later run must not resume its workshop.
+        let state = concat!(env!("CARGO_TARGET_TMPDIR"), "/seats");
+        _ = std::fs::remove_dir_all(state);
+        command.env("XDG_STATE_HOME", state);
         let mut host = Self {
             program: pty.slave.spawn_command(command).expect("the program"),
             screen: pty.master.try_clone_reader().expect("its screen"),
@@ -235,6 +253,19 @@ impl Seat {
             request(&self.address, "GET /question", &self.cookie, "");
             assert!(request(&self.address, "GET /page", &self.cookie, "").contains("<section"));
         })
+    }
+
+    /// Changes its vote at every poll.
+    fn vote(&mut self, index: u32, phones: u32) -> Vec<Duration> {
+        time_each_second(index, phones, |second| self.vote_for((index + second) % 4))
+    }
+
+    fn vote_for(&self, option: u32) {
+        let response = request(&self.address, "GET /question", &self.cookie, "");
+        let (_, body) = response.split_once("\r\n\r\n").expect("a response");
+        let state: Value = serde_json::from_str(body).expect("JSON");
+        let vote = json!({ "question": state["question"], "option": option });
+        assert!(request(&self.address, "POST /vote", &self.cookie, &vote.to_string()).contains("counted"));
     }
 
     /// Opens the fourth challenge, and chooses settings that no other seat has.

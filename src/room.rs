@@ -1,7 +1,7 @@
 //! The room: a small web server on which an audience follows a talk, votes and plays the challenges.
 //!
 //! `routes` answers the phones, `ballot` keeps their votes, and `workshop` adds the lesson's pages and the `seats`. Once the
-//! talk has reached its summary, `handout` offers the whole lesson as a file.
+//! talk has reached its summary, `handout` offers the whole lesson as a file. `memory` saves a workshop, and resumes it.
 //!
 //! A device is identified by a random session cookie and has one vote per round, which it can change until the round
 //! closes. Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
@@ -10,6 +10,7 @@ pub(crate) mod address;
 mod ballot;
 mod gate;
 pub(crate) mod handout;
+pub(crate) mod memory;
 mod page;
 pub(crate) mod quiz;
 mod routes;
@@ -18,11 +19,12 @@ mod server;
 pub(crate) mod workshop;
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use crate::lab::server::listen;
 use crate::tui::ballot::{self as tui, Question, Reveal, Slide};
 
 pub use address::address_here;
@@ -39,9 +41,20 @@ pub struct Room {
 impl Room {
     /// Starts the server on its own thread. Port 0 picks a free port.
     pub fn open(address: SocketAddr) -> io::Result<Self> {
-        let ballot = Arc::new(Mutex::new(Ballot::default()));
-        let address = server::start(address, Arc::clone(&ballot))?;
-        Ok(Self { ballot, address })
+        let (room, listener) = Self::bind(address)?;
+        room.serve(listener)?;
+        Ok(room)
+    }
+
+    /// Takes the port, but answers nobody before [`Self::serve`]. A phone that was refused would give up its cookie.
+    pub(crate) fn bind(address: SocketAddr) -> io::Result<(Self, TcpListener)> {
+        let listener = listen(address)?;
+        Ok((Self { ballot: Arc::default(), address: listener.local_addr()? }, listener))
+    }
+
+    pub(crate) fn serve(&self, listener: TcpListener) -> io::Result<()> {
+        let signer = self.ballot.lock().signer;
+        server::start(listener, Arc::clone(&self.ballot), signer)
     }
 
     /// The listening address.

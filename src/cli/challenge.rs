@@ -93,7 +93,7 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
     if let Some(room) = &options.room {
         room::open_seats(room, &mut app)?;
     }
-    terminal::run_walkthrough(exporting(app), &options.display)
+    terminal::run_walkthrough(&mut exporting(app), &options.display)
 }
 
 /// The numbered challenges with their instructions. The built-in ones have headings.

@@ -14,7 +14,7 @@ use crate::report;
 use crate::trace::Trace;
 
 /// The number of numbered file names to try.
-const NAMES_MAX: u32 = 100;
+pub(super) const NAMES_MAX: u32 = 100;
 
 /// Saves a run as an HTML page.
 pub(super) fn run(run: &Trace, ascii: bool) -> Result<String, String> {

@@ -3,7 +3,7 @@
 mod comparison;
 
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
 
@@ -11,13 +11,13 @@ use clap::{Args, Subcommand, ValueEnum};
 pub use super::deprecated::quiz::{QuizCommand, QuizOptions, open};
 use super::out::Out;
 use super::output::{Failure, print};
-use super::quiz_results::{QuestionResult, QuizResults};
+use super::quiz_results::read;
+use super::room;
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
-use super::{input, room};
 use crate::lesson::{self, Lesson};
+use crate::model::Text;
 use crate::model::text::wrap;
-use crate::model::{Text, json};
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
 
@@ -92,7 +92,7 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     // Create and discard the file now, so that an unwritable path fails before anyone answers.
     options.out.as_deref().map(Out::create).transpose()?;
     app.analysis.quiz_out.clone_from(&options.out);
-    terminal::run_walkthrough(exporting(app), &options.display)
+    terminal::run_walkthrough(&mut exporting(app), &options.display)
 }
 
 /// The quiz as printable text. All questions share their premise, which is the first sentence of each.
@@ -115,30 +115,3 @@ fn handout(quiz: &Lesson, with_answers: bool) -> String {
 }
 
 const HANDOUT_COLUMNS: usize = 77;
-
-/// The topics of the previous set of questions, which were renamed once. Results are matched by title, and saved files
-/// may have either.
-const RENAMED_TOPICS: [(&str, &str); 6] = [
-    ("What silence tells", "Timeouts"),
-    ("What a look-up tells", "Lookups"),
-    ("What a key names", "A new key per attempt"),
-    ("What one success tells", "A single success"),
-    ("What the same key does", "A pinned key"),
-    ("What to say in the end", "Reported status"),
-];
-
-fn read(file: &Path) -> Result<QuizResults, String> {
-    let check = |results: &QuizResults| {
-        let Some(n) = results.items.iter().position(|item| item.right > item.answered) else { return Ok(()) };
-        let QuestionResult { right, answered, .. } = results.items[n];
-        let message = format!("found {right}, allowed: at most {answered}, the number who answered");
-        Err(json::Error::at_path(format!("items[{n}].right"), message).into())
-    };
-    let mut results = json::checked(&input::text(file)?, check).map_err(|errors| input::in_file(file, errors))?;
-    for item in &mut results.items {
-        if let Some((_, current)) = RENAMED_TOPICS.iter().find(|(former, _)| item.about.as_str() == *former) {
-            item.about = Text::new(current);
-        }
-    }
-    Ok(results)
-}

@@ -1,16 +1,28 @@
 //! The file that `quiz --out` or a workshop writes, and `quiz compare` reads.
 
-use retryscope_screen::internal::{QuestionScore, WorkshopQuiz, question_scores, quiz_results, unsaved_quizzes};
+use std::fs::{self, DirEntry, Metadata};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use retryscope_platform::files::{create_private_dirs, state_dir};
+use retryscope_screen::internal::{
+    EarlierQuiz, QuestionScore, WorkshopQuiz, question_scores, quiz_results, unsaved_quizzes,
+};
 use serde::{Deserialize, Serialize};
 
 use super::input;
 use super::out::write_atomically;
-use super::quick_save::{with_directory, write_new};
+use super::quick_save::{NAMES_MAX, with_directory, write_new};
 use crate::lab::save;
-use crate::model::Text;
+use crate::model::{Text, json};
 use crate::report::json::pretty;
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
+
+const FIRST_QUIZ_STEM: &str = "quiz-before";
+/// An older first quiz belongs to another workshop.
+const COMPARED_WITHIN: Duration = Duration::from_secs(12 * 3_600);
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -66,15 +78,71 @@ fn save_workshop(app: &App) -> Result<String, String> {
     let mut files = Vec::new();
     for (which, quiz) in unsaved_quizzes(app) {
         let stem = match which {
-            WorkshopQuiz::Before => "quiz-before",
+            WorkshopQuiz::Before => FIRST_QUIZ_STEM,
             WorkshopQuiz::After => "quiz-after",
         };
-        let file = write_new(stem, "json", &pretty(&QuizResults::of(quiz)));
+        let content = pretty(&QuizResults::of(quiz));
+        let file = write_new(stem, "json", &content).or_else(|reason| write_to_state_dir(stem, &content).ok_or(reason));
         files.push(file.map_err(|reason| format!("The results were not saved: {reason}."))?);
     }
+
+    let located = |file: &Path| if file.is_absolute() { input::shown(file).to_string() } else { with_directory(file) };
     Ok(match &files[..] {
         [] => String::new(),
-        [only] => format!("Saved {}.", with_directory(only)),
-        [first, .., last] => format!("Saved {} and {}.", first.display(), with_directory(last)),
+        [only] => format!("Saved {}.", located(only)),
+        [first, .., last] => format!("Saved {} and {}.", input::shown(first), located(last)),
     })
+}
+
+/// The fallback if the current folder cannot be written. Returns an absolute path.
+fn write_to_state_dir(stem: &str, content: &str) -> Option<PathBuf> {
+    let folder = state_dir()?;
+    create_private_dirs(&folder).ok()?;
+    let (path, _) = save::numbered(&folder.join(format!("{stem}.json")), 1..=NAMES_MAX, content).ok()?;
+    Some(path)
+}
+
+/// The newest `quiz-before*.json` of the last 12 hours in the current folder. Files that cannot be read are skipped.
+pub(super) fn recent_first_quiz() -> Option<EarlierQuiz> {
+    let if_recent = |entry: io::Result<DirEntry>| {
+        let name = entry.ok()?.file_name().into_string().ok()?;
+        name.strip_prefix(FIRST_QUIZ_STEM)?.strip_suffix(".json")?;
+        let modified = fs::metadata(&name).ok().filter(Metadata::is_file)?.modified().ok()?;
+        (modified.elapsed().unwrap_or_default() <= COMPARED_WITHIN).then_some((modified, name))
+    };
+    let mut files: Vec<_> = fs::read_dir(".").ok()?.filter_map(if_recent).collect();
+    files.sort_unstable();
+
+    files.into_iter().rev().find_map(|(_, name)| {
+        let results = read(Path::new(&name)).ok()?;
+        let topics = results.items.iter().map(|item| item.about.to_string());
+        Some(EarlierQuiz { file_name: Text::new(&name).to_string(), scores: topics.zip(results.scores()).collect() })
+    })
+}
+
+/// The topics of the previous set of questions, which were renamed once. Results are matched by title, and saved files
+/// may have either.
+const RENAMED_TOPICS: [(&str, &str); 6] = [
+    ("What silence tells", "Timeouts"),
+    ("What a look-up tells", "Lookups"),
+    ("What a key names", "A new key per attempt"),
+    ("What one success tells", "A single success"),
+    ("What the same key does", "A pinned key"),
+    ("What to say in the end", "Reported status"),
+];
+
+pub(super) fn read(file: &Path) -> Result<QuizResults, String> {
+    let check = |results: &QuizResults| {
+        let Some(n) = results.items.iter().position(|item| item.right > item.answered) else { return Ok(()) };
+        let QuestionResult { right, answered, .. } = results.items[n];
+        let message = format!("found {right}, allowed: at most {answered}, the number who answered");
+        Err(json::Error::at_path(format!("items[{n}].right"), message).into())
+    };
+    let mut results = json::checked(&input::text(file)?, check).map_err(|errors| input::in_file(file, errors))?;
+    for item in &mut results.items {
+        if let Some((_, current)) = RENAMED_TOPICS.iter().find(|(former, _)| item.about.as_str() == *former) {
+            item.about = Text::new(current);
+        }
+    }
+    Ok(results)
 }

@@ -4,11 +4,14 @@ use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use clap::Args;
-use retryscope_screen::internal::{JoinAddress, host, phones_with_addresses};
+use retryscope_screen::internal::{JoinAddress, has_ended_for_good, host, phones_with_addresses, set_earlier_quiz};
 
+use super::output::warn;
+use super::quiz_results;
 use super::terminal::on_a_terminal;
 use crate::model::text::cause;
 use crate::room::handout::offer_lesson;
+use crate::room::memory::{Memory, StateFile};
 use crate::room::quiz::number_questions;
 use crate::room::seats::SeatRoom;
 use crate::room::workshop::open_workshop;
@@ -39,20 +42,56 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     if !options.room {
         return Ok(());
     }
-    if !on_a_terminal() {
-        return Err("--room needs a terminal to show the lesson in".to_owned());
+    require_terminal()?;
+    let (room, listener) = listen(options, Room::bind)?;
+    prepare(&room, app)?;
+    room.serve(listener).map_err(|error| not_started(&error))
+}
+
+/// Like [`open`], for a lesson. It resumes a workshop that was interrupted, and saves this one until [`close_workshop`].
+pub(super) fn open_lasting_workshop(options: &RoomOptions, app: &mut App) -> Result<Option<Memory>, String> {
+    if !options.room {
+        return Ok(None);
     }
-    let room = listen(options, Room::open)?;
-    let mut phones = phones_of(&room);
+    let (room, listener) = listen(options, Room::bind)?;
+    let file = StateFile::of(app.lesson_state(), room.address().port());
+    prepare(&room, app)?;
+
+    set_earlier_quiz(app, quiz_results::recent_first_quiz());
+    let memory = Memory::open(&room, app, file);
+    room.serve(listener).map_err(|error| not_started(&error))?;
+    Ok(memory)
+}
+
+/// Removes the workshop's state if the host has ended it, and otherwise keeps that for the next start.
+pub(super) fn close_workshop(memory: Memory, app: &App) {
+    if !has_ended_for_good(app) {
+        return memory.keep();
+    }
+    if let Err(error) = memory.discard() {
+        warn(&format!("the next start resumes this workshop, because its state cannot be removed: {}", cause(&error)));
+    }
+}
+
+pub(super) fn require_terminal() -> Result<(), String> {
+    if on_a_terminal() { Ok(()) } else { Err("--room needs a terminal to show the lesson in".to_owned()) }
+}
+
+fn prepare(room: &Room, app: &mut App) -> Result<(), String> {
+    let mut phones = phones_of(room);
     if app.lesson_state().is_quiz() {
-        number_questions(&room, app.lesson_state());
+        number_questions(room, app.lesson_state());
         app.open_room(phones);
         return Ok(());
     }
 
     let not_prepared = |error| format!("--room: cannot prepare the lesson for the phones ({})", cause(&error));
-    offer_lesson(&room, &mut phones, app.lesson_state()).map_err(not_prepared)?;
-    open_workshop(&room, phones, app).map_err(not_prepared)
+    offer_lesson(room, &mut phones, app.lesson_state()).map_err(not_prepared)?;
+    open_workshop(room, phones, app).map_err(not_prepared)
+}
+
+fn not_started(error: &io::Error) -> String {
+    format!("--room: cannot start the server ({})", cause(error))
 }
 
 /// Starts the server for seats, which get the app's challenges.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
-use retryscope_screen::internal::with_watched_spec;
+use retryscope_screen::internal::{app_of, with_watched_spec};
 
 use super::challenge::{self, ChallengeArgs};
 #[expect(deprecated, reason = "keeps the released paths")]
@@ -122,7 +122,9 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
     if args.kiosk {
         app.update(Some(Action::Kiosk));
     }
-    room::open(&args.room, &mut app)?;
+    if args.room.room {
+        room::require_terminal()?;
+    }
     if !on_a_terminal() {
         if let Some((_, Kind::Record)) = file {
             return commands::run(which, Format::Text);
@@ -130,9 +132,11 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
         let own = own.map_or_else(|| args.sets.around(None, None).map(RunSpec::of), Ok)?;
         return print(&commands::summary_around(&args.sets, &own, SummaryFormat::Text)?).map(|()| 0);
     }
+    let mut runtime = exporting(app);
+    let memory = room::open_lasting_workshop(&args.room, app_of(&mut runtime))?;
     // The talk still works if the notes cannot be shared.
-    let runtime = exporting(app).with_presenter(NotesFolder::of_this_user().and_then(Presenter::register).ok());
-    let runtime = match file {
+    let runtime = runtime.with_presenter(NotesFolder::of_this_user().and_then(Presenter::register).ok());
+    let mut runtime = match file {
         Some((file, Kind::Scenario)) if file.as_os_str() != "-" => {
             // The user has just saved this file, so errors need not name it.
             let read = |file: &Path| RunSpec::from_json(&input::text(file)?).map_err(|errors| errors.to_string());
@@ -140,7 +144,11 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
         }
         _ => runtime,
     };
-    run_walkthrough(runtime, &args.display)
+    let status = run_walkthrough(&mut runtime, &args.display);
+    if let Some(memory) = memory {
+        room::close_workshop(memory, app_of(&mut runtime));
+    }
+    status
 }
 
 /// Opens the presenter notes, or prints them without a terminal.

@@ -7,7 +7,7 @@ use std::io::{IsTerminal, stdin, stdout};
 use retryscope_platform::terminal::has_limited_font;
 use retryscope_screen::internal::{self as screen, ThemeChoice};
 
-use super::output::Failure;
+use super::output::{Failure, print, warn};
 use super::values::LookOptions;
 use super::{challenge_progress, progress, quick_save, quiz_results};
 use crate::tui::app::{App, SaveRequest, Screen};
@@ -37,8 +37,14 @@ pub(super) fn run(mut program: impl Program, options: &LookOptions) -> Result<u8
 }
 
 /// Runs the TUI that can show a lesson, and returns its exit status.
-pub(super) fn run_walkthrough(mut runtime: Runtime, options: &LookOptions) -> Result<u8, Failure> {
-    run_with(options, |choice| screen::run_walkthrough(&mut runtime, choice))
+pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
+    let status = run_with(options, |choice| screen::run_walkthrough(runtime, choice))?;
+    match screen::save_at_interrupt(screen::app_of(runtime)) {
+        Some(Ok(saved)) => print(&format!("{saved}\n"))?,
+        Some(Err(problem)) => warn(problem),
+        None => {}
+    }
+    Ok(status)
 }
 
 fn run_with(options: &LookOptions, run: impl FnOnce(ThemeChoice) -> Result<u8, tui::Error>) -> Result<u8, Failure> {

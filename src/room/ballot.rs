@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use hyper::StatusCode;
 
-use super::gate::{Device, Rate, TokenBucket};
+use super::gate::{Device, Rate, Signer, TokenBucket};
 use super::handout::Handout;
 use super::quiz::Numbering;
 use super::seats::SeatSite;
@@ -33,6 +33,9 @@ pub const NEW_OF_ADDRESS: (u32, u32) = (300, 2);
 /// Votes per device.
 const VOTE_RATE: Rate = (10, 2);
 
+/// The option that each device chose, by the number of the round.
+pub(super) type Votes = BTreeMap<u32, HashMap<Device, usize>>;
+
 /// The open question, the devices and their votes.
 #[derive(Debug, Default)]
 pub(super) struct Ballot {
@@ -44,6 +47,7 @@ pub(super) struct Ballot {
     pub(super) handout: Handout,
     pub(super) numbering: Numbering,
     pub(super) workshop: Option<WorkshopState>,
+    pub(super) signer: Signer,
     /// The votes of each round, by its number.
     rounds: BTreeMap<u32, Round>,
     voters: HashMap<Device, Voter>,
@@ -56,7 +60,8 @@ pub(super) struct Ballot {
 /// A device that has voted.
 #[derive(Debug)]
 struct Voter {
-    from: IpAddr,
+    /// `None` after a restart, until its next vote. No address is saved.
+    from: Option<IpAddr>,
     limiter: TokenBucket,
 }
 
@@ -69,10 +74,11 @@ struct Round {
 }
 
 impl Round {
-    fn record(&mut self, device: Device, from: IpAddr, option: usize) {
-        match self.choices.insert(device, option) {
-            Some(earlier) => *self.by_option.entry(earlier).or_default() -= 1,
-            None => *self.by_address.entry(from).or_default() += 1,
+    fn record(&mut self, device: Device, from: Option<IpAddr>, option: usize) {
+        match (self.choices.insert(device, option), from) {
+            (Some(earlier), _) => *self.by_option.entry(earlier).or_default() -= 1,
+            (None, Some(from)) => *self.by_address.entry(from).or_default() += 1,
+            (None, None) => {}
         }
         *self.by_option.entry(option).or_default() += 1;
     }
@@ -91,6 +97,26 @@ impl Ballot {
     pub(super) fn votes(&self, question: u32, options: usize) -> Vec<u16> {
         let count = |option| self.rounds.get(&question)?.by_option.get(&option).copied();
         (0..options).map(|option| count(option).unwrap_or(0)).collect()
+    }
+
+    pub(super) fn all_votes(&self) -> Votes {
+        self.rounds.iter().map(|(number, round)| (*number, round.choices.clone())).collect()
+    }
+
+    /// Replaces all votes and voters by those of an interrupted workshop, as far as the room has space for them.
+    pub(super) fn restore_votes(&mut self, votes: &Votes, now: Instant) {
+        self.rounds.clear();
+        self.voters.clear();
+        for (number, choices) in votes {
+            for (device, option) in choices {
+                if self.voters.len() < DEVICES_MAX {
+                    self.voters.insert(*device, Voter { from: None, limiter: TokenBucket::full(VOTE_RATE, now) });
+                }
+                if self.voters.contains_key(device) {
+                    self.rounds.entry(*number).or_default().record(*device, None, *option);
+                }
+            }
+        }
     }
 
     /// Starts the talk again: clears all votes and withdraws the handout, but keeps the voters registered.
@@ -133,7 +159,8 @@ impl Ballot {
             self.admit_voter(from, now)?;
         }
         let limiter = TokenBucket::full(VOTE_RATE, now);
-        let voter = self.voters.entry(device).or_insert(Voter { from, limiter });
+        let voter = self.voters.entry(device).or_insert(Voter { from: None, limiter });
+        voter.from.get_or_insert(from);
         if !voter.limiter.take(VOTE_RATE, now) {
             return Err(RATE_LIMITED);
         }
@@ -143,7 +170,7 @@ impl Ballot {
 
     /// Checks the capacity and the rate limit for a first-time voter.
     fn admit_voter(&mut self, from: IpAddr, now: Instant) -> Result<(), Rejection> {
-        let from_there = self.voters.values().filter(|voter| voter.from == from).count();
+        let from_there = self.voters.values().filter(|voter| voter.from == Some(from)).count();
         if self.voters.len() >= DEVICES_MAX || from_there >= DEVICES_OF_ADDRESS_MAX {
             return Err(FULL);
         }
@@ -158,7 +185,6 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::room::gate::Signer;
 
     /// An audience behind one NAT can vote at once. A laptop that discards its cookies gets no more than that.
     #[test]

@@ -5,6 +5,9 @@ use std::hash::{BuildHasher, RandomState};
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
 /// The most addresses that a rate limiter tracks.
 const ADDRESSES_MAX: usize = 4_096;
 /// Requests per address. A whole audience may poll once a second from behind one NAT.
@@ -64,20 +67,37 @@ impl AddressLimiter {
     }
 }
 
-/// The key that signs device IDs. `RandomState` is seeded by the operating system.
-#[derive(Debug, Default)]
-pub(super) struct Signer(RandomState);
+/// The secret key that signs device IDs. A resumed room has the same one, so that phones keep their cookies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Signer([u64; 2]);
+
+impl Default for Signer {
+    fn default() -> Self {
+        Self([random(), random()])
+    }
+}
 
 impl Signer {
     /// Creates an unguessable device ID.
-    pub(super) fn new_device(&self) -> Device {
-        let random = u128::from(RandomState::new().hash_one("a device"));
-        random << 64 | u128::from(self.0.hash_one(random))
+    pub(super) fn new_device(self) -> Device {
+        self.signed(random().into())
     }
 
-    pub(super) fn is_authentic(&self, device: Device) -> bool {
-        device & u128::from(u64::MAX) == u128::from(self.0.hash_one(device >> 64))
+    pub(super) fn is_authentic(self, device: Device) -> bool {
+        device == self.signed(device >> 64)
     }
+
+    /// The input has a fixed length, so hashing it after the key is a sound signature.
+    fn signed(self, number: u128) -> Device {
+        let key = self.0.map(u64::to_be_bytes);
+        let digest = Sha256::new().chain_update(key.as_flattened()).chain_update(number.to_be_bytes()).finalize();
+        digest.iter().take(8).fold(number, |device, byte| device << 8 | u128::from(*byte))
+    }
+}
+
+/// `RandomState` is seeded by the operating system.
+fn random() -> u64 {
+    RandomState::new().hash_one("random")
 }
 
 #[cfg(test)]

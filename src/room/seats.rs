@@ -9,6 +9,7 @@ mod registry;
 mod searches;
 mod worker;
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::num::NonZero;
 use std::sync::{Arc, LazyLock};
@@ -22,13 +23,14 @@ use rayon::ThreadPoolBuilder;
 use retryscope_screen::internal::{Activity, Audience, SeatTemplate, Standing};
 use serde_json::json;
 
-use super::gate::Device;
+use super::gate::{Device, Signer};
 use super::page::{FOLLOW_SCRIPT, Page};
 use super::server::{
     self, NOT_FOUND, Rejection, Site, UNKNOWN, is_json, json_response, message_response, method_not_allowed,
 };
 use crate::export::live;
 use crate::lab::api::{BufferedResponse, read_body};
+use crate::lab::server::listen;
 use crate::tui::challenges::Challenges;
 use protocol::{INVALID, TURN_BYTES_MAX, Turn};
 use registry::Registry;
@@ -59,7 +61,10 @@ impl SeatRoom {
     /// Starts the server and its threads. Port 0 picks a free port.
     pub fn open(address: SocketAddr, challenges: &Challenges) -> io::Result<Self> {
         let site = SeatSite::start(challenges)?;
-        Ok(Self { address: server::start(address, Arc::clone(&site))?, site })
+        let listener = listen(address)?;
+        let address = listener.local_addr()?;
+        server::start(listener, Arc::clone(&site), Signer::default())?;
+        Ok(Self { site, address })
     }
 
     pub const fn address(&self) -> SocketAddr {
@@ -110,6 +115,16 @@ impl SeatSite {
         let workers =
             (0..threads).map(|_| Worker::start(template.clone(), Arc::clone(&registry), Arc::clone(&searches)));
         Ok(Arc::new(Self { workers: workers.collect::<io::Result<_>>()?, registry }))
+    }
+
+    /// The standing of each player, to be saved.
+    pub(super) fn players(&self) -> BTreeMap<Device, Standing> {
+        self.registry.lock().players()
+    }
+
+    /// Gives the players of an interrupted workshop their levels back when they return.
+    pub(super) fn expect_players(&self, players: BTreeMap<Device, Standing>) {
+        self.registry.lock().expect_players(players);
     }
 
     /// The host's view of the seats.

@@ -1,7 +1,7 @@
 //! The web server of a room. It serves a page, identifies each device by a cookie, and passes other requests to a [`Site`].
 
 use std::convert::Infallible;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::time::Instant;
 use std::{io, thread};
@@ -20,7 +20,7 @@ use tokio::runtime::Builder;
 use super::gate::{AddressLimiter, Device, REQUEST_RATE, Signer};
 use super::page::Page;
 use crate::lab::api::{BufferedResponse, set_header};
-use crate::lab::server::{HEAD_TIMEOUT, accept, defer_eof, listen};
+use crate::lab::server::{HEAD_TIMEOUT, accept, defer_eof};
 
 /// The size limit for request headers.
 const HEAD_BYTES_MAX: usize = 16 * 1024;
@@ -56,20 +56,19 @@ struct Server<S> {
     requests: Mutex<AddressLimiter>,
 }
 
-/// Starts the server on its own thread, and returns its address. Port 0 picks a free port.
-pub(super) fn start(address: SocketAddr, site: Arc<impl Site>) -> io::Result<SocketAddr> {
-    let listener = listen(address)?;
+/// Starts the server on its own thread. Connections that have arrived since `listener` was opened are served too.
+pub(super) fn start(listener: TcpListener, site: Arc<impl Site>, signer: Signer) -> io::Result<()> {
     let address = listener.local_addr()?;
     let runtime = Builder::new_current_thread().enable_all().build()?;
     // A browser shares its cookies between ports, and another room on this computer must not take anyone's seat away.
     let cookie_name = format!("device-{}", address.port());
-    let server = Arc::new(Server { site, cookie_name, signer: Signer::default(), requests: Mutex::default() });
+    let server = Arc::new(Server { site, cookie_name, signer, requests: Mutex::default() });
     thread::Builder::new().name("room".to_owned()).spawn(move || {
         // At the connection limit the oldest is dropped, so that stalled downloads cannot keep a vote out.
         let serve = move |stream: TcpStream, from: SocketAddr, _| Arc::clone(&server).serve(stream, from.ip());
         runtime.block_on(accept(listener, serve))
     })?;
-    Ok(address)
+    Ok(())
 }
 
 impl<S: Site> Server<S> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::{io, thread};
 
 use hyper::body::Bytes;
-use retryscope_screen::internal::{Audience, Broadcast, RightVote, Still, WorkshopServer, host_workshop};
+use retryscope_screen::internal::{Audience, Broadcast, Checkpoint, RightVote, Still, WorkshopServer, host_workshop};
 use serde::Serialize;
 
 use super::Room;
@@ -34,7 +34,7 @@ pub fn open_workshop(room: &Room, phones: Phones, app: &mut App) -> io::Result<(
 }
 
 impl Room {
-    fn with_workshop(&self, change: impl FnOnce(&mut WorkshopState)) {
+    pub(super) fn with_workshop(&self, change: impl FnOnce(&mut WorkshopState)) {
         change(self.ballot.lock().workshop.get_or_insert_default());
     }
 }
@@ -42,6 +42,9 @@ impl Room {
 #[derive(Debug, Default)]
 pub(super) struct WorkshopState {
     pub(super) broadcast: Broadcast,
+    pub(super) checkpoint: Checkpoint,
+    /// A message that the host has not seen yet.
+    pub(super) problem: Option<String>,
     pub(super) seats: Option<Arc<SeatSite>>,
     /// The JSON of every still that has been drawn.
     stills: HashMap<Still, Bytes>,
@@ -93,6 +96,14 @@ impl WorkshopServer for Server {
         ballot.handout.is_withheld = broadcast.withholds_lesson;
         ballot.numbering.rounds.clone_from(&broadcast.quiz_rounds);
         ballot.workshop.get_or_insert_default().broadcast = broadcast;
+    }
+
+    fn remember(&mut self, checkpoint: Checkpoint) {
+        self.room.with_workshop(|workshop| workshop.checkpoint = checkpoint);
+    }
+
+    fn take_problem(&mut self) -> Option<String> {
+        self.room.ballot.lock().workshop.as_mut()?.problem.take()
     }
 
     fn forget_rounds(&mut self, rounds: Range<u32>) {

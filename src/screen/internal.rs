@@ -28,7 +28,9 @@ pub use crate::frame::annotations::Announcement;
 pub use crate::lesson::join_address::JoinAddress;
 pub use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores, total_share};
 pub use crate::lesson::voting::quiz_rounds;
-pub use crate::lesson::workshop::{Activity, Broadcast, Moment, RightVote, Still, WorkshopQuiz};
+pub use crate::lesson::workshop::{
+    Activity, Broadcast, Checkpoint, EarlierQuiz, Moment, RightVote, Still, WorkshopQuiz,
+};
 pub use crate::runs::pace::Pace;
 pub use crate::runs::schedule::{FRAME, Position, Schedule, Span, Stop};
 pub use crate::runs::task::{Job, Spawner};
@@ -52,6 +54,35 @@ pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> V
 /// Adds the quizzes and the levels to a lesson whose room is open.
 pub fn host_workshop(app: &mut App, server: impl WorkshopServer + 'static) {
     app.host_workshop(Box::new(server));
+}
+
+/// Moves a workshop that has just been opened to a checkpoint. Returns `false`, and changes nothing, if that does not fit.
+pub fn resume_workshop(app: &mut App, checkpoint: &Checkpoint) -> bool {
+    app.resume_workshop(checkpoint).is_some()
+}
+
+/// Makes the join screen of a workshop show a message until it is first closed.
+pub fn set_join_notice(app: &mut App, notice: Option<String>) {
+    app.set_join_notice(notice);
+}
+
+/// Gives a workshop the results with which to compare its second quiz, if nobody takes the first.
+pub fn set_earlier_quiz(app: &mut App, quiz: Option<EarlierQuiz>) {
+    app.set_earlier_quiz(quiz);
+}
+
+/// Whether the user has quit, and every result was saved or knowingly discarded.
+pub fn has_ended_for_good(app: &App) -> bool {
+    app.has_ended_for_good()
+}
+
+/// The confirmation or the error of the save that Ctrl-C has caused.
+pub fn save_at_interrupt(app: &App) -> Option<&Result<String, String>> {
+    app.save_at_interrupt()
+}
+
+pub const fn app_of(runtime: &mut Runtime) -> &mut App {
+    runtime.app_mut()
 }
 
 /// The quizzes of a workshop that have answers which no file holds.

@@ -2,6 +2,8 @@
 
 mod gate;
 mod handout;
+#[cfg(target_os = "linux")]
+mod resume;
 pub(crate) mod seats;
 mod workshop;
 

@@ -1,6 +1,6 @@
 //! Who has a seat, and the limits on seats and their turns. It reads no clock, and holds no seat's app.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -39,6 +39,8 @@ const CLOSED: Rejection =
 #[derive(Debug, Default)]
 pub(super) struct Registry {
     seats: HashMap<Device, Entry>,
+    /// The players of a resumed workshop who have not come back yet.
+    expected: BTreeMap<Device, Standing>,
     new_seats: AddressLimiter,
     /// The number of seats that have ever been opened.
     opened: usize,
@@ -83,7 +85,9 @@ impl Registry {
         purpose: Purpose,
         now: Instant,
     ) -> Result<Ticket, Rejection> {
-        if purpose == Purpose::Open && !self.seats.contains_key(&device) {
+        // The page of an expected player is still open, and does not know that its seat has gone.
+        let may_open = purpose == Purpose::Open || self.expected.contains_key(&device);
+        if may_open && !self.seats.contains_key(&device) {
             self.open(device, from.to_canonical(), now)?;
         }
 
@@ -132,7 +136,7 @@ impl Registry {
             is_busy: false,
             last_turn: now,
             last_input: now,
-            standing: Standing::default(),
+            standing: self.expected.remove(&device).unwrap_or_default(),
         };
         self.seats.insert(device, entry);
         Ok(())
@@ -167,7 +171,23 @@ impl Registry {
             let is_present = now.saturating_duration_since(seat.last_turn) < SILENCE_MAX;
             Standing { open: if is_present { seat.standing.open } else { None }, marks: seat.standing.marks.clone() }
         };
-        self.seats.values().map(standing).collect()
+        let expected = self.expected.values().map(|standing| Standing { open: None, ..standing.clone() });
+        self.seats.values().map(standing).chain(expected).collect()
+    }
+
+    /// The standing with which a new seat starts.
+    pub(super) fn standing_of(&self, ticket: &Ticket) -> Standing {
+        self.seats.get(&ticket.device).map(|seat| seat.standing.clone()).unwrap_or_default()
+    }
+
+    /// As many players as the room has seats. Those who are present come first.
+    pub(super) fn players(&self) -> BTreeMap<Device, Standing> {
+        let present = self.seats.iter().map(|(device, seat)| (device, &seat.standing));
+        present.chain(&self.expected).take(SEATS_MAX).map(|(device, standing)| (*device, standing.clone())).collect()
+    }
+
+    pub(super) fn expect_players(&mut self, players: BTreeMap<Device, Standing>) {
+        self.expected = players.into_iter().take(SEATS_MAX).collect();
     }
 
     /// The seat that has been idle longest, among those of an address or else of the whole room.

@@ -111,8 +111,9 @@ impl Seats {
     fn new_seat(&self, ticket: &Ticket, turn: &Turn) -> OpenSeat {
         let account = Arc::default();
         let theme = if turn.is_light { Theme::Light } else { Theme::Dark };
+        let standing = self.registry.lock().standing_of(ticket);
         OpenSeat {
-            seat: Seat::new(&self.template, theme, self.searches.spawner(&account)),
+            seat: Seat::resumed(&self.template, &standing, theme, self.searches.spawner(&account)),
             ticket: ticket.clone(),
             account,
             count: 0,
@@ -150,7 +151,8 @@ struct OpenSeat {
 impl OpenSeat {
     fn play(&mut self, turn: &Turn) -> Reply {
         let has_latest_frame = self.frame > 0 && turn.frame == Some(self.frame);
-        let inputs = if turn.count == Some(self.count) { &turn.inputs[..] } else { &[] };
+        // Inputs that arrive before the first frame were meant for the seat of an interrupted workshop.
+        let inputs = if turn.count == Some(self.count) && self.frame > 0 { &turn.inputs[..] } else { &[] };
         if has_latest_frame && inputs.is_empty() && turn.size == self.size && self.seat.wake().is_none() {
             return Reply { count: self.count, frame: self.frame, wake: None, screen: None };
         }

@@ -228,7 +228,11 @@ impl App {
         match layer {
             Layer::Blank => {}
             Layer::Join => {
-                let room = JoinInput { phones: self.analysis.phones.as_ref()?, is_workshop: self.workshop.is_some() };
+                let room = JoinInput {
+                    phones: self.analysis.phones.as_ref()?,
+                    is_workshop: self.workshop.is_some(),
+                    notice: self.workshop.as_ref().and_then(|workshop| workshop.notice.as_deref()),
+                };
                 join::view::draw(frame, area, room, view.appearance);
             }
             Layer::Help { page } => help::view::draw(frame, area, page, &self.help_input()),

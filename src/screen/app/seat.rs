@@ -95,12 +95,19 @@ pub struct Seat {
 impl Seat {
     /// Opens the first challenge. `spawner` runs the seat's searches.
     pub fn new(template: &SeatTemplate, theme: Theme, spawner: Spawner) -> Self {
+        Self::resumed(template, &Standing::default(), theme, spawner)
+    }
+
+    /// A seat with the solved challenges of an earlier one. It starts that seat's challenge again, or else the first
+    /// unsolved one.
+    pub fn resumed(template: &SeatTemplate, standing: &Standing, theme: Theme, spawner: Spawner) -> Self {
         let SeatTemplate { catalogue, lesson, first_run } = template.clone();
         let mut app = App::with_spawner(first_run, lesson, Appearance { theme, ..Appearance::default() }, spawner);
         app.role = Role::Seat;
 
         let mut challenges = Challenges::of_catalogue(catalogue, Progress::default());
         challenges.is_kept = false;
+        challenges.adopt_standing(standing);
         app.show_challenges(challenges);
         app.open_challenge();
         Self { app, annotations: Annotations::default() }

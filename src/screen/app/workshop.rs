@@ -1,5 +1,7 @@
 //! The host's side of a workshop. Its quizzes keep their page and their votes while the host is elsewhere.
 
+mod resume;
+
 use std::fmt::Debug;
 use std::ops::Range;
 
@@ -13,7 +15,7 @@ use crate::keys::menu::WORKSHOP_ENTRIES;
 use crate::keys::{self, Action, Context};
 use crate::lesson::state::{LessonState, PageKind};
 use crate::lesson::voting::{quiz_rounds, right_votes};
-use crate::lesson::workshop::{Activity, Broadcast, Moment, Still, WorkshopQuiz};
+use crate::lesson::workshop::{Activity, Broadcast, Checkpoint, EarlierQuiz, Moment, Still, WorkshopQuiz};
 use crate::screens::challenges::audience::Audience;
 use crate::screens::challenges::state::Challenges;
 use crate::screens::reply::SaveRequest;
@@ -21,6 +23,14 @@ use crate::screens::reply::SaveRequest;
 /// The server of a workshop.
 pub trait WorkshopServer: Debug {
     fn publish(&mut self, broadcast: Broadcast);
+
+    /// Receives the host's place after every change. It must not wait for a disk.
+    fn remember(&mut self, _checkpoint: Checkpoint) {}
+
+    /// A message for the host, such as that the workshop cannot be saved. Each is returned once.
+    fn take_problem(&mut self) -> Option<String> {
+        None
+    }
 
     /// Clears the votes of these rounds.
     fn forget_rounds(&mut self, rounds: Range<u32>);
@@ -35,6 +45,16 @@ pub(super) struct Workshop {
     /// The quizzes that have been opened, and are not open now.
     closed_quizzes: [Option<LessonState>; 2],
     published: Broadcast,
+    remembered: Checkpoint,
+    /// The second quiz is compared with it if this run has no first quiz.
+    pub(super) earlier_quiz: Option<EarlierQuiz>,
+    /// What the join screen says about resuming, until it is first closed.
+    pub(super) notice: Option<String>,
+}
+
+fn new_quiz(which: WorkshopQuiz) -> LessonState {
+    let form = Talk::from_json(quizzes()[which as usize]).expect("the built-in quiz is valid");
+    LessonState::of_workshop(form, which)
 }
 
 impl Workshop {
@@ -46,19 +66,34 @@ impl Workshop {
 impl App {
     /// Adds the quizzes and the levels to a lesson whose room is open.
     pub(crate) fn host_workshop(&mut self, server: Box<dyn WorkshopServer>) {
-        self.workshop =
-            Some(Box::new(Workshop { server, closed_quizzes: [None, None], published: Broadcast::default() }));
+        self.workshop = Some(Box::new(Workshop {
+            server,
+            closed_quizzes: [None, None],
+            published: Broadcast::default(),
+            remembered: Checkpoint::default(),
+            earlier_quiz: None,
+            notice: None,
+        }));
         self.sync_phones();
+    }
+
+    pub(crate) fn set_earlier_quiz(&mut self, quiz: Option<EarlierQuiz>) {
+        if let Some(workshop) = &mut self.workshop {
+            workshop.earlier_quiz = quiz;
+        }
+    }
+
+    pub(crate) fn set_join_notice(&mut self, notice: Option<String>) {
+        if let Some(workshop) = &mut self.workshop {
+            workshop.notice = notice;
+        }
     }
 
     /// Opens a quiz where the host left it.
     pub(super) fn open_workshop_quiz(&mut self, which: WorkshopQuiz) {
         self.close_quiz();
         let Some(workshop) = &mut self.workshop else { return };
-        let quiz = workshop.closed_quizzes[which as usize].take().unwrap_or_else(|| {
-            let form = Talk::from_json(quizzes()[which as usize]).expect("the built-in quiz is valid");
-            LessonState::of_workshop(form, which)
-        });
+        let quiz = workshop.closed_quizzes[which as usize].take().unwrap_or_else(|| new_quiz(which));
         self.push_quiz(quiz);
     }
 
@@ -121,8 +156,28 @@ impl App {
         self.unsaved_quizzes().is_empty().then_some("There are no new results of a room's quiz to save.")
     }
 
-    /// Tells the server what the projector shows. The first time that this is the levels, it opens the seats.
     pub(super) fn sync_workshop(&mut self) {
+        if self.workshop.is_none() {
+            return;
+        }
+        self.publish_broadcast();
+
+        let checkpoint = self.checkpoint();
+        // A message must not replace a prompt, or hide behind an overlay.
+        let can_tell = self.told.is_none() && self.overlay.is_none();
+        let Some(workshop) = &mut self.workshop else { return };
+        if workshop.remembered != checkpoint {
+            workshop.remembered.clone_from(&checkpoint);
+            workshop.server.remember(checkpoint);
+        }
+        if can_tell {
+            workshop.notice = None;
+            self.told = workshop.server.take_problem().map(StatusMessage::Elsewhere);
+        }
+    }
+
+    /// Tells the server what the projector shows. The first time that this is the levels, it opens the seats.
+    fn publish_broadcast(&mut self) {
         let Some(workshop) = &self.workshop else { return };
         let broadcast = self.broadcast(workshop.published.still);
         let needs_seats = broadcast.activity == Activity::Levels && self.audience().is_none();

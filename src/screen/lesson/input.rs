@@ -1,6 +1,7 @@
 //! The input of a screen that can be a lesson page.
 
 use super::state::LessonState;
+use super::workshop::EarlierQuiz;
 use crate::frame::input::ViewInput;
 use crate::model::{Text, Time};
 
@@ -28,6 +29,8 @@ pub(crate) struct PageInput<'a> {
     pub(crate) quiz_save: Option<&'a Result<String, String>>,
     /// The first quiz of a workshop, with which the second is compared.
     pub(crate) quiz_before: Option<&'a LessonState>,
+    /// It takes the place of a first quiz that has no votes.
+    pub(crate) earlier_quiz: Option<&'a EarlierQuiz>,
 }
 
 impl<'a> PageInput<'a> {

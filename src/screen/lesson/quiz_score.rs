@@ -4,8 +4,10 @@
 //! it. The total is the mean of those shares, so that a question with more votes does not weigh more. For example, 5 of 10
 //! and then 30 of 30 make 75 %. One person who takes the quiz alone gets every unanswered question wrong.
 
+use serde::{Deserialize, Serialize};
+
 /// The result of one question.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuestionScore {
     pub right: u32,
     /// The number of answers that count.

@@ -5,10 +5,14 @@
 use std::fmt;
 use std::ops::Range;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+
+use super::quiz_score::QuestionScore;
+use super::state::LessonCheckpoint;
 
 /// The two quizzes of a workshop.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub enum WorkshopQuiz {
     Before,
     After,
@@ -33,6 +37,36 @@ pub(crate) const fn rounds_of(quiz: Option<WorkshopQuiz>) -> Range<u32> {
         Some(WorkshopQuiz::Before) => 1_000_000..2_000_000,
         Some(WorkshopQuiz::After) => 2_000_000..3_000_000,
     }
+}
+
+/// Where the host is in a workshop. With the votes, it is enough to resume it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Checkpoint {
+    pub(crate) part: Part,
+    pub(crate) lesson: LessonCheckpoint,
+    /// The quiz before and the quiz after, once they have been opened.
+    pub(crate) quizzes: [Option<LessonCheckpoint>; 2],
+    /// Whether the levels have been opened.
+    pub(crate) has_seats: bool,
+    pub(crate) talked_s: u32,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Part {
+    #[default]
+    Lesson,
+    Levels,
+    Quiz(WorkshopQuiz),
+}
+
+/// The results of a first quiz that an earlier run of the program has saved.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EarlierQuiz {
+    pub file_name: String,
+    /// Each topic with its score.
+    pub scores: Vec<(String, QuestionScore)>,
 }
 
 /// The state of the projector, as far as phones follow it.

@@ -14,9 +14,9 @@ const JSON: &str = "Content-Type: application/json\r\n";
 
 /// A page with its cookie.
 pub(crate) struct Browser {
-    phone: Phone,
+    pub(super) phone: Phone,
     /// The latest reply that reached the page.
-    reply: Value,
+    pub(super) reply: Value,
 }
 
 impl Browser {

@@ -37,8 +37,14 @@ impl App {
         self.analysis.phones.as_ref().is_some_and(|phones| phones.address_choice.is_some())
     }
 
-    /// Publishes the current question to the room and collects its votes.
     pub(in crate::app) fn sync_phones(&mut self) {
+        self.collect_votes();
+        self.sync_phone_results();
+        self.sync_workshop();
+    }
+
+    /// Publishes the current question to the room and collects its votes.
+    pub(in crate::app) fn collect_votes(&mut self) {
         let in_lesson = self.lesson().is_some();
         let is_covered = self.overlay == Some(Overlay::Join);
         let has_appeared = self.has_page_ended() || self.interim_sentence().is_none();
@@ -46,8 +52,6 @@ impl App {
             // Voting opens once the question has been on screen. A later overlay does not close it.
             phones.sync(&mut self.talk.lesson, in_lesson && has_appeared && (!is_covered || phones.asked.is_some()));
         }
-        self.sync_phone_results();
-        self.sync_workshop();
     }
 
     /// Clears the votes on the open lesson or quiz. The other parts of a workshop keep theirs.

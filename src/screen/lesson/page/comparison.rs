@@ -9,8 +9,10 @@
 
 use ratatui::text::Line;
 
+use crate::lesson::input::PageInput;
 use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores};
 use crate::lesson::state::LessonState;
+use crate::lesson::workshop::WorkshopQuiz;
 use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
@@ -25,20 +27,33 @@ pub(super) struct Comparison<'a> {
     topics: Vec<&'a str>,
     /// The scores of each topic, before and after.
     scores: Vec<[QuestionScore; 2]>,
+    /// The file with the first quiz, if that was not taken in this run.
+    file_name: Option<&'a str>,
 }
 
 impl<'a> Comparison<'a> {
-    /// `None` if no topic has answers in both quizzes.
-    pub(super) fn of(before: &'a LessonState, after: &'a LessonState) -> Option<Self> {
-        let by_topic = |quiz: &'a LessonState| {
-            quiz.items().map(|(beat, ..)| beat.title.as_str()).zip(question_scores(quiz.results()))
-        };
+    /// `None` unless the page belongs to the second quiz, and some topic has answers in both quizzes.
+    pub(super) fn of_page(input: &PageInput<'a>) -> Option<Self> {
+        let after = input.lesson;
+        if after.workshop_quiz != Some(WorkshopQuiz::After) {
+            return None;
+        }
+        if let Some(before) = input.quiz_before.filter(|quiz| quiz.participants() > 0) {
+            return Self::of(&by_topic(before), after, None);
+        }
+
+        let earlier = input.earlier_quiz?;
+        let before: Vec<_> = earlier.scores.iter().map(|(topic, score)| (topic.as_str(), *score)).collect();
+        Self::of(&before, after, Some(&earlier.file_name))
+    }
+
+    fn of(before: &[(&str, QuestionScore)], after: &'a LessonState, file_name: Option<&'a str>) -> Option<Self> {
         let with_earlier_score = |(topic, score)| {
-            let (_, earlier) = by_topic(before).find(|(other, _)| *other == topic)?;
-            Some((topic, [earlier, score]))
+            let (_, earlier) = before.iter().find(|(other, _)| *other == topic)?;
+            Some((topic, [*earlier, score]))
         };
-        let (topics, scores): (Vec<_>, Vec<_>) = by_topic(after).filter_map(with_earlier_score).unzip();
-        compared_totals(&scores).iter().all(Option::is_some).then_some(Self { topics, scores })
+        let (topics, scores): (Vec<_>, Vec<_>) = by_topic(after).into_iter().filter_map(with_earlier_score).unzip();
+        compared_totals(&scores).iter().all(Option::is_some).then_some(Self { topics, scores, file_name })
     }
 
     pub(super) fn add_to(&self, text: &mut TextBlock, appearance: Appearance, columns: usize) {
@@ -75,5 +90,13 @@ impl<'a> Comparison<'a> {
             let remark = "The totals count only topics with votes in both quizzes.";
             text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, remark, columns));
         }
+        if let Some(name) = self.file_name {
+            let source = format!("The first quiz is from {name}.");
+            text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, &source, columns));
+        }
     }
+}
+
+fn by_topic(quiz: &LessonState) -> Vec<(&str, QuestionScore)> {
+    quiz.items().map(|(beat, ..)| beat.title.as_str()).zip(question_scores(quiz.results())).collect()
 }

@@ -29,8 +29,7 @@ pub(super) fn quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns:
     let appearance = input.view.appearance;
     let lesson = input.lesson;
     text.add_space();
-    let before = if lesson.workshop_quiz == Some(WorkshopQuiz::After) { input.quiz_before } else { None };
-    match before.and_then(|before| Comparison::of(before, lesson)) {
+    match Comparison::of_page(input) {
         Some(comparison) => comparison.add_to(text, appearance, columns),
         None => add_topics(text, appearance, lesson, columns),
     }

@@ -1,9 +1,12 @@
 //! The record of which results of a quiz are in a file.
 
+use serde::{Deserialize, Serialize};
+
 use super::{LessonState, PageKind};
 use crate::lesson::quiz_score::QuestionScore;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct SavedResults {
     scores: Vec<QuestionScore>,
     /// Whether the quiz had not reached its results page.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// Where one seat stands. It holds nothing that could identify a person.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Standing {
     /// The index of the open challenge.
     pub open: Option<usize>,

@@ -11,6 +11,7 @@ use retryscope_core::internal::challenge::{ChallengeSpec, Game, HEADINGS, Trick}
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::search::safety::Failure;
 
+use super::audience::Standing;
 use super::settings::Setting;
 use crate::challenge::{Challenge, Grade, Kind};
 use crate::model::Task;
@@ -124,6 +125,14 @@ impl Challenges {
         };
         challenges.choice = challenges.next_unsolved(0).unwrap_or(0);
         challenges
+    }
+
+    /// Takes over the marks of a seat, and selects its challenge or, if that is solved, the next one.
+    pub(crate) fn adopt_standing(&mut self, standing: &Standing) {
+        let marks = self.progress_keys.iter().zip(&standing.marks);
+        self.progress = marks.filter_map(|(key, mark)| Some((key.clone(), (*mark)?))).collect();
+        let open = standing.open.filter(|open| *open < self.all.len()).unwrap_or(0);
+        self.choice = self.next_unsolved(open).unwrap_or(open);
     }
 
     /// Retells the built-in challenges about `task`. A user's own keep their tasks.

@@ -15,6 +15,8 @@ use crate::widgets::qr_code;
 pub(crate) struct JoinInput<'a> {
     pub(crate) phones: &'a Phones,
     pub(crate) is_workshop: bool,
+    /// What became of a workshop that was interrupted.
+    pub(crate) notice: Option<&'a str>,
 }
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appearance: Appearance) {
@@ -42,7 +44,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
 
 /// The address is plain text on one line, so that it can be copied or clicked.
 fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> Vec<Line<'static>> {
-    let JoinInput { phones, is_workshop } = input;
+    let JoinInput { phones, is_workshop, notice } = input;
     let keys = if is_workshop {
         "Press any key to continue, or m for the quizzes and levels."
     } else {
@@ -51,6 +53,7 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
     let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::Key))];
     let columns = usize::from(columns.saturating_sub(2));
     lines.extend(wrapped(appearance, StyleRole::Text, phones.reach, columns));
+    lines.extend(notice.into_iter().flat_map(|notice| wrapped(appearance, StyleRole::Late, notice, columns)));
     if let Some(next) = phones.address_choice.as_ref().and_then(AddressChoice::next) {
         let offer = format!("If phones cannot connect, k tries {}", next.url);
         lines.extend(wrapped(appearance, StyleRole::Dim, &offer, columns));

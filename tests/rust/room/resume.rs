@@ -1,0 +1,332 @@
+//! The real program is ended in the middle of a workshop, and started again with the same command.
+
+use std::collections::HashMap;
+use std::fs::{self, File};
+use std::net::SocketAddr;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::PathBuf;
+use std::thread;
+use std::time::{Duration, Instant, SystemTime};
+
+use proptest::prelude::RngExt as _;
+use proptest::test_runner::{RngAlgorithm, TestRng};
+use rustix::process::Signal;
+use serde_json::{Value, json};
+
+use super::Phone;
+use super::seats::Browser;
+use crate::support::effort;
+use crate::terminal::session::{CTRL_C, CTRL_S, Session, TIMEOUT, assert_exits};
+
+const QUIZ_BEFORE: &str = "m\x1b[H\r";
+const LEVELS: &str = "m\x1b[H\x1b[B\x1b[B\r";
+const QUIZ_AFTER: &str = "m\x1b[H\x1b[B\x1b[B\x1b[B\r";
+/// Each turns the page, and then presses an unbound key, so that the next turn does not count as a held key.
+const FORWARD: &str = "\x1b[C\x1b[3~";
+const BACK: &str = "\x1b[D\x1b[3~";
+
+/// The program with its own current folder and state folder. Its lesson is short, because a room exports it at the start.
+struct Host {
+    session: Session,
+    home: PathBuf,
+    address: SocketAddr,
+}
+
+impl Host {
+    fn new(name: &str) -> Self {
+        Self::prepared(name, |_| {})
+    }
+
+    fn prepared(name: &str, prepare: impl FnOnce(&PathBuf)) -> Self {
+        let home = std::env::temp_dir().join(format!("retryscope-room-{}-{name}", std::process::id()));
+        fs::create_dir_all(home.join("work")).unwrap();
+        write_lesson(&home, "Second page");
+        prepare(&home);
+
+        let session = start(&home, 0);
+        let screen = session.screen();
+        let address = screen.split("http://").nth(1).and_then(|rest| rest.split_whitespace().next()).unwrap();
+        Self { address: address.parse().unwrap(), session, home }
+    }
+
+    fn end_by(&self, signal: Signal) {
+        self.session.signal(signal);
+        assert_exits(self.session.program);
+    }
+
+    fn start_again(&mut self) {
+        self.session = start(&self.home, self.address.port());
+    }
+
+    fn press(&mut self, keys: &str) {
+        self.session.send(keys.as_bytes());
+    }
+
+    /// A message may be wrapped beside the QR code, so its words only have to appear in order.
+    #[track_caller]
+    fn wait_for(&self, text: &str) {
+        let is_shown = |screen: &str| {
+            let mut shown = screen.split_whitespace();
+            text.split(' ').all(|word| shown.any(|other| other == word))
+        };
+        let deadline = Instant::now() + TIMEOUT;
+        while !is_shown(&self.session.screen()) {
+            assert!(Instant::now() < deadline, "{text}\n{}", self.session.screen());
+            thread::sleep(Duration::from_millis(10));
+        }
+    }
+
+    fn turn_to(&mut self, keys: &str, question: usize) {
+        self.press(keys);
+        self.wait_for(&format!("Question {question}/6"));
+    }
+
+    /// Opens a quiz, lets a phone choose the first option of every question, and stops at the results.
+    fn take_quiz(&mut self, quiz: &str, phone: &mut Phone) {
+        for question in 1..=6 {
+            self.turn_to(if question == 1 { quiz } else { FORWARD }, question);
+            let round = round_of(&state(phone));
+            while phone.vote(round, 0) == 429 {
+                thread::sleep(Duration::from_millis(200));
+            }
+        }
+        self.press(FORWARD);
+        self.wait_for("The room got");
+    }
+
+    fn state_file(&self) -> PathBuf {
+        self.home.join(format!("retryscope/rooms/{}.json", self.address.port()))
+    }
+
+    fn wait_until_saved(&self, is_complete: impl Fn(&str) -> bool) {
+        let is_saved = || fs::read_to_string(self.state_file()).is_ok_and(|text| is_complete(&text));
+        crate::terminal::session::wait_for("the state file", is_saved);
+    }
+}
+
+impl Drop for Host {
+    fn drop(&mut self) {
+        _ = fs::remove_dir_all(&self.home);
+    }
+}
+
+fn write_lesson(home: &std::path::Path, second_title: &str) {
+    let beats = ["First page", second_title, "Last page"].map(|title| json!({ "screen": "text", "title": title }));
+    let lesson = json!({ "title": "Mine", "about": "A test.", "chapters": [{ "title": "One", "beats": beats }] });
+    fs::write(home.join("lesson.json"), lesson.to_string()).unwrap();
+}
+
+fn start(home: &std::path::Path, port: u16) -> Session {
+    let home = home.to_str().unwrap();
+    let session = Session::new().prelude(&format!("cd '{home}/work';"));
+    let session = session.env("XDG_STATE_HOME", home).env("XDG_RUNTIME_DIR", home);
+    let arguments = ["--lesson", &format!("{home}/lesson.json"), "--room", "--port", &port.to_string()];
+    arguments.into_iter().fold(session, Session::arg).start()
+}
+
+fn state(phone: &mut Phone) -> Value {
+    let response = phone.ask("GET", "/question", "", "");
+    assert_eq!(response.status, 200, "the room must know the phone's cookie");
+    serde_json::from_str(&response.body).unwrap()
+}
+
+fn round_of(state: &Value) -> u32 {
+    state["question"].as_u64().unwrap().try_into().unwrap()
+}
+
+/// The acknowledged votes of one phone on one question, oldest first.
+type History = Vec<(Instant, u64)>;
+
+/// Checks that the room has the phone's last vote from a second before the kill, or a later one. That vote then is the
+/// whole history.
+fn settle(history: &mut History, kept: Option<u64>, killed: Instant) {
+    let due = history.iter().rposition(|(at, _)| killed.saturating_duration_since(*at) >= Duration::from_secs(1));
+    let is_allowed = match kept {
+        Some(kept) => history[due.unwrap_or(0)..].iter().any(|(_, option)| *option == kept),
+        None => due.is_none(),
+    };
+    assert!(is_allowed, "{kept:?} of {history:?}, killed at {killed:?}");
+    history.retain(|(_, option)| Some(*option) == kept);
+}
+
+#[test]
+fn a_kill_at_a_seeded_moment_loses_no_vote_of_a_second_earlier_and_counts_none_twice() {
+    for seed in 0..effort::count(10_u8) {
+        let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
+        let mut host = Host::new(&format!("kill-{seed}"));
+        let mut phones: Vec<Phone> = (0..5).map(|_| Phone::joined(host.address)).collect();
+        let mut histories: HashMap<(usize, usize), History> = HashMap::new();
+        host.turn_to(QUIZ_BEFORE, 1);
+
+        for reached in [2, 4, 6] {
+            for question in [reached - 1, reached] {
+                if question > 1 {
+                    host.turn_to(FORWARD, question);
+                }
+                for _ in 0..random.random_range(6..14) {
+                    let (index, option) = (random.random_range(0..phones.len()), random.random_range(0..4));
+                    let round = round_of(&state(&mut phones[index]));
+                    if phones[index].vote(round, option) == 200 {
+                        histories.entry((question, index)).or_default().push((Instant::now(), option as u64));
+                    }
+                    thread::sleep(Duration::from_millis(random.random_range(0..400)));
+                }
+            }
+            let killed = Instant::now();
+            host.end_by(Signal::KILL);
+
+            host.start_again();
+            host.wait_for("has resumed.");
+            // The last page turn may be less than a second old, so the quiz is walked from its start.
+            host.turn_to(&format!("{FORWARD}{}", BACK.repeat(reached)), 1);
+            for question in 1..=reached {
+                if question > 1 {
+                    host.turn_to(FORWARD, question);
+                }
+                let mut voted = 0;
+                for (index, phone) in phones.iter_mut().enumerate() {
+                    let kept = state(phone)["mine"].as_u64();
+                    settle(histories.entry((question, index)).or_default(), kept, killed);
+                    voted += usize::from(kept.is_some());
+                }
+                assert!(host.session.screen().contains(&format!(" {voted} voted")), "{}", host.session.screen());
+            }
+        }
+    }
+}
+
+#[test]
+fn the_page_the_scores_and_the_solved_levels_outlast_a_closed_terminal_and_a_shutdown() {
+    let mut host = Host::new("whole");
+    let mut player = Browser { phone: Phone::joined(host.address), reply: Value::Null };
+    host.take_quiz(QUIZ_BEFORE, &mut player.phone);
+    host.press(&FORWARD.repeat(2));
+    host.wait_for("2/3");
+    host.press(LEVELS);
+    host.wait_for("Playing");
+    player.reload();
+    player.keys("Enter 1 Enter →");
+    host.end_by(Signal::HUP);
+
+    let saved = fs::read_to_string(host.state_file()).unwrap();
+    assert!(!saved.contains("127.0.0.1"), "{saved}");
+    assert_eq!(fs::metadata(host.state_file()).unwrap().permissions().mode() & 0o777, 0o600);
+    host.start_again();
+    host.wait_for("To start afresh, quit with q,");
+    assert_eq!(player.keys(""), 200, "its page has not been reloaded");
+    assert!(player.spoken("goal").starts_with("2 Break the lookup"));
+    host.press(FORWARD);
+    host.wait_for("Break naive retry 0 1 1");
+    host.press("l");
+    host.wait_for("2/3");
+
+    host.take_quiz(QUIZ_AFTER, &mut player.phone);
+    let scores = state(&mut player.phone)["scores"].take();
+    assert_eq!([&scores["before"]["answered"], &scores["after"]["answered"]], [6, 6]);
+    host.end_by(Signal::TERM);
+    host.start_again();
+    assert_eq!(state(&mut player.phone)["scores"], scores);
+    host.press(FORWARD);
+    host.wait_for("right before, and");
+
+    host.press("q");
+    host.wait_for("The quiz is not saved.");
+    host.session.send(CTRL_S);
+    host.press("qq");
+    host.session.assert_exit(0);
+    assert!(!host.state_file().exists() && host.home.join("work/quiz-after.json").exists());
+}
+
+#[test]
+fn state_that_cannot_be_used_is_set_aside_with_its_reason() {
+    let mut host = Host::new("aside");
+    host.turn_to(QUIZ_BEFORE, 1);
+    host.end_by(Signal::TERM);
+    let saved = fs::read_to_string(host.state_file()).unwrap();
+    let changed = |pointer: &str, value: Value| {
+        // A `Value` cannot hold the 128 bits of a device's ID, but this workshop has no device.
+        let mut state: Value = serde_json::from_str(&saved).unwrap();
+        *state.pointer_mut(pointer).unwrap() = value;
+        state.to_string()
+    };
+    let long_ago = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() - 12 * 3_600 - 60;
+
+    for (text, second_title, reason) in [
+        (saved[..saved.len() / 2].to_owned(), "Second page", "damaged."),
+        (changed("/state/host/lesson/page", json!(3)), "Second page", "damaged."),
+        (changed("/state/host/quizzes/0/polls/0/hands", json!([])), "Second page", "damaged."),
+        (changed("/version", json!(2)), "Second page", "another version"),
+        (changed("/savedAt", json!(long_ago)), "Second page", "12 hours old."),
+        (saved.clone(), "Another page", "another lesson."),
+    ] {
+        fs::write(host.state_file(), &text).unwrap();
+        write_lesson(&host.home, second_title);
+        host.start_again();
+        host.wait_for(&format!("set aside, {reason}"));
+        host.press(FORWARD);
+        host.wait_for("1/3");
+        assert_eq!(fs::read_to_string(host.state_file().with_extension("set-aside.json")).unwrap(), text);
+        host.end_by(Signal::KILL);
+    }
+}
+
+#[test]
+fn a_state_that_cannot_be_written_is_reported_once_and_the_workshop_goes_on() {
+    let without_folder = Host::prepared("no-folder", |home| fs::write(home.join("retryscope"), "").unwrap());
+    without_folder.wait_for("cannot resume");
+
+    let mut host = Host::new("unwritable");
+    let obstacle = host.state_file().with_extension("new");
+    fs::create_dir(&obstacle).unwrap();
+    host.turn_to(QUIZ_BEFORE, 1);
+    host.wait_for("cannot resume");
+    host.turn_to(FORWARD, 2);
+    thread::sleep(Duration::from_secs(1));
+    assert!(!host.session.screen().contains("cannot resume"));
+
+    fs::remove_dir(&obstacle).unwrap();
+    host.wait_until_saved(|text| text.contains("\"page\":1"));
+}
+
+#[test]
+fn ctrl_c_names_its_file_and_falls_back_on_the_state_folder() {
+    for (is_folder_gone, file) in [(false, "work/quiz-before.json"), (true, "retryscope/quiz-before.json")] {
+        let mut host = Host::new(&format!("interrupt-{is_folder_gone}"));
+        host.take_quiz(QUIZ_BEFORE, &mut Phone::joined(host.address));
+        host.wait_until_saved(|_| true);
+        if is_folder_gone {
+            fs::remove_dir(host.home.join("work")).unwrap();
+        }
+        host.session.send(CTRL_C);
+        host.session.assert_exit(130);
+
+        let printed = host.session.screen().replace('\n', "");
+        let folder = host.home.join(file).parent().unwrap().display().to_string();
+        assert!(["Saved ", "quiz-before.json", &folder].iter().all(|part| printed.contains(part)), "{printed}");
+        assert!(host.home.join(file).exists() && !host.state_file().exists());
+    }
+}
+
+#[test]
+fn without_a_first_quiz_the_second_is_compared_with_the_newest_recent_file() {
+    let write_results = |home: &PathBuf, name: &str, right: u32, hours_old: u64| {
+        let quiz = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).unwrap();
+        let items: Vec<_> =
+            quiz.beats.iter().map(|beat| json!({ "about": beat.title, "answered": 10, "right": right })).collect();
+        let path = home.join("work").join(name);
+        fs::write(&path, json!({ "title": "Quiz", "items": items }).to_string()).unwrap();
+        File::open(path).unwrap().set_modified(SystemTime::now() - Duration::from_secs(hours_old * 3_600)).unwrap();
+    };
+
+    let mut host = Host::prepared("recent", |home| {
+        write_results(home, "quiz-before.json", 1, 3);
+        write_results(home, "quiz-before-2.json", 7, 2);
+        fs::write(home.join("work/quiz-before-3.json"), "{").unwrap();
+    });
+    host.take_quiz(QUIZ_AFTER, &mut Phone::joined(host.address));
+    host.wait_for("70 % right before, The first quiz is from quiz-before-2.json.");
+
+    let mut host = Host::prepared("old", |home| write_results(home, "quiz-before.json", 1, 13));
+    host.take_quiz(QUIZ_AFTER, &mut Phone::joined(host.address));
+    assert!(!host.session.screen().contains("before"), "{}", host.session.screen());
+}
