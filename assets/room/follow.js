@@ -15,8 +15,15 @@ const SLOW_MS = 1000;
 /** @type {(ms: number) => Promise<void>} Jitter spreads the load of many phones. */
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms * (1 + Math.random() / 4)));
 
-/** The pause between two polls. A page in the background polls less often. */
-const pollInterval = () => (document.hidden ? 5000 : 1000);
+/** @type {() => Promise<void>} A page in the background polls less often, and at once when it comes back. */
+const untilNextPoll = () => new Promise((resolve) => {
+  const end = () => {
+    document.removeEventListener("visibilitychange", end);
+    resolve();
+  };
+  document.addEventListener("visibilitychange", end);
+  sleep(document.hidden ? 5000 : 1000).then(end);
+});
 
 /**
  * A request can hang forever if the network drops. The timeout grows with the failures, so that a slow network still works.

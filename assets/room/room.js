@@ -27,7 +27,7 @@ function render(state) {
     document.body.classList.toggle("answer-page", Boolean(state.result && state.page));
     renderNumber(state);
     byId("slide").replaceChildren();
-    byId("premise").replaceChildren(...((state.result ?? state).premise ?? []).map(paragraphOf));
+    renderPremise(state.result ?? state);
     if (state.result) renderResult(state.result);
     else if (state.question === null) renderPause(state);
     else renderQuestion(state.question, state);
@@ -50,6 +50,16 @@ function renderNumber(state) {
   number.textContent = text;
   number.hidden = !quiz;
   number.parentElement?.classList.toggle("quiz", Boolean(quiz));
+}
+
+/** @param {State | Result} asked The questions of a quiz share their rules, which are folded away after the first. */
+function renderPremise({ premise = [], quiz }) {
+  const paragraphs = premise.map(paragraphOf);
+  if (!quiz || quiz.number === 1 || paragraphs.length < 2) return byId("premise").replaceChildren(...paragraphs);
+
+  const rules = document.createElement("details");
+  rules.append(Object.assign(document.createElement("summary"), { textContent: "The rules" }), ...paragraphs.slice(0, -1));
+  byId("premise").replaceChildren(rules, ...paragraphs.slice(-1));
 }
 
 /** @param {string} sentence Its `backticks` mark code. */
@@ -169,7 +179,7 @@ async function refresh(failures) {
 }
 
 async function poll() {
-  for (let failures = 0; ; await sleep(pollInterval())) {
+  for (let failures = 0; ; await untilNextPoll()) {
     try {
       if (!(await refresh(failures))) return rejoin();
       failures = 0;

@@ -19,7 +19,7 @@ function copyAdvice() {
 
 /** This goes on if the seat is closed, or the room has none left. */
 async function watchHost() {
-  for (let failures = 0; ; await sleep(pollInterval())) {
+  for (let failures = 0; ; await untilNextPoll()) {
     /** @type {?Directions} */
     const directions = await request("/room", failures).then((response) => (response.ok ? response.json() : null)).catch(() => null);
     failures = directions ? 0 : failures + 1;

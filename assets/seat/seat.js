@@ -7,7 +7,7 @@
  * @typedef {{columns: number, rows: number, width: number, height: number, fontSize: number, background: string,
  *   shapes: (Shape | number)[]}} Picture A number is the index of a shape in the previous picture.
  * @typedef {{column: number, row: number, columns: number, rows: number, label: string}} Target
- * @typedef {{caption: string, label: string, input: Input, isMain: boolean, isEnabled: boolean}} Button
+ * @typedef {{caption: string, label: string, input: Input, isMain: boolean, isSuggested: boolean, isEnabled: boolean}} Button
  * @typedef {{picture: Picture, targets: Target[], buttons: Button[], announcement: Record<string, string>, isList: boolean,
  *   advice: ?string}} View
  * @typedef {{count: number, frame: number, wake: ?number, screen: ?View}} Reply
@@ -207,11 +207,13 @@ function fill(id, items, update) {
 }
 
 /** @type {(button: HTMLButtonElement, item: Button) => void} */
-function showButton(button, { caption, label, input, isEnabled }) {
+function showButton(button, { caption, label, input, isSuggested, isEnabled }) {
   if (button.textContent !== `${caption} ${label}`) {
     button.replaceChildren(Object.assign(document.createElement("small"), { textContent: caption }), ` ${label}`);
   }
   button.classList.toggle("long", label.length > 20);
+  button.classList.toggle("key", "key" in input);
+  button.classList.toggle("suggested", isSuggested);
   button.disabled = !isEnabled;
   button.onclick = () => tap(input, button);
 }

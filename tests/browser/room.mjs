@@ -28,7 +28,7 @@ async function cleared() {
 
 /** Runs inside the page, and describes the layout of a quiz's question. */
 function quizLayout() {
-  const situation = document.querySelector('#premise p:last-child');
+  const situation = document.querySelector('#premise > p:last-child');
   const size = (element) => parseFloat(getComputedStyle(element).fontSize);
   const others = [...document.querySelectorAll('#number, #premise p, h1, button, #status')].filter((one) => one !== situation);
   const buttons = [...document.querySelectorAll('#options button')].map((button) => button.getBoundingClientRect());
@@ -54,6 +54,7 @@ async function numbered(form) {
       await turnTo(`Question ${n} of 6`);
       const layout = await upright.evaluate(quizLayout);
       situations.add(layout.situation);
+      same(`${form}${n}: only the first question spells out the rules`, (await upright.innerText('#premise')).includes('A key is an ID'), n === 1);
       check(`${form}${n}: the situation is the largest text, and all options are in view`, layout.isLargest && layout.fits, layout);
       same(`${form}${n}: a new question starts at the top`, await sideways.evaluate(() => scrollY), 0);
       await sideways.evaluate(() => scrollTo(0, document.body.scrollHeight));
@@ -75,6 +76,15 @@ async function numbered(form) {
 const ask = (page) => page.textContent('#ask');
 const options = (page) => page.$$eval('#options button', (all) => all.map((one) => one.textContent));
 const pressed = (page) => page.$$eval('#options button', (all) => all.findIndex((one) => one.getAttribute('aria-pressed') === 'true'));
+
+/** Runs inside the page. A pause that begins in the background lasts 5 s, unless the page comes back. */
+function pollsOnWaking() {
+  Object.defineProperty(document, 'hidden', { value: true, configurable: true });
+  const pause = untilNextPoll().then(() => true);
+  delete document.hidden;
+  document.dispatchEvent(new Event('visibilitychange'));
+  return Promise.race([pause, sleep(0).then(() => false)]);
+}
 
 /** Phones follow the text and code pages of a speaker's own lesson. */
 async function slides() {
@@ -116,6 +126,7 @@ export async function room() {
   const [one, other] = [await phone(address, { theme: 'dark' }), await phone(address, { theme: 'light' })];
   try {
     await one.getByText('You have joined').waitFor();
+    check('a phone that wakes polls at once', await one.evaluate(pollsOnWaking));
     await turnToQuestion({ address, press });
     await one.waitForSelector('#options button');
     await other.waitForSelector('#options button');

@@ -59,6 +59,8 @@ pub(super) enum Origin {
     Question,
     /// By an edit, which is lost if the place closes.
     Edit,
+    /// To be watched, such as the run with a fix.
+    Replay,
     /// By a step past the end of a run.
     EndOfRun,
     /// A prepared answer. Afterwards, the lesson returns to the page with this index.
@@ -202,7 +204,12 @@ impl App {
                 let quiz = mem::replace(&mut self.talk.lesson, *lesson);
                 self.keep_quiz(quiz);
             }
-            Origin::Ordinary | Origin::LeftPage | Origin::Question | Origin::Edit | Origin::EndOfRun => {}
+            Origin::Ordinary
+            | Origin::LeftPage
+            | Origin::Question
+            | Origin::Edit
+            | Origin::Replay
+            | Origin::EndOfRun => {}
         }
         if matches!(closed.view, View::Game | View::Fix) {
             self.close_challenge();

@@ -24,6 +24,7 @@ impl App {
                 // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
                 return Some(in_footer("To start this quiz again, first save it with Ctrl-S."));
             }
+            Command::OpenRun(_) if self.is_watching_replay() => return Some(in_footer("This run can only be played.")),
             _ => command.action()?,
         };
 

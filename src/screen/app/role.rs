@@ -1,6 +1,6 @@
 //! The app's part in a room of seats.
 
-use super::{App, Layer, View};
+use super::{App, Layer, Origin, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::model::Text;
@@ -45,6 +45,11 @@ impl App {
 
     pub(super) const fn is_seat(&self) -> bool {
         matches!(self.role, Role::Seat)
+    }
+
+    /// Whether a seat shows a run that it can only play.
+    pub(super) const fn is_watching_replay(&self) -> bool {
+        self.is_seat() && matches!(self.place.origin, Origin::Replay)
     }
 
     /// The reason if the app is a seat, which may not do this.

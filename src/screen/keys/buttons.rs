@@ -32,6 +32,9 @@ pub(crate) const ADVICE_PAGES: ButtonGroups = ButtonGroups {
     other: &[LEVELS, MENU, BACK],
 };
 
+/// A run that was opened to be watched, such as the fix after a win.
+pub(crate) const REPLAY: ButtonGroups = ButtonGroups { main: &[("space", "play")], other: &[BACK] };
+
 pub(crate) const fn of(context: Context) -> ButtonGroups {
     let (main, other): (&[KeyButton], &[KeyButton]) = match context {
         Context::Game => (&[("Tab", "all settings")], &[SKIP, UNDO, HINT, IMPOSSIBLE, BACK]),

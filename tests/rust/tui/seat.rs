@@ -11,7 +11,9 @@ use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Overlay, Screen};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::theme::{Appearance, Theme};
-use retryscope_screen::internal::{Audience, Job, Seat, SeatFrame, SeatInput, SeatTemplate, Spawner, Standing, host};
+use retryscope_screen::internal::{
+    Audience, Job, Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate, Spawner, Standing, host,
+};
 
 use crate::support::effort;
 use crate::tui::game::play;
@@ -128,6 +130,21 @@ fn every_level_can_be_won_at_par_with_buttons_and_nothing_is_cut() {
         }
         assert!(phone.text().contains("You have solved them all"));
     }
+}
+
+#[test]
+fn after_a_win_next_stands_out_and_the_fix_only_plays() {
+    let labels = |phone: &mut Phone, is_wanted: fn(&SeatButton) -> bool| -> Vec<String> {
+        phone.frame().buttons.into_iter().filter(is_wanted).map(|button| button.label).collect()
+    };
+    let mut phone = Phone::upright();
+    phone.keys("Enter 1 Enter");
+    assert_eq!(labels(&mut phone, |button| button.is_suggested), ["next"]);
+
+    phone.press("space");
+    assert_eq!(labels(&mut phone, |_| true), ["pause", "back"]);
+    phone.press("Esc");
+    assert!(phone.text().contains("Solved"));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::SeatInput;
 use crate::app::{App, Escape, View};
-use crate::keys::buttons::{ADVICE_PAGES, KeyButton};
+use crate::keys::buttons::{ADVICE_PAGES, KeyButton, REPLAY};
 use crate::keys::{self, Action, Context};
 use crate::screens::challenges::settings::Setting;
 use crate::screens::game;
@@ -19,24 +19,36 @@ pub struct SeatButton {
     pub input: SeatInput,
     /// Whether it is among the large buttons.
     pub is_main: bool,
+    /// Whether it stands out as the way on.
+    pub is_suggested: bool,
     pub is_enabled: bool,
 }
 
 impl SeatButton {
     fn of_game(button: &Button) -> Self {
-        Self::main(&button.key, &button.label)
+        Self { is_suggested: button.action == Action::PageForward, ..Self::main(&button.key, &button.label) }
     }
 
     fn main(key: &str, label: &str) -> Self {
         let input = SeatInput::Key(key.to_owned());
-        Self { caption: key.to_owned(), label: label.to_owned(), input, is_main: true, is_enabled: true }
+        Self {
+            caption: key.to_owned(),
+            label: label.to_owned(),
+            input,
+            is_main: true,
+            is_suggested: false,
+            is_enabled: true,
+        }
     }
 }
 
 pub(super) fn of(app: &App) -> Vec<SeatButton> {
     let context = app.context_of_keys();
-    let is_advice_page = context == Context::Advice && app.shows_advice();
-    let groups = if is_advice_page { ADVICE_PAGES } else { keys::buttons::of(context) };
+    let groups = match context {
+        Context::Advice if app.shows_advice() => ADVICE_PAGES,
+        Context::Run if app.is_watching_replay() => REPLAY,
+        _ => keys::buttons::of(context),
+    };
     let of_key = |(key, label): &KeyButton| {
         let action = keys::named(context, key).map(|binding| binding.action);
         let is_enabled = action.is_some_and(|action| is_available(app, action));

@@ -23,7 +23,7 @@ use crate::keys::Action;
 use crate::model::text::width;
 use crate::screens::advice::state::AdviceState;
 use crate::stage::preview;
-use crate::theme::{Appearance, StyleRole};
+use crate::theme::StyleRole;
 use crate::widgets::lines::{self, LineBuilder, columns_in, extent, lower, paragraph};
 use crate::widgets::list;
 
@@ -37,7 +37,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
     let columns = columns_in(area);
     let scenario = advising.scenario();
     let questions = &advising.questions;
-    let choices_of = |question| lines::flow(appearance, choices(appearance, question, advising, columns), columns);
+    let choices_of = |question| lines::flow(appearance, choices(input, question, advising, columns), columns);
     let current = choices_of(advising.question());
     let verdict = verdict(input, advising, columns);
     // The tallest set of choices keeps the list in place from one question to the next.
@@ -83,7 +83,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
 fn add_answer_targets(area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
     let question = advising.question();
     let columns = columns_in(area);
-    let places = lines::flow_places(&choices(input.appearance, question, advising, columns), columns);
+    let places = lines::flow_places(&choices(input, question, advising, columns), columns);
     let start = lines::indented(area);
     for (place, index) in places.into_iter().zip(0..question.answers.len()) {
         let place = Rect { x: start.x + place.x, y: start.y + place.y, ..place }.intersection(area);
@@ -91,21 +91,23 @@ fn add_answer_targets(area: Rect, input: &ViewInput<'_>, advising: &AdviceState)
     }
 }
 
-fn choices(appearance: Appearance, question: &Question, advising: &AdviceState, columns: usize) -> Vec<LineBuilder> {
+fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, columns: usize) -> Vec<LineBuilder> {
     let current = answer_text_in(question, advising.spec());
     let choice = |text: &str, is_chosen| {
         let (role, mark) = if is_chosen { (StyleRole::Key, "(x)") } else { (StyleRole::Text, "( )") };
-        LineBuilder::new(appearance).cut(role, &format!("{mark} {text}"), columns)
+        LineBuilder::new(input.appearance).cut(role, &format!("{mark} {text}"), columns)
     };
     let typed = advising.typed().filter(|_| question.id == RETENTION);
 
     let texts = question.answers.iter().map(|answer| advising.scenario().task.effect().reword(&answer.say));
     let mut choices: Vec<_> = texts.map(|text| choice(&text, text == current && typed.is_none())).collect();
     if question.id == RETENTION {
-        choices.push(match (typed, given_in(question, advising.spec())) {
-            (Some(typed), _) => choice(&format!("a time such as 5m: {typed}_"), true),
-            (None, None) => choice(&format!("{current} (Tab to change)"), true),
-            (None, Some(_)) => choice("another time: Tab on a keyboard", false),
+        // A phone has no Tab key.
+        choices.extend(match (typed, given_in(question, advising.spec())) {
+            (Some(typed), _) => Some(choice(&format!("a time such as 5m: {typed}_"), true)),
+            (None, None) if input.is_seat() => Some(choice(&current, true)),
+            (None, None) => Some(choice(&format!("{current} (Tab to change)"), true)),
+            (None, Some(_)) => (!input.is_seat()).then(|| choice("another time: Tab on a keyboard", false)),
         });
     }
     choices
