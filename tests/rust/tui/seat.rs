@@ -158,7 +158,8 @@ fn the_first_level_on_a_phone() {
 
 #[test]
 fn a_phone_shows_the_facts_and_the_deadlines_that_a_level_depends_on() {
-    for size in PHONES {
+    // These are a phone of 740x360 that is held sideways, with and without the row of links.
+    for size in PHONES.into_iter().chain([(70, 20), (70, 22)]) {
         let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), size);
         phone.keys("Esc 5 Enter Enter");
         let shown = words(&phone.text());

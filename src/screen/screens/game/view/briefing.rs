@@ -100,6 +100,7 @@ impl Briefing<'_> {
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) -> Rect {
         /// A narrow prompt wraps, so this is more than beside the code.
         const STAGE_AND_PROMPT_ROWS: u16 = 14;
+        const STAGE_AND_PROMPT_ROWS_MIN: u16 = 12;
         let columns = columns_in(area);
         let rows = usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS));
         // These are set aside even if fewer deadlines are running, so that the code stays the same from stop to stop.
@@ -112,10 +113,13 @@ impl Briefing<'_> {
         deadlines.truncate(deadline_rows);
 
         let shared_rows = rows.saturating_sub(deadline_rows).max(1);
-        let notes = self.notes(columns).filter(|notes| notes.len() < shared_rows).unwrap_or_default();
+        // A level cannot be solved without its notes, so they may take the code's rows, and some of the stage's.
+        let notes_rows_max =
+            usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS_MIN)).saturating_sub(deadline_rows);
+        let notes = self.notes(columns).filter(|notes| notes.len() <= notes_rows_max).unwrap_or_default();
         let [notes_area, code, deadlines_area, rest] = Layout::vertical([
             Length(extent(notes.len())),
-            Length(extent(self.code.lines.len().min(shared_rows - notes.len()))),
+            Length(extent(self.code.lines.len().min(shared_rows.saturating_sub(notes.len())))),
             Length(extent(deadlines.len().max(1))),
             Fill(1),
         ])
