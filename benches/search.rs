@@ -132,6 +132,25 @@ fn ordinary_events(bencher: Bencher, strategy: &str) {
     bencher.bench_local(events);
 }
 
+/// All extra runs. It also prints an upper limit of what the witnesses add to a default `explore` on all cores. That limit
+/// includes the crashes and the runs in which every attempt fails.
+#[divan::bench(args = ["verify-then-retry", "pinned-intent-key", "guard"])]
+fn witnesses(bencher: Bencher, strategy: &str) {
+    const ROUNDS: usize = 21;
+    let spec = RunSpec::of(Scenario { strategy: Strategy::preset(strategy).expect("a preset"), ..scenario() });
+    let search = || spec.exploration(Bounds::default(), Forbid::USUAL.to_vec());
+    let extra_runs = || search().extra_runs().is_partial();
+
+    let mut ratios = [(); ROUNDS].map(|()| {
+        let plans = duration_of(|| search().finish());
+        (plans + duration_of(extra_runs))
+            .div_duration_f64(plans + duration_of(|| spec.ordinary_events(&Bounds::default())))
+    });
+    ratios.sort_by(f64::total_cmp);
+    eprintln!("\n{strategy}: explore with / without the witnesses <= {:.3} (median)", ratios[ROUNDS / 2]);
+    bencher.bench_local(extra_runs);
+}
+
 fn duration_of<T>(work: impl Fn() -> T) -> Duration {
     let start = Instant::now();
     divan::black_box(work());

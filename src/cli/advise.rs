@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::Args;
 use retryscope_core::internal::advise::{SpecAdvice, all_questions, answered_spec};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_outside::internal::advice_report;
+use retryscope_outside::internal::{Length, advice_report};
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::advise::{AdviseOptions, open};
@@ -39,7 +39,7 @@ Exit status, if the advice is printed:
   2  invalid arguments or file";
 
 /// Printed below the verdict if the user gave no answers.
-const ASSUMED: &str = "No answers were given, so the defaults below are assumed. Pass a scenario file or --answer \
+const ASSUMED: &str = "No answers were given, so this is about a default client. Pass a scenario file or --answer \
                        QUESTION=ANSWER (see --help).";
 
 /// The file name used in the output if `--scenario-out` is absent.
@@ -62,6 +62,9 @@ pub(super) struct AdviseArgs {
     /// Print the advice instead of opening the TUI
     #[arg(long, value_name = "FORMAT")]
     pub(super) format: Option<SummaryFormat>,
+    /// Print the advice with its checklist, the recipe and the answers
+    #[arg(long)]
+    pub(super) details: bool,
     /// Write the recommended scenario to a new file
     #[arg(long, value_name = "FILE")]
     pub(super) scenario_out: Option<PathBuf>,
@@ -89,7 +92,7 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     };
     let assumed = file.is_none() && options.answers.is_empty();
     let spec = answered(&start, &options.answers)?;
-    if options.format.is_none() && options.scenario_out.is_none() && on_a_terminal() {
+    if options.format.is_none() && options.scenario_out.is_none() && !options.details && on_a_terminal() {
         let run = spec.simulate().map_err(|error| error.to_string())?;
         let mut app = App::showing(run, LessonState::built_in(), appearance(&options.display));
         app.update(Some(Action::Advise));
@@ -108,7 +111,10 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
         _ => report,
     };
     let text = match options.format.unwrap_or(SummaryFormat::Text) {
-        SummaryFormat::Text => with_note(advice_report::text(&advice, &file), "\n"),
+        SummaryFormat::Text => {
+            let length = Length::new(options.details, usize::from(assumed));
+            with_note(advice_report::text(&advice, &file, length), "\n")
+        }
         SummaryFormat::Json => advice_report::json(&advice, &file, assumed),
         SummaryFormat::Markdown => with_note(advice_report::markdown(&advice, &file), "\n\n"),
     };

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::{Policy, RunSpec};
 use retryscope_outside::internal::{
-    CheckOptions, check_advice, check_file, summary_json, write_check_json, write_run_json,
+    CheckOptions, Length, check_advice, check_file, summary_json, write_check_json, write_run_json,
 };
 use serde_json::{Map, Value};
 
@@ -110,13 +110,25 @@ pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
 /// `check`: prints one line per scenario or record, and fails unless each meets its expectations. With `strict`,
 /// warnings fail too. If any file is unreadable, reports all such files and gives no verdict.
 pub fn check(files: &[PathBuf], strict: bool, format: CiFormat) -> Result<u8, Failure> {
+    check_files(files, CheckFlags { strict, details: true }, format)
+}
+
+/// The options of `check` that are on or off.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct CheckFlags {
+    pub(super) strict: bool,
+    pub(super) details: bool,
+}
+
+pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat) -> Result<u8, Failure> {
+    let CheckFlags { strict, details } = flags;
     let all = input::all(files, |file| {
         let input::FileRun { run, states_horizon } = input::record_or_run(file)?;
         Ok(check_file(input::shown(file), run, CheckOptions { strict, states_horizon }))
     })?;
-    for checked in &all {
-        checked.warnings.iter().for_each(|warning| warn(&format!("{}: {warning}", checked.file)));
-    }
+    let is_short = format == CiFormat::Text && !details;
+    let warnings: Vec<Vec<String>> = all.iter().map(|checked| warnings_of(checked, is_short)).collect();
+    warnings.iter().flatten().for_each(|warning| warn(warning));
     match format {
         CiFormat::Text => print(&all.iter().map(CheckResult::text).collect::<String>())?,
         CiFormat::Json => {
@@ -126,12 +138,28 @@ pub fn check(files: &[PathBuf], strict: bool, format: CiFormat) -> Result<u8, Fa
         }
         CiFormat::Junit => print(&report::check::junit(&all))?,
     }
+
+    // The verdict has up to two lines, and a blank line follows it.
+    let other_lines = warnings.iter().map(Vec::len).max().unwrap_or(0) + 3;
     if format == CiFormat::Text
-        && let Some(advice) = check_advice(&all)
+        && let Some(advice) = check_advice(&all, Length::new(details, other_lines))
     {
         help(&advice);
     }
     Ok(u8::from(!all.iter().all(CheckResult::passed)))
+}
+
+/// The warnings about a file, each with its name.
+fn warnings_of(checked: &CheckResult, is_short: bool) -> Vec<String> {
+    /// With this many, a short report still has room for its fix.
+    const SHORT_MAX: usize = 8;
+
+    let mut warnings = checked.warnings.clone();
+    if is_short && warnings.len() > SHORT_MAX {
+        let more = warnings.split_off(SHORT_MAX - 1).len();
+        warnings.push(format!("--details prints {more} more warnings."));
+    }
+    warnings.iter().map(|warning| format!("{}: {warning}", checked.file)).collect()
 }
 
 pub fn fields(name: Option<&str>) -> Result<String, Failure> {

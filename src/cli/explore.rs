@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 use clap::Args;
 use retryscope_core::internal::coverage::without_copies;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_outside::internal::{Length, explore_text};
 
 use super::interrupt::INTERRUPTED;
 use super::out::Out;
@@ -30,6 +31,8 @@ pub(super) struct ExploreArgs {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario", "table"])]
     pub(super) files: Vec<PathBuf>,
     /// Retry strategy [default: verify-then-retry]
+    ///
+    /// The preset guard is a client that looks for a matching effect before it retries. It is not the guard command.
     #[arg(long, value_name = "STRATEGY", value_parser = named::<Strategy>())]
     pub(super) strategy: Option<Strategy>,
     /// Service contract [default: keyed]
@@ -75,6 +78,9 @@ pub(super) struct ExploreArgs {
     /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "text", help_heading = "Output")]
     pub(super) format: CiFormat,
+    /// Also print the counts, and a run for each failed assumption
+    #[arg(long, help_heading = "Output")]
+    pub(super) details: bool,
     /// Save the counterexample as a scenario file
     #[arg(long, value_name = "FILE", help_heading = "Output")]
     pub(super) out: Option<PathBuf>,
@@ -85,7 +91,7 @@ pub(super) struct ExploreArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
     pub(super) jobs: Option<u16>,
     /// Print results for all preset strategies and contracts
-    #[arg(long, conflicts_with_all = ["strategy", "contract", "scenario", "calls", "faults", "outcomes", "no_copies", "delays", "pauses", "forbid", "out"])]
+    #[arg(long, conflicts_with_all = ["strategy", "contract", "scenario", "calls", "faults", "outcomes", "no_copies", "delays", "pauses", "forbid", "out", "details"])]
     pub(super) table: bool,
 }
 
@@ -118,7 +124,7 @@ pub(super) fn outcomes_help() -> String {
     format!(
         "Fault kinds to inject, comma-separated, or all\n\nKinds: {all}, {outages}\n\nWith the default kinds or more, the check \
          also crashes the agent after its commit, makes every attempt fail, and tries ordinary events such as a reset, a \
-         503, a slow service and a second operation.\n\n[default: {}]",
+         503, a slow service and a second operation. It tests the policy's assumptions too.\n\n[default: {}]",
         usual.join(",")
     )
 }
@@ -182,7 +188,6 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
         all_bounds.push(bounds.map_err(|error| input::of(*file, &error))?);
     }
     let out = args.out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
-    // A policy that never succeeds would pass, so warn about it.
     for (file, spec) in &policies {
         spec.warnings().iter().for_each(|warning| warn(&input::of(*file, warning)));
     }
@@ -204,7 +209,7 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
             break;
         }
     }
-    let mut text = render(&all, args.format, policies.len() > 1);
+    let mut text = render(&all, args, policies.len() > 1);
     let smallest = all.iter().find_map(|(_, search)| search.failure());
     if let Some(((out, file), smallest)) = out.zip(args.out.as_deref()).zip(smallest) {
         out.write(&report::json::pretty(smallest.spec()))?;
@@ -219,10 +224,15 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
 }
 
 /// Formats searches, each with its file name. With `json_lines`, JSON has one line per search.
-fn render(searches: &[(Option<Text>, Exploration<'_>)], format: CiFormat, json_lines: bool) -> String {
+fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs, json_lines: bool) -> String {
     let each = searches.iter().map(|(file, search)| (file.as_deref(), search));
-    match format {
-        CiFormat::Text => each.map(|(file, search)| report::explore::text(file, search)).collect::<Vec<_>>().join("\n"),
+    let length = |search: &Exploration<'_>| {
+        Length::new(args.details, search.spec().warnings().len() + usize::from(args.out.is_some()))
+    };
+    match args.format {
+        CiFormat::Text => {
+            each.map(|(file, search)| explore_text(file, search, length(search))).collect::<Vec<_>>().join("\n")
+        }
         CiFormat::Json => each.map(|(file, search)| report::explore::json(file, search, json_lines)).collect(),
         CiFormat::Junit => {
             let cases: Vec<_> = each.map(|(file, search)| report::explore::case(file, search)).collect();

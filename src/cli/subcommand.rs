@@ -53,6 +53,9 @@ pub(super) enum Command {
         /// Treat warnings as failures
         #[arg(long)]
         strict: bool,
+        /// Print every warning, and the whole fix
+        #[arg(long)]
+        details: bool,
         /// Output format
         #[arg(long, value_name = "FORMAT", default_value = "text")]
         format: CiFormat,
@@ -168,7 +171,9 @@ impl Command {
                 printed(commands::summary_around(&sets, &base, format)?)
             }
             Self::Run { which, format } => commands::run(&which, format),
-            Self::Check { files, strict, format } => commands::check(&files, strict, format),
+            Self::Check { files, strict, details, format } => {
+                commands::check_files(&files, commands::CheckFlags { strict, details }, format)
+            }
             Self::Schema => printed(with_lf(Scenario::SCHEMA)),
             Self::Fields { name } => printed(commands::fields(name.as_deref())?),
             Self::Scenario { command: ScenarioSubcommand::New { email } } => printed(commands::scenario_new(email)),

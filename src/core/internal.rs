@@ -16,6 +16,11 @@ pub mod advise {
     pub use crate::advise::spec::{SpecAdvice, faultless};
 }
 
+pub mod assumption {
+    pub use crate::search::assumption::{Assumption, AssumptionKind, PERSON_WAITS, of, proviso, wrongly_assumed};
+    pub use crate::search::safety::assumed::{Assumptions, FailedAssumption, harm_of};
+}
+
 pub mod challenge {
     pub use crate::challenge::built_in::HEADINGS;
     pub use crate::challenge::game::deadlines::{Deadline, DeadlineKind, deadlines_at};

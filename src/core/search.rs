@@ -25,6 +25,7 @@
 
 #![warn(missing_docs)]
 
+pub(crate) mod assumption;
 pub mod bounds;
 pub mod chances;
 pub(crate) mod coverage;

@@ -7,6 +7,7 @@ use retryscope_core::internal::spec::{RunSpec, Setup};
 
 use crate::report::check::{self, CheckResult};
 use crate::report::odds::{self, OddsReport};
+pub use crate::report::outline::Length;
 
 /// The text with the secrets in it masked, as in the output of the lab and of `import`.
 pub fn mask_secrets(text: &str) -> String {
@@ -47,8 +48,13 @@ pub fn write_check_json(checked: &CheckResult, file: &str, out: impl std::io::Wr
 }
 
 /// The fix that `check` recommends, if a file needs one.
-pub fn check_advice(checked: &[CheckResult]) -> Option<String> {
-    check::advice(checked)
+pub fn check_advice(checked: &[CheckResult], length: Length) -> Option<String> {
+    check::advice(checked, length)
+}
+
+/// The text of `retryscope explore`.
+pub fn explore_text(file: Option<&str>, search: &crate::search::Exploration<'_>, length: Length) -> String {
+    crate::report::explore::text_of_length(file, search, length)
 }
 
 /// The output of `retryscope odds`. `setup` is that of the file, if one was given.

@@ -4,6 +4,7 @@
 //! stay exact, so they are only written in full as JSON, which [`json`] escapes.
 
 pub mod advise;
+mod assumptions;
 pub mod cases;
 pub mod check;
 mod deprecated;
@@ -16,6 +17,7 @@ pub mod json;
 pub mod junit;
 pub mod markdown;
 pub mod odds;
+pub(crate) mod outline;
 pub mod story;
 pub mod study;
 pub mod summary;

@@ -237,13 +237,10 @@ fn check_prints_a_line_per_file_and_fails_on_any_failure() {
     );
     let lines = [
         format!(
-            "FAIL {twice}: duplicate, charges=2, agent reported: completed (WRONG: a quiet duplicate). Why: task-42 is duplicate, \
-             charges=2, expected exactly-once"
+            "FAIL {twice}: duplicate, charges=2, agent reported: completed (WRONG: a quiet duplicate). Why: expected exactly-once"
         ),
         format!("pass {good}: exactly-once, charges=1, agent reported: completed"),
-        format!(
-            "FAIL {never}: missing, charges=0, agent reported: failed. Why: task-42 is missing, charges=0, expected exactly-once"
-        ),
+        format!("FAIL {never}: missing, charges=0, agent reported: failed. Why: expected exactly-once"),
     ];
     assert_eq!(out.lines().collect::<Vec<_>>(), lines);
 
@@ -281,8 +278,8 @@ fn check_lists_all_invalid_files_and_gives_no_verdict() {
 fn check_reads_standard_input() {
     let scenario = preset("stdin", "naive-retry", "lost-ack");
     let (status, out, _) = capture(program().args(["check", "-"]).stdin(File::open(scenario).unwrap()));
-    let expected = "FAIL standard input: duplicate, charges=2, agent reported: completed (WRONG: a quiet duplicate). Why: task-42 \
-        is duplicate, charges=2, expected exactly-once\n";
+    let expected = "FAIL standard input: duplicate, charges=2, agent reported: completed (WRONG: a quiet duplicate). Why: \
+        expected exactly-once\n";
     assert_eq!((status, out.as_str()), (1, expected));
 }
 
@@ -1035,7 +1032,7 @@ fn starter_scenarios_fail_until_their_suggested_fix_is_applied() {
 
 #[test]
 fn a_delay_beyond_the_horizon_is_searched() {
-    let asked = ["explore", "--strategy", "naive-retry", "--outcomes", "request-late", "--delays", "90m"];
+    let asked = ["explore", "--strategy", "naive-retry", "--outcomes", "request-late", "--delays", "90m", "--details"];
     let (status, message, _) = run(asked);
     assert!(status == 1 && message.contains("3 duplicates"), "{message}");
 }

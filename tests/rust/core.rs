@@ -2,6 +2,7 @@
 
 mod adversary;
 mod advise;
+mod assumptions;
 mod boundaries;
 mod challenges;
 mod circumstances;

@@ -45,6 +45,7 @@ pub fn open(options: &AdviseOptions) -> Result<u8, Failure> {
         scenario: options.scenario.clone(),
         answers: options.answers.clone(),
         format: options.format,
+        details: true,
         scenario_out: options.scenario_out.clone(),
         force: options.force,
         display: options.look.clone(),

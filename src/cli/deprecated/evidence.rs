@@ -83,6 +83,7 @@ pub fn explore(options: &Explore) -> Result<u8, Failure> {
     explore::run(&ExploreArgs {
         files: options.files.clone(),
         no_copies: false,
+        details: true,
         strategy: options.strategy.clone(),
         contract: options.contract.clone(),
         scenario: options.scenario.clone(),

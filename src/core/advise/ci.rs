@@ -6,12 +6,9 @@
 use super::spec::SpecAdvice;
 use crate::model::spec::{Pin, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
+use crate::search::safety::assumed::ANY_HARM;
 use crate::search::safety::priority::{margin, runs_repeats_at_once};
 use crate::search::{Bounds, Delays, FaultKind, Forbid};
-use crate::trace::OutcomeKind;
-
-const FORBIDDEN: [Forbid; 3] =
-    [Forbid::Duplicate, Forbid::Kind(OutcomeKind::FalseSuccess), Forbid::Kind(OutcomeKind::FalseFailure)];
 
 /// The faults that provoke a retry, but make no two requests overlap.
 const LOSSES: [FaultKind; 3] = [FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost];
@@ -52,7 +49,7 @@ impl SpecAdvice {
 impl CiSearch {
     fn passes(&self, policy: &RunSpec) -> bool {
         let explore = if self.has_copies { RunSpec::exploration } else { RunSpec::exploration_without_copies };
-        let mut search = explore(policy, self.bounds.clone(), FORBIDDEN.to_vec());
+        let mut search = explore(policy, self.bounds.clone(), ANY_HARM.to_vec());
         while search.failure().is_none() && search.advance(CHUNKS, || false) {}
         search.failure().is_none() && search.findings().too_long == 0 && policy.left_out().is_empty()
     }
@@ -66,7 +63,7 @@ impl CiSearch {
         if let Delays::Listed(delays) = &self.bounds.delays {
             options.extend(delays.iter().map(|delay| format!("--delays {delay}")));
         }
-        format!("{} --forbid {}", options.join(" "), FORBIDDEN.map(Forbid::name).join(","))
+        format!("{} --forbid {}", options.join(" "), ANY_HARM.map(Forbid::name).join(","))
     }
 
     /// A sentence that names what it leaves out. `None` if it is the whole check.

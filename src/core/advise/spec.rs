@@ -1,5 +1,6 @@
 //! The advice on any scenario file. The public [`Advice`] holds the results, but not a record or a circumstance.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use super::{Advice, Remedy, bounds, for_search, recipe, without_fault};
@@ -8,13 +9,17 @@ use crate::model::{Fault, Scenario, Text};
 use crate::recipe::fix::Changes;
 use crate::search::Bounds;
 use crate::search::fix::{SweepResult, is_wrong};
-use crate::search::safety::{Failure, sweep};
+use crate::search::safety::assumed::{ANY_HARM, Assumptions};
+use crate::search::safety::priority::needs_service;
+use crate::search::safety::{ExtraRuns, Failure, sweep};
 
 /// The verdict on a run's client and service, and how to fix them.
 #[derive(Clone, Debug)]
 pub struct SpecAdvice {
     spec: RunSpec,
     results: Advice,
+    /// The results keep no runs, so a report simulates these again on first use.
+    extra_runs: OnceLock<ExtraRuns>,
 }
 
 impl SpecAdvice {
@@ -35,7 +40,7 @@ impl SpecAdvice {
         add_own_fault(&mut now, &searched.under(spec.plain().fault.clone()));
 
         let scenario = without_fault(&spec.to_scenario());
-        Self { spec: spec.clone(), results: Advice { scenario, now, mend: Remedy::Unneeded, meanwhile: None } }
+        Self::new(spec.clone(), Advice { scenario, now, mend: Remedy::Unneeded, meanwhile: None })
     }
 
     /// Judges the policy, and checks the recipe for it. If `stop` is raised, the result is incomplete.
@@ -53,7 +58,7 @@ impl SpecAdvice {
 
     /// Joins a spec to the results that [`Self::judge`] or [`Self::advise`] gave for it.
     pub const fn new(spec: RunSpec, results: Advice) -> Self {
-        Self { spec, results }
+        Self { spec, results, extra_runs: OnceLock::new() }
     }
 
     /// The results of the searches. Its own methods would read a scenario without the record and the circumstances.
@@ -90,6 +95,26 @@ impl SpecAdvice {
         sweep::failure_behind(&searched(&self.spec), &self.bounds(), &self.results.now)
     }
 
+    /// The assumptions of the current policy, and which of them have failed.
+    pub fn assumptions(&self) -> Assumptions {
+        let example = self.failure().or_else(|| self.extra_runs().failure_to_work(&ANY_HARM));
+        let file = searched(&self.spec).under(self.spec.plain().fault.clone());
+        self.extra_runs().judge_assumptions(&file, &ANY_HARM, example.as_ref())
+    }
+
+    /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
+    pub fn proof(&self) -> RunSpec {
+        let faultless = faultless(&self.spec);
+        if self.results.is_safe() {
+            return faultless.under(lost_response());
+        }
+        self.counterexample().unwrap_or(faultless)
+    }
+
+    pub(super) fn extra_runs(&self) -> &ExtraRuns {
+        self.extra_runs.get_or_init(|| ExtraRuns::of(&searched(&self.spec), &self.bounds()))
+    }
+
     /// The run to save and to check in CI: the recipe, or else the policy that is safe already.
     ///
     /// If the service has a weakness, CI cannot run the whole search. The file then has a lost response, so that `check`
@@ -99,7 +124,7 @@ impl SpecAdvice {
         if self.results.is_recommendation_safe() {
             return policy;
         }
-        let with_fault = policy.under(Fault::preset("lost-ack").expect("a preset"));
+        let with_fault = policy.under(lost_response());
         if with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty()) { with_fault } else { policy }
     }
 
@@ -122,6 +147,10 @@ impl HasSpec for SpecAdvice {
     }
 }
 
+fn lost_response() -> Fault {
+    Fault::preset("lost-ack").expect("a preset")
+}
+
 /// The client and service of a run, without its fault and expectations.
 pub fn faultless(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| parts.plain = without_fault(&parts.plain))
@@ -135,12 +164,15 @@ pub(super) fn searched(spec: &RunSpec) -> RunSpec {
 /// A file's own fault may lie outside the bounds. A policy that `check` shows to be wrong must not be called safe.
 fn add_own_fault(results: &mut SweepResult, own: &RunSpec) {
     let plan = &own.plain().fault.plan;
-    if results.wrong.is_some() || plan.is_empty() {
+    let is_clients_mistake = |(found, _): &(_, _)| !needs_service(own.settings(), found);
+    if plan.is_empty() || results.wrong.as_ref().is_some_and(is_clients_mistake) {
         return;
     }
-    if let Some(kind) = own.simulate().ok().map(|run| run.worst()).filter(|kind| is_wrong(*kind)) {
+    let Some(kind) = own.simulate().ok().map(|run| run.worst()).filter(|kind| is_wrong(*kind)) else { return };
+
+    // Of several weaknesses of the service, the user is asking about the one in the file's own fault.
+    if results.wrong.replace((plan.clone(), kind)).is_none() {
         results.plans += 1;
         results.wrongs += 1;
-        results.wrong = Some((plan.clone(), kind));
     }
 }

@@ -1,7 +1,6 @@
 //! The wording of verdicts and fixes.
 
 use super::recipe::unworded;
-use super::rewording::RewordedRetry;
 use super::spec::{SpecAdvice, searched};
 use super::{Advice, Answer, Remedy, bounds};
 use crate::model::Scenario;
@@ -11,9 +10,11 @@ use crate::model::number::thousands;
 use crate::model::spec::{HasSpec as _, Pin, RunSpec};
 use crate::model::strategy::KeyPolicy;
 use crate::recipe::fix::{FixLine, SendOnceReason};
+use crate::search::assumption::{self, PERSON_WAITS, proviso};
 use crate::search::coverage;
 use crate::search::fix::SweepResult;
-use crate::search::safety::{ExtraRuns, sweep};
+use crate::search::safety::assumed::harm_of;
+use crate::search::safety::sweep;
 
 const REDELIVERY_REMAINS: &str =
     "A queue or a proxy can still deliver that one request twice. Only the service can prevent such a duplicate.";
@@ -24,7 +25,8 @@ impl Advice {
         self.verdict_lines().join(" ")
     }
 
-    /// The verdict, followed by its details. The second line is an example of a failure, or the limits of the search.
+    /// The verdict, followed by its details. A pass names its assumptions in the first line. The second line is an
+    /// example of a failure, or says what "safe" means.
     pub fn verdict_lines(&self) -> Vec<String> {
         SpecAdvice::from(self).verdict_lines()
     }
@@ -43,33 +45,50 @@ impl Advice {
 impl SpecAdvice {
     /// See [`Advice::verdict_lines`].
     pub fn verdict_lines(&self) -> Vec<String> {
+        let assumptions = self.assumptions();
+        let events = coverage::extra_events(self.extra_runs()).join(", ");
+        let tried = format!("Searched {}, plus {events}.", self.bounds().brief(self.spec().settings()));
+        if self.results().is_safe() {
+            let verdict = format!("Safe{}.", proviso(&assumptions.named));
+            return vec![verdict, self.meaning_of_safe(), self.not_tested(), tried];
+        }
+
+        let failure = self.failure();
+        let mut lines = vec![self.objection()];
+        lines.extend(failure.iter().map(|failure| format!("Example: {}.", failure.describe())));
+        lines.extend(assumptions.describe_failed());
+        // A hint is about a crash, and the bounds on faults say nothing about that.
+        lines.extend(failure.map(|failure| failure.hint().unwrap_or(tried)));
+        lines
+    }
+
+    /// The verdict on a policy that is not called safe.
+    pub fn objection(&self) -> String {
         let now = &self.results().now;
-        let settings = self.spec().settings();
         if let Some(problem) = now.baseline_problem() {
-            return vec![format!("Not safe. {problem}")];
+            return format!("Not safe. {problem}");
         }
-        let events = coverage::extra_events(&ExtraRuns::of(&searched(self.spec()), &self.bounds())).join(", ");
-        let tried = format!("Searched {}, plus {events}.", self.bounds().brief(settings));
-        match &now.wrong {
-            Some((_, kind)) => {
-                let verdict = format!("Not safe: it can {}.", settings.task.effect().reword(words(*kind).action));
-                let Some(failure) = self.failure() else { return vec![verdict, tried] };
-                // A hint is about a crash, and the bounds on faults say nothing about that.
-                vec![verdict, format!("Example: {}.", failure.describe()), failure.hint().unwrap_or(tried)]
-            }
-            None if now.too_long > 0 => vec!["Unknown: some runs have too many events to simulate.".to_owned()],
-            None => {
-                let verdict = format!("Safe: no duplicates and no false reports.{}", escalations(now));
-                let Limits { not_tested, conditions } = Limits::of(&searched(self.spec()));
-                [vec![verdict, not_tested, tried], conditions].concat()
-            }
-        }
+        let Some((_, kind)) = &now.wrong else {
+            return "Unknown: some runs have too many events to simulate.".to_owned();
+        };
+        let harm = self.failure().as_ref().map_or(words(*kind).action, harm_of);
+        format!("Not safe: it can {}.", self.spec().settings().task.effect().reword(harm))
+    }
+
+    /// What "safe" promises for this policy.
+    pub fn meaning_of_safe(&self) -> String {
+        let limits = fixed_assumptions(self.spec().settings(), &self.results().now);
+        format!("It causes no duplicate and no false report.{limits}")
+    }
+
+    /// A sentence that names what the check has left out.
+    pub fn not_tested(&self) -> String {
+        format!("Not tested: {}.", coverage::untested(&searched(self.spec()), &self.bounds(), self.extra_runs()))
     }
 
     /// The complete bounds of the check.
     pub fn describe_bounds(&self) -> String {
-        let searched = searched(self.spec());
-        coverage::describe_bounds(&searched, &self.bounds(), &ExtraRuns::of(&searched, &self.bounds()))
+        coverage::describe_bounds(&searched(self.spec()), &self.bounds(), self.extra_runs())
     }
 
     /// The lines of [`Self::fix_outline`] as text, with `bullet` before each step.
@@ -115,46 +134,28 @@ impl SpecAdvice {
     }
 }
 
-/// What was simulated, and what the result relies on.
+/// The claim that the changed client is safe, with its assumptions, and what was not tested.
 fn evidence(recipe: &RunSpec, results: &SweepResult) -> Vec<String> {
     let included = if recipe.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
-    let counts = format!("That is safe in all {} simulated runs, with {included}.", thousands(results.plans));
-    let not_tested = format!("Not tested: {}.", recipe.untested(&bounds(recipe.settings())));
-    // The claim and its limits are one remark, so that a small screen never shows the claim alone.
-    let claim = format!("{counts}{} {not_tested}", escalations(results));
-    retention(recipe.settings()).into_iter().chain([claim]).collect()
+    let claim = format!(
+        "With these changes it is safe in all {} simulated runs, with {included}{}.{}",
+        thousands(results.plans),
+        proviso(&assumption::of(recipe)),
+        fixed_assumptions(recipe.settings(), results),
+    );
+    vec![claim, format!("Not tested: {}.", recipe.untested(&bounds(recipe.settings())))]
 }
 
-/// The sentences that accompany every claim that a policy is safe.
-struct Limits {
-    not_tested: String,
-    /// The result of a reworded retry, and the key retention that the claim relies on.
-    conditions: Vec<String>,
-}
-
-impl Limits {
-    fn of(run: &RunSpec) -> Self {
-        let retry = RewordedRetry::of(run);
-        let untested = retry.as_ref().map_or(run, RewordedRetry::spec).untested(&bounds(run.settings()));
-        let conditions = retry.iter().map(RewordedRetry::describe).chain(retention(run.settings())).collect();
-        Self { not_tested: format!("Not tested: {untested}."), conditions }
-    }
-}
-
-/// The retention that a claim assumes, if the policy relies on a key. The checklist says what to do about it.
-fn retention(scenario: &Scenario) -> Option<String> {
-    if !scenario.contract.stores_keys() || scenario.strategy.key == KeyPolicy::None {
-        return None;
-    }
-    Some(match scenario.contract.retention.limit() {
-        Some(limit) => format!("A key expires after {}, and a request that arrives later looks new.", limit.human()),
-        None => "This assumes that keys never expire.".to_owned(),
-    })
-}
-
-/// It gives no count, because a share of the simulated runs would read like a rate in production.
-const fn escalations(outcomes: &SweepResult) -> &'static str {
-    if outcomes.escalations == 0 { "" } else { " A person decides if no response settles the outcome." }
+/// The sentences on the two assumptions that no setting causes, each after a space.
+fn fixed_assumptions(scenario: &Scenario, outcomes: &SweepResult) -> String {
+    // The default retention is rarely true.
+    let contract = &scenario.contract;
+    let trusts_key = contract.stores_keys() && scenario.strategy.key != KeyPolicy::None;
+    let retention =
+        if trusts_key && contract.retention.limit().is_none() { " This assumes that keys never expire." } else { "" };
+    // It gives no count, because a share of the simulated runs would read like a rate in production.
+    let person = if outcomes.escalations == 0 { String::new() } else { format!(" {PERSON_WAITS}") };
+    format!("{retention}{person}")
 }
 
 /// The result for a policy that has no duplicates.
@@ -177,7 +178,7 @@ pub(super) fn remaining_failures(run: &RunSpec, outcomes: &SweepResult) -> Optio
         return Some(REDELIVERY_REMAINS.to_owned());
     }
 
-    let harm = words(failure.counterexample.kind).action;
+    let harm = harm_of(&failure);
     Some(run.settings().task.effect().reword(&format!("It can still {harm}. Example: {}.", failure.describe())))
 }
 

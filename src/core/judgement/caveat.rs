@@ -84,7 +84,7 @@ pub fn other_arguments(trace: &Trace) -> Option<ChargeId> {
 }
 
 /// Other text counts as a rewording, unless it names the customer or the currency, or identifies the effect.
-fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
+pub(crate) fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
     let mut changed = task.args.map().iter().filter(|(name, value)| sent.map().get(*name) != Some(value));
     // The customer is compared without regard to case.
     payee(task.args.map()) != payee(sent.map()) || changed.any(|(name, _)| name != "customer" && task.is_material(name))

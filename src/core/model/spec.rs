@@ -198,7 +198,7 @@ impl Scenario {
 }
 
 /// A changed preset must not pass for the original in a saved file. Screens still show a strategy's usual title.
-fn rename_changed_presets(scenario: &mut Scenario) {
+pub(crate) fn rename_changed_presets(scenario: &mut Scenario) {
     fn is_changed_preset<T: Preset>(value: &T) -> bool {
         T::named(value.name()).is_some_and(|preset| preset != *value)
     }

@@ -37,6 +37,7 @@ pub const fn event_of(trigger: Trigger) -> &'static str {
         Trigger::LateRestart(_) => "a late restart",
         Trigger::LateRequests => "every request being late",
         Trigger::OrdinaryEvent => "an ordinary event",
+        Trigger::Witness => "a test of an assumption",
     }
 }
 
@@ -55,6 +56,7 @@ pub fn tried(bounds: &Bounds, extra: &ExtraRuns) -> String {
 pub(crate) fn extra_events(extra: &ExtraRuns) -> Vec<String> {
     let name = |outcome: ExtraOutcome| match outcome.trigger {
         Trigger::OrdinaryEvent => counted(extra.ordinary.runs, "ordinary event"),
+        Trigger::Witness => "tests of its assumptions".to_owned(),
         _ => outcome.event.to_owned(),
     };
     extra_outcomes(extra).into_iter().map(name).collect()

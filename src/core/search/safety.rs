@@ -6,31 +6,30 @@
 //! |---|---|---|
 //! | every policy | The agent crashes after its commit, and restarts. | a key that is not stored |
 //! | every policy | Every attempt fails. | a false report after the last one |
-//! | a hashed key | The model rewords its retry. | a duplicate under a new key |
-//! | a hashed key | A second operation has the same arguments. | a replay in place of its effect |
-//! | a service that stores its key apart from the effect | The service crashes between the two. | either of those harms |
-//! | a key lifetime above the retention | The agent restarts between the two. | a resend of an expired key |
-//! | a person who decides | Every request is late. | a decision that comes too early |
 //! | every policy | The ordinary events, such as a reset, a 500, a slow service or a second operation | a guessed outcome |
+//! | each assumption of the policy | Its witnesses, such as a reworded retry for a hashed key | that the assumption is false |
+//!
+//! An *assumption* is a condition on which a setting's safety depends, such as "no other operation has the same
+//! arguments". A *witness* is a run in which it does not hold.
 //!
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
-mod choices;
-mod crash;
-mod exhaustion;
+pub(crate) mod assumed;
+pub(super) mod crash;
+pub(super) mod exhaustion;
 pub(crate) mod ordinary;
 pub(crate) mod priority;
 pub(crate) mod sweep;
 
-use std::mem::discriminant;
-
-use super::explore::{Counterexample, settled_at};
+use super::assumption::witness::JudgedRun;
+use super::assumption::{self, Assumption};
+use super::explore::Counterexample;
 use super::fix::is_wrong;
 use super::{Bounds, FaultKind, Forbid};
 use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{AgentId, Fault, FaultPlan, Scenario, Text, Time};
 use crate::sim::TooManyEvents;
-use crate::trace::{OutcomeKind, Trace};
+use crate::trace::{OutcomeKind, Trace, Verdict};
 use ordinary::OrdinaryCoverage;
 
 /// The part of the check that a run belongs to.
@@ -55,6 +54,26 @@ pub enum Trigger {
     LateRequests,
     /// One of the ordinary events, which every policy meets.
     OrdinaryEvent,
+    /// Any other run in which an assumption of the policy does not hold.
+    Witness,
+}
+
+impl Trigger {
+    /// Its place in the order in which the parts of the check run.
+    const fn position(self) -> u8 {
+        match self {
+            Self::Faults => 0,
+            Self::Crash(_) => 1,
+            Self::Exhaustion => 2,
+            Self::Rewording => 3,
+            Self::SecondOperation => 4,
+            Self::ServiceCrash => 5,
+            Self::LateRestart(_) => 6,
+            Self::LateRequests => 7,
+            Self::OrdinaryEvent => 8,
+            Self::Witness => 9,
+        }
+    }
 }
 
 /// A run that fails the check.
@@ -68,6 +87,8 @@ pub struct Failure {
     /// The run, including its crash or its second operation, ready to save or simulate.
     pub scenario: Scenario,
     spec: RunSpec,
+    /// Whether its false success has an effect, but one with another amount or the like.
+    has_other_arguments: bool,
 }
 
 impl HasSpec for Failure {
@@ -79,15 +100,17 @@ impl HasSpec for Failure {
 impl Failure {
     pub(super) fn new(trigger: Trigger, counterexample: Counterexample, of: &RunSpec) -> Self {
         let spec = of.with(|parts| parts.plain = counterexample.scenario(&parts.plain));
-        Self { trigger, scenario: spec.to_scenario(), counterexample, spec }
+        Self { trigger, scenario: spec.to_scenario(), counterexample, spec, has_other_arguments: false }
     }
 
     /// What goes wrong in the run, as a clause.
     pub fn describe(&self) -> String {
         match self.trigger {
-            Trigger::Faults | Trigger::ServiceCrash | Trigger::LateRequests | Trigger::OrdinaryEvent => {
-                self.describe_faults()
-            }
+            Trigger::Faults
+            | Trigger::ServiceCrash
+            | Trigger::LateRequests
+            | Trigger::OrdinaryEvent
+            | Trigger::Witness => self.describe_faults(),
             Trigger::Rewording | Trigger::SecondOperation => format!("the key is hashed; {}", self.describe_faults()),
             Trigger::Crash(agent) => crash::describe(self.spec.settings(), agent),
             Trigger::LateRestart(agent) => crash::describe_late_restart(self.spec.settings(), agent),
@@ -103,8 +126,8 @@ impl Failure {
             format!("the agent crashes after {} and restarts {} later", crash.at.human(), crash.resume_after.human())
         });
         let circumstances = self.spec.setup().circumstances;
-        let is_exhausting =
-            matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests) && exhaustion::is_abridged(plan);
+        let is_exhausting = matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests | Trigger::Witness)
+            && exhaustion::is_abridged(plan);
         let describe = if is_exhausting { exhaustion::describe } else { FaultPlan::describe };
         let faults = (!plan.is_empty() || !plan.pauses.is_empty()).then(|| describe(plan));
 
@@ -169,9 +192,25 @@ impl Bounds {
 #[non_exhaustive]
 pub struct ExtraRuns {
     /// The runs of each trigger are together, from the simplest.
-    runs: Vec<(Trigger, Trace)>,
+    runs: Vec<ExtraRun>,
+    /// All assumptions of the policy, even if the bounds leave out their witnesses.
+    assumptions: Vec<Assumption>,
     too_long: bool,
     pub(super) ordinary: OrdinaryCoverage,
+}
+
+#[derive(Clone, Debug)]
+struct ExtraRun {
+    trigger: Trigger,
+    run: JudgedRun,
+    /// For a witness, the index of its assumption.
+    assumption: Option<usize>,
+}
+
+impl ExtraRun {
+    fn new(trigger: Trigger, trace: Trace) -> Self {
+        Self { trigger, run: JudgedRun::counted(trace), assumption: None }
+    }
 }
 
 impl ExtraRuns {
@@ -181,7 +220,12 @@ impl ExtraRuns {
     }
 
     pub(crate) fn of(spec: &RunSpec, bounds: &Bounds) -> Self {
-        if bounds.has_extra_runs() { Self::all(spec, bounds) } else { Self::default() }
+        if bounds.has_extra_runs() { Self::all(spec, bounds) } else { Self::without_runs(spec) }
+    }
+
+    /// Only the assumptions.
+    pub(super) fn without_runs(spec: &RunSpec) -> Self {
+        Self { assumptions: assumption::of(spec), ..Self::default() }
     }
 
     /// Only the crashes and the exhausting plans. A challenge tries nothing else that its rules do not offer.
@@ -191,24 +235,35 @@ impl ExtraRuns {
 
     fn for_every_policy(spec: &RunSpec, bounds: &Bounds) -> Self {
         let mut extra = Self::default();
-        extra.add_for_agents(Trigger::Crash, crash::runs(spec));
+        match crash::runs(spec) {
+            Ok(runs) => {
+                extra.runs.extend(runs.into_iter().map(|(agent, run)| ExtraRun::new(Trigger::Crash(agent), run)))
+            }
+            Err(TooManyEvents) => extra.too_long = true,
+        }
         extra.add(Trigger::Exhaustion, exhaustion::runs(spec, &bounds.delays));
         extra
     }
 
-    /// Every run but the ordinary events.
-    fn targeted(spec: &RunSpec, bounds: &Bounds) -> Self {
-        let mut extra = Self::for_every_policy(spec, bounds);
-        extra.add(Trigger::Rewording, choices::reworded_retries(spec, &bounds.delays));
-        extra.add(Trigger::SecondOperation, choices::second_operations(spec));
-        extra.add(Trigger::ServiceCrash, choices::service_crashes(spec));
-        extra.add_for_agents(Trigger::LateRestart, crash::late_restarts(spec));
-        extra.add(Trigger::LateRequests, exhaustion::late_requests(spec, &bounds.delays));
-        extra
+    pub(super) fn all(spec: &RunSpec, bounds: &Bounds) -> Self {
+        Self::for_every_policy(spec, bounds).with_ordinary_events(spec, bounds).with_witnesses(spec, bounds)
     }
 
-    pub(super) fn all(spec: &RunSpec, bounds: &Bounds) -> Self {
-        Self::targeted(spec, bounds).with_ordinary_events(spec, bounds)
+    /// Adds the policy's assumptions, and those of their ordinary witnesses that the bounds allow.
+    fn with_witnesses(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
+        self.assumptions = assumption::of(spec);
+        for (index, assumption) in self.assumptions.iter().enumerate() {
+            for witness in assumption.witnesses() {
+                let trigger = witness.trigger;
+                match witness.run_within(bounds, spec) {
+                    Some(Ok(run)) => self.runs.push(ExtraRun { trigger, run, assumption: Some(index) }),
+                    Some(Err(TooManyEvents)) => self.too_long = true,
+                    None => {}
+                }
+            }
+        }
+        self.runs.sort_by_key(|extra| extra.trigger.position());
+        self
     }
 
     pub(crate) fn with_ordinary_events(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
@@ -219,24 +274,17 @@ impl ExtraRuns {
         self
     }
 
-    fn add_for_agents(&mut self, trigger: fn(AgentId) -> Trigger, runs: Result<Vec<(AgentId, Trace)>, TooManyEvents>) {
-        match runs {
-            Ok(runs) => self.runs.extend(runs.into_iter().map(|(agent, run)| (trigger(agent), run))),
-            Err(TooManyEvents) => self.too_long = true,
-        }
-    }
-
     fn add(&mut self, trigger: Trigger, runs: Result<Vec<Trace>, TooManyEvents>) {
         match runs {
-            Ok(runs) => self.runs.extend(runs.into_iter().map(|run| (trigger, run))),
+            Ok(runs) => self.runs.extend(runs.into_iter().map(|run| ExtraRun::new(trigger, run))),
             Err(TooManyEvents) => self.too_long = true,
         }
     }
 
     /// Each event that was tried, with its worst outcome. The crashes of all agents count as one event.
     pub(crate) fn outcomes(&self) -> Vec<(Trigger, OutcomeKind)> {
-        let groups = self.runs.chunk_by(|(one, _), (next, _)| discriminant(one) == discriminant(next));
-        groups.filter_map(|runs| Some((runs[0].0, runs.iter().map(|(_, run)| run.worst()).max()?))).collect()
+        let groups = self.runs.chunk_by(|one, next| one.trigger.position() == next.trigger.position());
+        groups.filter_map(|runs| Some((runs[0].trigger, worst_of(runs.iter())?))).collect()
     }
 
     /// Whether runs were left out for having too many events.
@@ -255,7 +303,7 @@ impl ExtraRuns {
     }
 
     fn worst(&self, is_included: impl Fn(Trigger) -> bool) -> Option<OutcomeKind> {
-        self.runs.iter().filter(|(trigger, _)| is_included(*trigger)).map(|(_, run)| run.worst()).max()
+        worst_of(self.runs.iter().filter(|extra| is_included(extra.trigger)))
     }
 
     /// The first run that ends in a forbidden duplicate or false report. One that the client can prevent comes first.
@@ -264,23 +312,27 @@ impl ExtraRuns {
     pub fn failure(&self, forbid: &[Forbid]) -> Option<Failure> {
         self.runs
             .iter()
-            .filter_map(|(trigger, run)| failure_of(*trigger, run, forbid))
+            .filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid))
             .min_by_key(Failure::needs_service)
     }
 }
 
-fn failure_of(trigger: Trigger, run: &Trace, forbid: &[Forbid]) -> Option<Failure> {
-    let tally = run.tally();
-    let mut wrong = run.agents().zip(run.kinds()).filter(|(_, kind)| is_wrong(*kind));
-    let (forbidden, kind) = wrong.find_map(|(agent, kind)| {
-        let verdict = tally.verdict_of(run.task_id_of(agent));
-        Some((forbid.iter().copied().find(|forbid| forbid.is(verdict, kind))?, kind))
-    })?;
-    let plan = run.scenario().fault.plan.clone();
-    let counterexample = Counterexample { plan, at: settled_at(run.events()), forbidden, kind };
-    Some(Failure::new(trigger, counterexample, run.spec()))
+fn worst_of<'a>(runs: impl Iterator<Item = &'a ExtraRun>) -> Option<OutcomeKind> {
+    runs.flat_map(|extra| extra.run.kinds.iter().copied()).max()
 }
 
-fn under(spec: &RunSpec, plan: FaultPlan) -> RunSpec {
+fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Failure> {
+    let JudgedRun { trace, kinds } = run;
+    let mut wrong = trace.agents().zip(kinds.iter().copied()).filter(|(_, kind)| is_wrong(*kind));
+    wrong.find_map(|(agent, kind)| {
+        let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
+        let forbidden = forbid.iter().copied().find(|forbid| forbid.is(verdict, kind))?;
+        let has_other_arguments = kind == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
+        let failure = Failure::new(trigger, Counterexample::of_run(trace, forbidden, kind), trace.spec());
+        Some(Failure { has_other_arguments, ..failure })
+    })
+}
+
+pub(super) fn under(spec: &RunSpec, plan: FaultPlan) -> RunSpec {
     spec.under(Fault { name: Text::new("found by search"), plan })
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod spec;
 
+use super::outline::Length;
 use crate::advise::Advice;
 
 /// The CI commands that guard the recommended policy, joined by `&&`. They leave out what only the service can
@@ -12,7 +13,7 @@ pub fn ci_line(advice: &Advice, file: &str) -> String {
 
 /// The verdict, its example, the fix, the checklist, the recipe, the answers and the CI commands.
 pub fn text(advice: &Advice, file: &str) -> String {
-    spec::text(&advice.into(), file)
+    spec::text(&advice.into(), file, Length::Full)
 }
 
 /// The same as Markdown, plus the counterexample and the recommended contents of the scenario `file`.

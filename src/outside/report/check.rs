@@ -1,14 +1,15 @@
 //! The output of `retryscope check`: whether each run meets its expectations.
 
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::recipe::fix::{STORED_ERROR, fails_over_stored_error};
+use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR, fails_over_stored_error};
 use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::internal::{assumption, caveat, outcome};
 use serde::Serialize;
 
 #[expect(deprecated, reason = "keeps the released path")]
 pub use super::deprecated::Checked;
 use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
+use super::outline::{Length, Outline};
 use super::{excerpt, fix, shown};
 use crate::internal::CheckOptions;
 use crate::model::{Scenario, Text};
@@ -90,17 +91,32 @@ impl CheckResult {
         tasks.into_iter().chain(agents.iter().map(report_of)).collect::<Vec<_>>().join(between)
     }
 
-    /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure.
+    /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure. If a file that fails has a
+    /// record, a hash or a circumstance, a second line names them.
     pub fn text(&self) -> String {
         let file = &self.file;
+        let facts = self.facts();
         let spec = self.run.spec();
-        // A file without a record, a hash or a circumstance keeps the line that earlier releases print.
-        let facts = if spec.is_plain() { self.facts() } else { format!("{} ({})", self.facts(), spec.setup()) };
+        let setup = (!spec.is_plain()).then(|| spec.setup());
         if !self.passed() {
-            return format!("FAIL {file}: {facts}. Why: {}\n", self.why.join("; "));
+            let setup = setup.map_or_else(String::new, |setup| format!("  Setup: {setup}.\n"));
+            return format!("FAIL {file}: {facts}. Why: {}\n{setup}", self.reasons().join("; "));
         }
+        let setup = setup.map_or_else(String::new, |setup| format!(" ({setup})"));
         let expected = if self.run.scenario().expect.is_some() { ", as expected" } else { "" };
-        format!("pass {file}: {facts}{expected}\n")
+        format!("pass {file}: {facts}{setup}{expected}\n")
+    }
+
+    /// [`Self::why`], without the counts that [`Self::facts`] has stated.
+    fn reasons(&self) -> Vec<&str> {
+        let run = &self.run;
+        let is_about_counts = run.scenario().expect.is_none()
+            && run.unknown_verdict_reason().is_none()
+            && run.spec().left_out().is_empty();
+        let restated = if is_about_counts { run.unmet_expectations() } else { Vec::new() };
+
+        let others = self.why.iter().filter(|reason| !restated.contains(reason)).map(String::as_str);
+        (!restated.is_empty()).then_some("expected exactly-once").into_iter().chain(others).collect()
     }
 
     /// One line of JSON, including the run. `file` is the unsanitised path.
@@ -129,7 +145,7 @@ impl CheckResult {
 
 /// The fix for the first file that fails with a duplicate, a false report or a stored error, unless it expects a wrong
 /// outcome.
-pub(crate) fn advice(checked: &[CheckResult]) -> Option<String> {
+pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> {
     let expects_harm = |run: &Trace| run.scenario().expect.as_ref().is_some_and(|expect| is_wrong(expect.outcome));
     let is_judged = |run: &Trace| !expects_harm(run) && run.unknown_verdict_reason().is_none();
     let failed = || checked.iter().filter(|checked| !checked.passed() && is_judged(&checked.run));
@@ -139,17 +155,43 @@ pub(crate) fn advice(checked: &[CheckResult]) -> Option<String> {
     };
 
     let kind = run.worst();
-    let fix = if run.observed().is_some() {
-        fix::in_general()
+    let mut report = Outline::default();
+    report.line(format!("{file} has a {kind}. {}", run.scenario().task.effect().reword(kind.meaning())));
+    if run.observed().is_some() {
+        report.line(fix::in_general());
     } else {
-        format!(
-            "Setup: {}.\n\n{}\n\n{}",
-            run.spec().setup(),
-            excerpt::of_run(run),
-            fix::for_file(run.spec(), run.spec())
-        )
-    };
-    Some(format!("{file} has a {kind}. {}\n{fix}", run.scenario().task.effect().reword(kind.meaning())))
+        add_run_and_fix(&mut report, run);
+    }
+    Some(report.text(length).trim_end().to_owned())
+}
+
+fn add_run_and_fix(report: &mut Outline, run: &Trace) {
+    let spec = run.spec();
+    let mut failed = assumption::of(spec);
+    failed.retain(|assumption| assumption.kind.is_shown_by(spec));
+    report.lines(assumption::wrongly_assumed(&failed));
+    // For any other file, the line with the verdict has the setup.
+    report.lines(spec.is_plain().then(|| format!("Setup: {}.", spec.setup())));
+    report.blank();
+    excerpt::add_run(report, run);
+
+    let changes = Changes::for_check(spec);
+    let result = std::iter::once(fix::result(&changes, spec)).chain(needed_expectation(&changes, run)).collect();
+    let needs_code = fix::add_for_file(report, &changes, result);
+    if needs_code {
+        fix::add_pointers(report, true, "the material arguments, and a remedy for MCP clients");
+    }
+}
+
+/// What the file has to expect, if the corrected run is honest but would still fail `check`.
+fn needed_expectation(changes: &Changes, run: &Trace) -> Option<String> {
+    let fixed = changes.client_only().with(|parts| parts.plain.expect.clone_from(&run.scenario().expect));
+    let fixed = fixed.simulate().ok()?;
+    let outcome = fixed.worst();
+    (outcome.is_honest() && !fixed.unmet_expectations().is_empty()).then(|| {
+        let result = outcome::words(outcome).result;
+        format!(r#"It then ends in {result}, so the file also needs "expect": {{ "outcome": "{}" }}."#, outcome.name())
+    })
 }
 
 /// `JUnit` XML with one test case per file.

@@ -6,6 +6,7 @@ use retryscope_core::internal::names::named_sentence;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, StepKind};
 
+use super::outline::{Cut, Outline};
 use crate::model::Time;
 use crate::model::text::capital;
 use crate::search::safety::Failure;
@@ -14,6 +15,8 @@ use crate::trace::{Event, EventKind, Trace};
 
 /// With this many, the verdict, the run and the fix fit in 20 lines.
 const MOMENTS_MAX: usize = 7;
+/// The start, the end, and two causes or effects.
+const MOMENTS_MIN: usize = 4;
 
 /// Why a moment matters. If a run has too many, the last kinds are left out first. Its start always stays.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,19 +29,25 @@ enum Importance {
     Timeout,
 }
 
-/// What goes wrong, followed by one line for each of the run's main moments.
-pub(super) fn text(failure: &Failure) -> String {
-    let example = format!("Example: {}.", failure.describe());
-    let Ok(run) = failure.spec().simulate() else { return example };
-    format!("{example}\n{}", of_run(&run))
+/// Adds what goes wrong, followed by the run's main moments.
+pub(super) fn add_example(report: &mut Outline, failure: &Failure) {
+    report.blank();
+    report.line(format!("Example: {}.", failure.describe()));
+    if let Ok(run) = failure.spec().simulate() {
+        add_run(report, &run);
+    }
 }
 
-/// One indented line for each of the run's main moments.
-pub(super) fn of_run(run: &Trace) -> String {
+/// Adds one indented line for each of the run's main moments.
+pub(super) fn add_run(report: &mut Outline, run: &Trace) {
+    report.lines(lines(run, MOMENTS_MAX)).or(Cut::MinorMoments, lines(run, MOMENTS_MIN)).or(Cut::Moments, []);
+}
+
+fn lines(run: &Trace, most: usize) -> Vec<String> {
     let mut moments = Vec::from_iter(moments(run));
-    let is_shortened = moments.len() > MOMENTS_MAX;
+    let is_shortened = moments.len() > most;
     moments.sort_by_key(|(at, importance)| (*at != Time::ZERO, *importance));
-    moments.truncate(MOMENTS_MAX);
+    moments.truncate(most);
     moments.sort_unstable();
 
     let width = moments.iter().map(|(at, _)| at.to_string().len()).max().unwrap_or(0);
@@ -47,7 +56,7 @@ pub(super) fn of_run(run: &Trace) -> String {
     if is_shortened {
         lines.push("  (Other events are left out.)".to_owned());
     }
-    lines.join("\n")
+    lines
 }
 
 fn moments(run: &Trace) -> BTreeMap<Time, Importance> {

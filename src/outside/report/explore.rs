@@ -1,18 +1,19 @@
 //! The output of `retryscope explore`.
 
-use std::fmt::Write as _;
-
 use serde_json::json;
 
 use super::json::{by_name, line, pretty};
 use super::junit::{Case, Found};
+use retryscope_core::internal::assumption::{Assumptions, PERSON_WAITS, harm_of};
 use retryscope_core::internal::coverage::{
     ExtraOutcome, describe_bounds, describe_ordinary_events, event_of, extra_outcomes, untested,
 };
 use retryscope_core::internal::outcome;
+use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::HasSpec as _;
 
-use super::{excerpt, fix, shown, thousands, written};
+use super::outline::{Length, Outline};
+use super::{assumptions, excerpt, fix, shown, thousands};
 use crate::model::number::counted;
 use crate::search::explore::Exploration;
 use crate::search::fix::is_wrong;
@@ -20,29 +21,40 @@ use crate::search::safety::{Failure, Trigger};
 use crate::search::{Delays, FaultKind};
 use crate::trace::OutcomeKind;
 
+const NEVER_WORKS: &str = "it never takes effect, even without a fault";
+
 const NO_COPIES: &str = "Without keys, no client survives a request that the network copies. To test only what the \
                          client can prevent, add --no-copies.";
 
-/// The verdict, the run that proves it and the fix, followed by the bounds and the counts.
+/// The verdict with its assumptions, the run that proves it and the fix, followed by the bounds and the counts.
 pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
+    text_of_length(file, search, Length::Full)
+}
+
+pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, length: Length) -> String {
     let failure = search.failure();
-    written(|out| {
-        writeln!(out, "{}", verdict(&subject(file, search), search, failure.as_ref()))?;
-        writeln!(out, "Setup: {}.", search.spec().setup())?;
-        match &failure {
-            Some(failure) => example_and_fix(out, search, failure)?,
-            None => writeln!(out, "Not tested: {}.", untested(search.spec(), search.bounds(), search.extra_runs()))?,
+    let mut report = Outline::default();
+    add_verdict(&mut report, &subject(file, search), search, failure.as_ref());
+    report.line(format!("Setup: {}.", search.spec().setup()));
+    let needs_code = match &failure {
+        Some(failure) => add_example_and_fix(&mut report, search, failure),
+        None => false,
+    };
+
+    report.blank();
+    add_bounds(&mut report, search);
+    report.details(counts(search));
+    add_extra_runs(&mut report, search, failure.is_some());
+    report.details([String::new()]);
+    match &failure {
+        Some(failure) => {
+            report.details([summary_line(search), format!("Forbidden: {}.", forbidden_runs(search, failure))])
         }
-
-        writeln!(out)?;
-        bounds(out, search)?;
-        counts(out, search)?;
-        extra_runs(out, search, failure.is_some())?;
-
-        let label = if failure.is_none() && is_complete(search) { "Certificate: " } else { "" };
-        writeln!(out, "\n{label}{}", summary_line(search))?;
-        failure.as_ref().map_or(Ok(()), |failure| writeln!(out, "Forbidden: {}.", forbidden_runs(search, failure)))
-    })
+        None if is_complete(search) => _ = report.line(format!("Certificate: {}", summary_line(search))),
+        None => _ = report.line(summary_line(search)),
+    }
+    fix::add_pointers(&mut report, needs_code, "the ordinary events, and the number of plans per outcome");
+    report.text(length)
 }
 
 /// The file, or else the names of the strategy and the contract.
@@ -57,72 +69,97 @@ fn is_complete(search: &Exploration<'_>) -> bool {
     search.is_done() && search.findings().too_long == 0 && search.spec().left_out().is_empty()
 }
 
-fn verdict(subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) -> String {
+fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
+    let assumed = Assumptions::of(search);
+    if let Some(failure) = failure {
+        let problem = if is_idle(failure) { NEVER_WORKS.to_owned() } else { format!("it can {}", harm_of(failure)) };
+        report.line(format!("FAIL {subject}: {problem}."));
+        assumptions::add_failed(report, &assumed);
+        return;
+    }
+
     let forbidden = forbidden(search).join(" or ");
-    match failure {
-        Some(failure) => format!("FAIL {subject}: it can {}.", outcome::words(failure.counterexample.kind).action),
-        None if is_complete(search) => format!("pass {subject}: within the bounds below, no plan ends in {forbidden}."),
-        None => format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."),
+    if !is_complete(search) {
+        report.line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
+    } else if assumed.never_works() {
+        report.line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_WORKS}."));
+    } else {
+        let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
+        assumptions::add_claim(report, &claim, &assumed.named);
+        report.lines((search.findings().counts.of(OutcomeKind::HonestUnknown) > 0).then(|| PERSON_WAITS.to_owned()));
     }
 }
 
-fn example_and_fix(out: &mut String, search: &Exploration<'_>, failure: &Failure) -> std::fmt::Result {
-    writeln!(out, "\n{}", excerpt::text(failure))?;
+/// Whether the run shows a client that never takes effect. No other witness fails with an honest outcome.
+fn is_idle(failure: &Failure) -> bool {
+    failure.trigger == Trigger::Witness && !is_wrong(failure.counterexample.kind)
+}
+
+/// Returns whether the client has to change.
+fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> bool {
+    excerpt::add_example(report, failure);
     // A user can also forbid an honest outcome, which needs no fix.
-    if !is_wrong(failure.counterexample.kind) {
-        return Ok(());
+    if !is_wrong(failure.counterexample.kind) && !is_idle(failure) {
+        return false;
     }
-    writeln!(out, "\n{}", fix::for_file(search.spec(), failure.spec()))?;
+    let changes = Changes::for_check(search.spec());
+    let needs_code = fix::add_for_file(report, &changes, vec![fix::result(&changes, failure.spec())]);
     if !search.scenario().contract.stores_keys() && search.bounds().kinds.contains(&FaultKind::Copied) {
-        writeln!(out, "{NO_COPIES}")?;
+        report.line(NO_COPIES);
     }
-    failure.hint().map_or(Ok(()), |hint| writeln!(out, "{hint}"))
+    report.lines(failure.hint());
+    needs_code
 }
 
-fn bounds(out: &mut String, search: &Exploration<'_>) -> std::fmt::Result {
+fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
     let found = search.findings();
-    writeln!(out, "Bounds: {}.", describe_bounds(search.spec(), search.bounds(), search.extra_runs()))?;
-    if let Some(events) = describe_ordinary_events(search.spec(), search.extra_runs()) {
-        writeln!(out, "{events}")?;
-    }
-    writeln!(out, "Each plan is one combination of faults, such as a lost response and then a late request.")?;
+    let extra = search.extra_runs();
+    report.line(format!("Bounds: {}.", describe_bounds(search.spec(), search.bounds(), extra)));
+    report.line(format!("Not tested: {}.", untested(search.spec(), search.bounds(), extra)));
+    report.details(describe_ordinary_events(search.spec(), extra));
+    report.details([
+        "Each plan is one combination of faults, such as a lost response and then a late request.".to_owned(),
+        format!("Skipped: {} redundant plans, in which a fault has no effect.", thousands(found.idle)),
+    ]);
+
     if !search.is_done() {
         let (done, chunks) = search.progress();
-        writeln!(out, "PARTIAL: interrupted after {done} of {chunks} chunks of work.")?;
+        report.line(format!("PARTIAL: interrupted after {done} of {chunks} chunks of work."));
     }
-    writeln!(out, "Skipped: {} redundant plans, in which a fault has no effect.", thousands(found.idle))?;
-    if found.too_long > 0 {
-        writeln!(out, "NOT SEARCHED: {} plans whose runs have too many events.", thousands(found.too_long))?;
+    let mut left_out = search.spec().setup().left_out;
+    left_out.extend(
+        (found.too_long > 0).then(|| format!("{} plans whose runs have too many events", thousands(found.too_long))),
+    );
+    left_out.extend(extra.is_partial().then(|| "extra runs that have too many events".to_owned()));
+    if !left_out.is_empty() {
+        report.line(format!("NOT SEARCHED: {}.", left_out.join("; ")));
     }
-    search.spec().setup().left_out.iter().try_for_each(|clause| writeln!(out, "NOT SEARCHED: {clause}."))
 }
 
-fn counts(out: &mut String, search: &Exploration<'_>) -> std::fmt::Result {
-    writeln!(out, "\nPlans per outcome (for probabilities, use retryscope odds):")?;
+fn counts(search: &Exploration<'_>) -> Vec<String> {
+    let mut lines = vec![String::new(), "Plans per outcome (for probabilities, use retryscope odds):".to_owned()];
     for kind in OutcomeKind::ALL {
         let count = thousands(search.findings().counts.of(kind));
-        writeln!(out, "  {:<16}{count:>12}  {}", kind.words(), outcome::words(kind).phrase)?;
+        lines.push(format!("  {:<16}{count:>12}  {}", kind.words(), outcome::words(kind).phrase));
     }
     if !search.scenario().others.is_empty() {
-        writeln!(out, "Each plan counts under its worst outcome. A forbidden outcome of any agent fails the search.")?;
+        lines.push(
+            "Each plan counts under its worst outcome. A forbidden outcome of any agent fails the search.".to_owned(),
+        );
     }
-    Ok(())
+    lines
 }
 
-/// The worst outcome of each kind of extra run.
-fn extra_runs(out: &mut String, search: &Exploration<'_>, has_failed: bool) -> std::fmt::Result {
-    let extra = search.extra_runs();
-    for ExtraOutcome { event, worst, .. } in extra_outcomes(extra) {
-        write!(out, "Worst outcome of {event}: {worst}.")?;
+/// Adds the worst outcome of each kind of extra run. A pass must not hide a wrong one, so that is no detail.
+fn add_extra_runs(report: &mut Outline, search: &Exploration<'_>, has_failed: bool) {
+    for ExtraOutcome { event, worst, .. } in extra_outcomes(search.extra_runs()) {
+        let line = format!("Worst outcome of {event}: {worst}.");
         if is_wrong(worst) && !has_failed {
-            write!(out, " To fail on it, add {} to --forbid.", worst.name())?;
+            report.line(format!("{line} To fail on it, add {} to --forbid.", worst.name()));
+        } else {
+            report.details([line]);
         }
-        writeln!(out)?;
     }
-    if extra.is_partial() {
-        writeln!(out, "NOT SEARCHED: extra runs that have too many events.")?;
-    }
-    Ok(())
 }
 
 /// The names of the forbidden outcomes.
@@ -158,6 +195,7 @@ fn forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> String {
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
     let found = search.findings();
     let judged = match search.failure() {
+        Some(failure) if is_idle(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
         None if !search.is_done() => Found::Error("interrupted before all plans were searched".to_owned()),
         None if found.too_long > 0 => {
@@ -187,6 +225,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
             Trigger::LateRestart(_) => "late-restart",
             Trigger::LateRequests => "every-request-late",
             Trigger::OrdinaryEvent => "ordinary-event",
+            Trigger::Witness => "witness",
             _ => "faults",
         };
         json!({
@@ -232,9 +271,11 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
             "lateRestart": late_restart.map(|one| one.worst.name()),
             "everyRequestLate": worst_after(Trigger::LateRequests),
             "ordinaryEvents": worst_after(Trigger::OrdinaryEvent),
+            "witnesses": worst_after(Trigger::Witness),
             "complete": !extra.is_partial(),
         },
         "certificate": is_complete(search) && failure.is_none(),
+        "assumptions": assumptions::json(&Assumptions::of(search)),
         "counterexample": counterexample,
     });
     if scenario.has_jitter() {

@@ -6,34 +6,62 @@ use retryscope_core::internal::spec::RunSpec;
 use serde_json::Value;
 
 use super::json;
+use super::outline::{Cut, Outline};
 
 /// The width at which the text to paste is wrapped.
 const COLUMNS: usize = 100;
 
-/// The changes for a `file`, one per line, and whether the client's correct its `failing` run. `advise` and the Why
-/// screen name the same ones.
-pub(super) fn for_file(file: &RunSpec, failing: &RunSpec) -> String {
-    let changes = Changes::for_check(file);
+/// Adds the changes for a file, with the sentences on the `result` of the client's. `advise` and the Why screen name the
+/// same changes. Returns whether the client has to change.
+pub(super) fn add_for_file(report: &mut Outline, changes: &Changes, result: Vec<String>) -> bool {
+    add_to_paste(report, changes);
     let mut lines = changes.client_lines();
-    lines.extend(changes.material_remark());
     let has_steps = lines.iter().any(|line| matches!(line, FixLine::Step(_)));
     if has_steps {
-        let result = if changes.client_corrects(failing) { "That corrects" } else { "That alone does not correct" };
-        lines.push(FixLine::Remark(format!("{result} this run.")));
+        lines.extend(changes.material_remark());
+        lines.extend(result.into_iter().map(FixLine::Remark));
     }
     lines.extend(changes.service_lines());
-
-    let mut lines: Vec<String> =
-        to_paste(&changes).into_iter().chain(lines.into_iter().map(|line| line.into_text("- "))).collect();
-    if has_steps {
-        lines.extend([recipe::NEXT_STEP, recipe::GUARD].map(str::to_owned));
-    }
-    lines.join("\n")
+    add_lines(report, lines, Some(changes));
+    has_steps
 }
 
-/// A heading, the [`fields`] and a blank line. `None` if the client has nothing to change.
-pub(super) fn to_paste(changes: &Changes) -> Option<String> {
-    Some(format!("Fix: paste this into the scenario file, in place of the old value.\n{}\n", fields(changes)?))
+/// Whether the client's changes are enough for a failing run of their file, as a sentence.
+pub(super) fn result(changes: &Changes, failing: &RunSpec) -> String {
+    let verb = if changes.client_corrects(failing) { "That corrects" } else { "That alone does not correct" };
+    format!("{verb} this run.")
+}
+
+/// Adds a blank line, and the text to paste if the client has anything to change.
+pub(super) fn add_to_paste(report: &mut Outline, changes: &Changes) {
+    report.blank();
+    let Some(fields) = fields(changes) else { return };
+    report.line("Fix: paste this into the scenario file, in place of the old value.");
+    let one_line = format!("  {}", fields.lines().map(str::trim).collect::<Vec<_>>().join(" "));
+    report.line(fields).or(Cut::Lists, [one_line]);
+    // This blank line always stays, because it marks the end of the text to paste.
+    report.line("");
+}
+
+/// Adds the lines of a fix. The short report leaves out the material arguments, which the text to paste shows.
+pub(super) fn add_lines(report: &mut Outline, mut lines: Vec<FixLine>, changes: Option<&Changes>) {
+    let listed = |lines: &[FixLine]| lines.iter().map(|line| line.clone().into_text("- ")).collect::<Vec<_>>();
+    let part = report.lines(listed(&lines));
+
+    let material = changes.and_then(Changes::material_remark);
+    lines.retain(|line| Some(line) != material.as_ref());
+    let paragraphs = lines.chunk_by(|_, next| matches!(next, FixLine::Step(_)));
+    let joined =
+        paragraphs.map(|lines| lines.iter().map(|line| line.clone().into_text("")).collect::<Vec<_>>().join(" "));
+    part.or(Cut::Details, listed(&lines)).or(Cut::Lists, joined);
+}
+
+/// Adds the end of a report: where to find code if the client has to change, and what `--details` has.
+pub(super) fn add_pointers(report: &mut Outline, needs_code: bool, details: &str) {
+    let code = needs_code.then_some([recipe::NEXT_STEP, recipe::GUARD]);
+    report.details(code.into_iter().flatten().map(str::to_owned));
+    let next_step = if needs_code { format!("{} ", recipe::NEXT_STEP) } else { String::new() };
+    report.instead_of_details(format!("{next_step}--details adds {details}."));
 }
 
 /// The changed fields of the scenario file, as indented JSON without the outer braces.

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::support::run_on_file;
 
-const EXPLORE: &str = "explore --calls 2 --faults 1";
+const EXPLORE: &str = "explore --calls 2 --faults 1 --details";
 
 fn crash(at: &str, down: &str, progress: &str) -> Value {
     json!({ "at": at, "resumeAfter": down, "key": "kept", "progress": progress })
@@ -87,6 +87,27 @@ fn false_passes_of_0_1_3() -> Vec<(&'static str, Value, &'static str)> {
     ]
 }
 
+fn false_passes_of_0_1_4() -> Vec<(&'static str, Value, &'static str)> {
+    let pinned = |field: &str, value: Value| json!({ "strategy": { "key": "pinned", "onExhausted": "escalate", field: value }, "fault": "none" });
+    let against = |contract: Value, mut file: Value| {
+        file["contract"] = contract;
+        file
+    };
+    let other_amount = json!({ "fromAttempt": 2, "keyFollows": false, "args": { "amountCents": 490_000 } });
+    let sdk = json!({ "retries": 1, "timeout": "10s", "backoff": "1s", "repeatsKey": true });
+    let one_attempt = || pinned("maxAttempts", json!(1));
+    vec![
+        (EXPLORE, json!({ "strategy": "guard", "fault": "none" }), "no other operation has the same arguments"),
+        ("advise", pinned("verify", json!("look-alike-since")), "no other operation has the same arguments"),
+        ("advise", pinned("drift", other_amount), "take effect with other arguments"),
+        ("advise", pinned("onRefused", json!("completed")), "the service rejects every request"),
+        ("advise", pinned("transport", sdk), "no resend by the SDK meets a refused connection"),
+        ("advise", against(json!("paypal"), pinned("keyLifetime", json!("21590s"))), "more than 10 s to arrive"),
+        (EXPLORE, against(json!({ "lock": "10s" }), one_attempt()), "never outlasts its 10 s lock"),
+        (EXPLORE, against(json!({ "keys": "refused" }), one_attempt()), "never takes effect"),
+    ]
+}
+
 /// Under "delays up to 1 h", 0.1.3 failed this file with a delay of more than a day.
 #[test]
 fn a_failure_beyond_the_printed_bounds_now_passes() {
@@ -98,7 +119,8 @@ fn a_failure_beyond_the_printed_bounds_now_passes() {
 
 #[test]
 fn a_false_pass_now_fails() {
-    for (command, file, reason) in false_passes_of_0_1_2().into_iter().chain(false_passes_of_0_1_3()) {
+    for (command, file, reason) in [false_passes_of_0_1_2(), false_passes_of_0_1_3(), false_passes_of_0_1_4()].concat()
+    {
         let (status, output) = run_on_file(command, &file);
         assert!(status == 1 && output.contains(reason), "{command} {file}: exit {status}\n{output}");
     }

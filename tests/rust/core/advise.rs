@@ -624,35 +624,34 @@ fn a_key_hashed_from_reworded_arguments_is_not_safe_and_gets_the_recipe() {
 }
 
 #[test]
-fn a_claim_of_safety_reports_a_reworded_retry_and_the_key_retention() {
+fn a_claim_of_safety_names_a_reworded_retry_and_the_key_retention() {
     let summary = |answers: &[(&str, &str)]| {
         let start = default_scenario(Contract::default());
         let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)), &NEVER);
         if advice.is_safe() { advice.verdict() } else { advice.fix_summary() }
     };
-    let hash = "the same key and arguments give 1 charge. With a hashed key, it is 2 charges.";
-    let refused = "the first arguments give 1 charge. With the new ones, it is 1 charge, reported as unknown.";
+    let same_arguments = "Safe, if every retry has the first call's exact arguments";
     for (answers, parts) in [
         (&[][..], ["with a reworded retry and a restart", "This assumes that keys never expire."]),
-        (&[("kept", "24h")], ["with a reworded retry and a restart", "A key expires after 24 h,"]),
-        (&[("client-key", "per-intent"), ("tries", "three-asks")], ["Safe: ", hash]),
-        (&[("client-key", "per-run"), ("tries", "three-asks"), ("above", "resume")], ["Safe: ", refused]),
+        (&[("kept", "24h")], ["with a reworded retry and a restart", "because keys last 24 h."]),
+        (&[("client-key", "per-intent"), ("tries", "three-asks")], [same_arguments, "other crashes, reworded retries"]),
+        (&[("client-key", "per-intent"), ("tries", "once-asks")], [same_arguments, "other crashes, reworded retries"]),
+        (
+            &[("client-key", "per-run"), ("tries", "three-asks"), ("above", "resume")],
+            ["Safe, if no second worker", "never expire"],
+        ),
     ] {
         let text = summary(answers);
-        assert!(parts.iter().all(|part| text.contains(part)) && !text.contains("reworded retries"), "{text}");
+        assert!(parts.iter().all(|part| text.contains(part)), "{text}");
     }
-    // Without a retry there is nothing to reword, so the advice claims no such test.
-    let text = summary(&[("client-key", "per-intent"), ("tries", "once-asks")]);
-    assert!(text.contains("Not tested: more faults, other crashes, reworded retries"), "{text}");
-    assert!(!text.contains("simulated reworded"), "{text}");
 }
 
 #[test]
 fn every_command_that_recommends_a_fix_leads_to_the_starter() {
-    for args in ["advise", "advise --format markdown", "explore --faults 1", "key --help"] {
+    for args in ["advise", "advise --details", "advise --format markdown", "explore --faults 1", "key --help"] {
         let (text, ..) = retryscope(&args.split(' ').collect::<Vec<_>>());
         assert!(text.contains("the first arguments") && text.contains("`retryscope starter`"), "{args}: {text}");
-        assert_eq!(text.contains("def once("), args.starts_with("advise"), "{args}: {text}");
+        assert_eq!(text.contains("def once("), args.starts_with("advise --"), "{args}: {text}");
         assert!(!text.contains("fault plans") && !text.contains("derived"), "{args}: {text}");
     }
     // The recipe is not promised for a run that it does not correct.

@@ -185,9 +185,9 @@ fn every_command_gives_the_same_changes_and_recommends_only_commands_that_run() 
     let mut explored = 0;
     for file in effort::sampled(failing_files().into_iter().step_by(3), 3) {
         let folder = Folder::with("same", &file);
-        let (_, checked) = folder.run("check mine.json");
-        let (status, advised) = folder.run("advise mine.json --scenario-out fixed.json --force");
-        let (has_failed, searched) = folder.run("explore mine.json --calls 2 --faults 1");
+        let (_, checked) = folder.run("check mine.json --details");
+        let (status, advised) = folder.run("advise mine.json --scenario-out fixed.json --force --details");
+        let (has_failed, searched) = folder.run("explore mine.json --calls 2 --faults 1 --details");
         let expected = printed_steps(&checked);
         assert!(status == 1 && !expected.is_empty(), "{checked}\n{advised}");
         assert_eq!(printed_steps(&advised), expected, "{}", json!(file));
@@ -287,7 +287,7 @@ fn answers_apply_to_any_file_and_the_retention_can_be_any_time() {
         ("retention=soon", 2, "a time such as 5m"),
         ("retention=367d", 2, "at most 366d"),
     ] {
-        let (found, output) = folder.run(&format!("advise mine.json --answer {answers}"));
+        let (found, output) = folder.run(&format!("advise mine.json --details --answer {answers}"));
         assert!(found == status && output.contains(words), "{answers}: {found}\n{output}");
     }
 }
@@ -296,11 +296,11 @@ fn answers_apply_to_any_file_and_the_retention_can_be_any_time() {
 fn a_stored_error_gets_its_remedy_and_an_mcp_client_the_guard() {
     let file = json!({ "strategy": { "key": "per-intent" }, "fault": "error-before", "contract": "stripe-v1" });
     let folder = Folder::with("stored", &file);
-    for command in ["check mine.json", "advise mine.json"] {
+    for command in ["check mine.json", "advise mine.json --details"] {
         assert!(folder.run(command).1.contains(fix::STORED_ERROR), "{command}");
     }
-    assert!(!folder.run("advise --contract paypal").1.contains("stored error"));
-    for command in ["explore --faults 1", "advise", "advise --format markdown"] {
+    assert!(!folder.run("advise --contract paypal --details").1.contains("stored error"));
+    for command in ["explore --faults 1 --details", "advise --details", "advise --format markdown"] {
         assert!(commands_in(&folder.run(command).1).contains(&"guard --help"), "{command}");
     }
 }
@@ -315,7 +315,7 @@ fn the_example_names_its_cause_in_the_words_of_the_service() {
     assert!(expired.contains("It can still") && !expired.contains("the model rewords its retry"), "{expired}");
     for (contract, noun) in [("github-create-issue", "issue"), ("aws-ec2", "instance"), ("google-aip-155", "resource")]
     {
-        let (_, text) = folder.run(&format!("advise --contract {contract}"));
+        let (_, text) = folder.run(&format!("advise --contract {contract} --details"));
         assert!(text.contains(noun) && !text.contains("charge") && !text.contains("customer"), "{text}");
     }
 }

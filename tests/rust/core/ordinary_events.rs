@@ -64,8 +64,8 @@ fn the_ordinary_events_obey_the_bounds_which_name_them() {
         let not_tested = output.lines().find(|line| line.starts_with("Not tested")).unwrap();
         assert_eq!(not_tested.contains("copied requests"), options.contains("--no-copies"));
     }
-    let (_, narrow) = run_on_file("explore --outcomes response-lost", &sound);
-    assert!(!narrow.contains("ordinary") && narrow.contains("a 503") && narrow.contains("a slow service"), "{narrow}");
+    let (_, narrow) = run_on_file("explore --outcomes response-lost --details", &sound);
+    assert!(!narrow.contains("rdinary") && narrow.contains("a 503") && narrow.contains("a slow service"), "{narrow}");
 
     // Only a request that arrives after its key has expired breaks this policy.
     let forgetful = policy(&json!({ "maxAttempts": 2 }), &json!({ "retention": "50s" }));

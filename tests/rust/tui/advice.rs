@@ -21,22 +21,28 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
         assert!(screen(&app).contains(&format!("question {number} of 10")), "{}", screen(&app));
         press(&mut app, "Enter");
     }
-    for size in SIZES {
+    // The last size is that of a phone 360 px wide.
+    for size in SIZES.into_iter().chain([(48, 25)]) {
         let shown = flat(&mut app, size);
-        for part in ["Not safe: ", "Example: call 1", recipe::SUMMARY, "material arguments", "keys never expire"] {
+        for part in ["Not safe: ", "Example: call 1", "Ledger", recipe::SUMMARY] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
-        for part in ["That is safe", "Not tested:"] {
-            assert_eq!(shown.contains(part), size.1 >= 24, "{shown}");
-        }
-        assert_eq!(shown.contains("def once("), size.1 >= 40, "{shown}");
+        let actions = text(&paint(&app, size)).lines().filter(|line| line.trim_start().starts_with("- ")).count();
+        assert!((1..=3).contains(&actions) && !shown.contains("Not tested"), "{shown}");
+        assert_eq!(shown.contains("Enter shows 1 more change"), actions == 3, "{shown}");
+    }
+    press(&mut app, "Enter");
+    let shown = flat(&mut app, (120, 40));
+    for part in ["wrongly assumes", "After the last attempt", "material arguments", "keys never expire", "Not tested:"]
+    {
+        assert!(shown.contains(part), "{part}\n{shown}");
     }
     press(&mut app, "Enter");
     for size in SIZES {
         let shown = flat(&mut app, size);
         assert!(shown.contains("def once(") && shown.contains(recipe::COMMAND), "{shown}");
     }
-    press(&mut app, "Esc Esc");
+    press(&mut app, "Esc Esc Esc");
     assert!(screen(&app).contains("question 10 of 10"), "{}", screen(&app));
     press(&mut app, "Esc");
     assert_eq!(app.screen, Screen::Run);
@@ -47,10 +53,24 @@ fn skipping_to_the_advice_asks_once_about_key_retention() {
     let mut app = opened();
     press(&mut app, "y =");
     assert!(screen(&app).contains("How long does the service keep a key?"), "{}", screen(&app));
-    press(&mut app, "← ← Enter");
-    assert!(flat(&mut app, (80, 24)).contains("A key expires after 24 h,"), "{}", screen(&app));
-    press(&mut app, "Esc → → ↓ =");
-    assert!(flat(&mut app, (80, 24)).contains("keys never expire"), "{}", screen(&app));
+    press(&mut app, "← ← Enter Enter");
+    assert!(flat(&mut app, (120, 40)).contains("because keys last 24 h"), "{}", screen(&app));
+    press(&mut app, "Esc Esc → → ↓ = Enter");
+    assert!(flat(&mut app, (120, 40)).contains("keys never expire"), "{}", screen(&app));
+}
+
+#[test]
+fn a_safe_policy_shows_its_assumptions_and_a_run_that_it_survives() {
+    let mut app = open_file(r#"{"strategy": "pinned-intent-key", "contract": "paypal", "fault": "none"}"#);
+    press(&mut app, "y =");
+    for size in SIZES.into_iter().chain([(48, 25)]) {
+        let shown = flat(&mut app, size);
+        for part in ["Safe, if all of these hold:", "exact arguments", "within the 6 h for which", "Ledger"] {
+            assert!(shown.contains(part), "{part}\n{shown}");
+        }
+    }
+    press(&mut app, "space");
+    assert_eq!((app.trace().tally().replays, app.trace().ledger().len()), (1, 1));
 }
 
 #[test]
@@ -83,7 +103,7 @@ fn a_service_without_keys_gets_no_question_about_keys_and_is_told_to_send_once()
             "{shown}"
         );
     }
-    press(&mut app, "Enter");
+    press(&mut app, "Enter Enter");
     assert!(flat(&mut app, (80, 24)).contains("only once the service takes keys"), "{}", screen(&app));
 }
 

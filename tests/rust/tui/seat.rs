@@ -210,7 +210,7 @@ fn long_advice_goes_on_over_several_pages_of_a_phone() {
     let mut pages = Vec::new();
     while phone.text().contains("Enter shows") {
         pages.push(words(&phone.text()));
-        assert!(pages.len() < 6, "{pages:#?}");
+        assert!(pages.len() < 8, "{pages:#?}");
         phone.press("Enter");
     }
     assert!(pages.len() > 1);

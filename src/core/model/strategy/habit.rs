@@ -206,7 +206,7 @@ impl Habit {
 }
 
 impl Setback {
-    const fn subject(self) -> &'static str {
+    pub(crate) const fn subject(self) -> &'static str {
         match self {
             Self::Refusal => "A refusal",
             Self::Timeout => "A timeout",

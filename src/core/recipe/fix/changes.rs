@@ -1,7 +1,7 @@
 //! The changes that `check`, `explore`, `advise` and Why give for a file.
 //!
-//! They follow from the file's client and service, so they are the same whichever run has failed. Only a person's
-//! wait differs: in Why it outlasts the slowest request of one run, and in the commands that of the whole safety check.
+//! They follow from the file's client and service, so they are the same whichever run has failed. Two differ in
+//! the commands, which have to pass the whole safety check: a person waits longer, and no retry changes the amount.
 //! The changes come in the order in which they can be made:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change could be
@@ -88,10 +88,11 @@ impl Changes {
             return None;
         }
         let names = Vec::from_iter(self.client_only().key().pin()?.material.clone()?);
-        let listed = if names.is_empty() { "none".to_owned() } else { shown(&Text::new(&names.join(", "))) };
-        Some(FixLine::Remark(format!(
-            "State the material arguments ({listed}), or every reworded retry goes to a person."
-        )))
+        if names.is_empty() {
+            return None;
+        }
+        let listed = shown(&Text::new(&names.join(", ")));
+        Some(FixLine::Remark(format!("The material arguments, which a retry must not change, are {listed}.")))
     }
 
     /// The file with the client's changes, against today's service.

@@ -1,9 +1,12 @@
 //! The changes that bring a retry policy in line with the recipe. Each has one sentence and one effect.
 
+use serde_json::Value;
+
 use super::person;
+use crate::model::circumstance::Rewording;
 use crate::model::spec::{KeySource, Parts, Pin, RunSpec};
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
-use crate::model::{SimDuration, Strategy};
+use crate::model::{SimDuration, Strategy, Task};
 use crate::recipe::{self, lifetime};
 
 /// The least timeout that is advised for a service which is too slow for the client's own.
@@ -20,6 +23,8 @@ pub(crate) enum ClientChange {
     Resend(SimDuration),
     /// Even a request without faults outlasts the timeout.
     RaiseTimeout(SimDuration),
+    /// A retry changes the amount or the like. If no earlier request was sent, even a record lets that through.
+    KeepArguments,
     /// The key is pinned already, but the model's words count as material.
     StateMaterial,
     RepeatKeyInSdk,
@@ -59,9 +64,10 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     changes
 }
 
-/// Like [`recipe`], but a person also waits for the slowest request of the safety check.
+/// Like [`recipe`], with the changes that only the runs of the safety check need.
 pub(super) fn recipe_for_check(run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe(run);
+    changes.extend(lacking(run, vec![ClientChange::KeepArguments]));
     let so_far = run.with(|parts| changes.iter().for_each(|change| change.apply(parts)));
     if let Some(wait) = person::wait_for_check(&so_far) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
@@ -167,8 +173,15 @@ impl ClientChange {
         if let Self::LetPersonWait(wait) = self {
             return person::lengthen_wait(parts, wait);
         }
+        if self == Self::KeepArguments {
+            return keep_arguments(parts);
+        }
         let recipe = Pin::for_run(parts);
         let reworded = parts.rewording().into_iter().flat_map(|words| words.retry().keys());
+        // After an SDK's resend is refused, a record takes any new words for another write, and pins a new key.
+        let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
+        let usual = has_sdk.then(|| Rewording::of(&parts.plain.task));
+        let reworded = reworded.chain(usual.iter().flat_map(|words| words.retry().keys()));
         let wording: Vec<String> = reworded.filter(|name| !recipe.is_material(name)).cloned().collect();
         parts.change_policies(|strategy, key| {
             if matches!(self, Self::PinKey | Self::SendOnce) && key.pin().is_none() {
@@ -256,6 +269,7 @@ impl ClientChange {
             Self::LetPersonWait(wait) => {
                 return format!("The person must first wait as long as a request can take, here {}.", wait.human());
             }
+            Self::KeepArguments => "Do not change a material argument in a retry. That makes it another operation.",
             Self::StateMaterial => "State the material arguments, so that new words count as a retry.",
             Self::RepeatKeyInSdk => "Make the SDK's retries send the same key.",
             Self::TurnOffSdk => "Turn off the SDK's retries.",
@@ -281,6 +295,20 @@ fn pin_key(strategy: &mut Strategy) {
     }
     if let Some(crash) = &mut strategy.crash {
         crash.key = Survival::Kept;
+    }
+}
+
+/// Removes every material argument from the drift of each strategy.
+fn keep_arguments(parts: &mut Parts) {
+    let tasks: Vec<Task> = parts.plain.tasks().into_iter().cloned().collect();
+    let is_material = |name: &str, value: &Value| {
+        tasks.iter().any(|task| task.is_material(name) && task.args.map().get(name).is_some_and(|own| own != value))
+    };
+    for strategy in parts.plain.strategies_mut() {
+        let Some(drift) = &mut strategy.drift else { continue };
+        let before = drift.args.len();
+        drift.args.retain(|name, value| !is_material(name, value));
+        strategy.drift.take_if(|drift| drift.args.is_empty() && before > 0);
     }
 }
 

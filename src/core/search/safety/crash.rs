@@ -6,14 +6,15 @@
 use super::under;
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, FaultPlan, Scenario, SimDuration, Strategy, Text, Time};
 use crate::search::fix::is_wrong;
 use crate::sim::TooManyEvents;
 use crate::trace::{EventKind, Payload, Trace};
 
-const ASSUMED: Crash =
+/// The crash of a strategy that states none.
+pub(in crate::search) const ASSUMED: Crash =
     Crash { at: SimDuration::ZERO, resume_after: SimDuration::secs(5), key: Survival::Lost, progress: Survival::Lost };
 
 /// One run for each agent that commits an effect when nothing goes wrong.
@@ -39,38 +40,15 @@ pub(super) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvent
     Ok(runs)
 }
 
-/// One run for each agent whose key lifetime exceeds the service's retention. It restarts between the two.
-pub(super) fn late_restarts(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
-    let contract = &spec.settings().contract;
-    let (Some(retention), true) = (contract.retention.limit(), contract.stores_keys()) else { return Ok(Vec::new()) };
-
-    let mut restarts = Vec::new();
-    for (agent, run) in runs(spec)? {
-        if spec.key_of(agent).pin().is_none_or(|pin| pin.key_lifetime <= retention) {
-            continue;
-        }
-        let (_, strategy, starts_at) = run.scenario().agent_settings(agent.index());
-        let crash = strategy.crash.clone().unwrap_or(ASSUMED);
-
-        // A round time is easier to read. The earliest one also finds a lifetime that is only just too long.
-        let earliest = (Time::ZERO + starts_at + retention).since(Time::ZERO + crash.at);
-        for resume_after in [retention, earliest] {
-            let late = Crash { resume_after, ..crash.clone() };
-            restarts.push((agent, with_crash(run.spec(), agent, Some(late)).simulate()?));
-        }
-    }
-    Ok(restarts)
-}
-
-/// The crash of a run from [`late_restarts`], as a clause.
+/// The crash of an agent that restarts after the service has forgotten its key, as a clause.
 pub(super) fn describe_late_restart(run: &Scenario, agent: AgentId) -> String {
     let down = strategy_of(run, agent).crash.as_ref().unwrap_or(&ASSUMED).resume_after.human();
     let subject = subject(run, agent);
-    run.task.effect().reword(&format!("{subject} crashes after the charge, and resends an expired key {down} later"))
+    format!("{subject} crashes after its first request, and resends an expired key {down} later")
 }
 
 /// The time and the call of the agent's first effect.
-pub(super) fn first_commit(run: &Trace, agent: AgentId) -> Option<(Time, Call)> {
+fn first_commit(run: &Trace, agent: AgentId) -> Option<(Time, Call)> {
     run.events().iter().filter(|event| event.agent == agent).find_map(|event| {
         let EventKind::Committed { request, .. } = event.what else { return None };
         let Payload::Request { call, .. } = run.message(request).payload else { return None };

@@ -40,15 +40,6 @@ pub(super) fn runs(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooMan
     Ok(runs)
 }
 
-/// The run in which every request takes as long as the bounds allow, if a person decides. They may look too early.
-pub(super) fn late_requests(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
-    if !spec.participants().has_person() {
-        return Ok(Vec::new());
-    }
-    let delay = delays.nearest(SimDuration::MAX, spec);
-    Ok(vec![Pattern { first: RequestLate, later: RequestLate, loses_lookups: false, delay }.run(spec)?])
-}
-
 /// Whether [`describe`] shortens the plan.
 pub(super) fn is_abridged(plan: &FaultPlan) -> bool {
     plan.calls.len() > CALLS_DESCRIBED
@@ -61,7 +52,8 @@ pub(super) fn describe(plan: &FaultPlan) -> String {
     }
     let start = FaultPlan { calls: plan.calls[..2].to_vec(), ..FaultPlan::default() };
     let lookups = if plan.lookups.is_empty() { "" } else { "; every lookup is lost" };
-    format!("{}; the same up to call {}{lookups}", start.describe(), plan.calls.len())
+    let last = plan.calls.iter().map(|fault| fault.call.get()).max().unwrap_or(0);
+    format!("{}; the same up to call {last}{lookups}", start.describe())
 }
 
 /// A rule that assigns a fault to every call.
@@ -102,13 +94,13 @@ impl Pattern {
 }
 
 #[derive(Clone, Copy, Default)]
-pub(super) struct MessageCount {
-    pub(super) calls: u32,
-    lookups: u32,
+pub(in crate::search) struct MessageCount {
+    pub(in crate::search) calls: u32,
+    pub(in crate::search) lookups: u32,
 }
 
 impl MessageCount {
-    pub(super) fn of(run: &Trace) -> Self {
+    pub(in crate::search) fn of(run: &Trace) -> Self {
         let mut count = Self::default();
         for message in run.messages() {
             match message.payload {

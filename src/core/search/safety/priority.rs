@@ -23,7 +23,7 @@ impl Rank {
 }
 
 /// Whether the run meets a weakness of the service against which a pinned key does not help.
-pub(in crate::search) fn needs_service(settings: &Scenario, plan: &FaultPlan) -> bool {
+pub(crate) fn needs_service(settings: &Scenario, plan: &FaultPlan) -> bool {
     let contract = &settings.contract;
     // If the margin leaves nothing of the retention, the recipe sends once, and a late request is harmless.
     let outlives_key =
@@ -31,6 +31,7 @@ pub(in crate::search) fn needs_service(settings: &Scenario, plan: &FaultPlan) ->
     let retry_overlaps = runs_repeats_at_once(contract) && contract.processing > settings.strategy.timeout;
 
     retry_overlaps
+        || plan.calls.iter().any(|fault| fault.service == ServiceOutcome::Crash)
         || plan.calls.iter().any(|fault| match fault.request {
             RequestDelivery::Copied { apart, .. } | RequestDelivery::Leased { lease: apart, .. } => {
                 !contract.stores_keys()
@@ -39,7 +40,7 @@ pub(in crate::search) fn needs_service(settings: &Scenario, plan: &FaultPlan) ->
                     || outlives_key(apart)
             }
             RequestDelivery::Once(MessageDelivery::Delayed(delay)) => outlives_key(delay),
-            RequestDelivery::Once(_) | RequestDelivery::Refused => fault.service == ServiceOutcome::Crash,
+            RequestDelivery::Once(_) | RequestDelivery::Refused => false,
         })
 }
 

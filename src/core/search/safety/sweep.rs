@@ -3,9 +3,10 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use super::priority::Rank;
-use super::{ExtraRuns, Failure, Trigger, exhaustion, failure_of, under};
+use super::{ExtraRun, ExtraRuns, Failure, Trigger, exhaustion, failure_of, under};
 use crate::model::Scenario;
 use crate::model::spec::RunSpec;
+use crate::search::assumption::witness::JudgedRun;
 use crate::search::fix::{self, Fix, SweepResult, is_wrong};
 use crate::search::{Bounds, Forbid};
 use crate::trace::OutcomeKind;
@@ -25,8 +26,8 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
     swept
 }
 
-/// The variants of the scenario's policy that pass the check without its ordinary events. Only deprecated functions use
-/// this, and their variants do not include the settings that those events test.
+/// The variants of the scenario's policy that pass the check without its ordinary events and most witnesses. Only
+/// deprecated functions use this, and their variants do not include the settings that those runs test.
 pub(crate) fn safe_policies(
     scenario: &Scenario,
     bounds: &Bounds,
@@ -39,7 +40,9 @@ pub(crate) fn safe_policies(
             return false;
         }
         let variant = RunSpec::of(Scenario { strategy: policy.strategy.clone(), ..scenario.clone() });
-        ExtraRuns::targeted(&variant, bounds).add_to(&mut policy.swept, scenario, bounds, is_forbidden);
+        let mut extra = ExtraRuns::for_every_policy(&variant, bounds).with_witnesses(&variant, bounds);
+        extra.runs.retain(|run| run.trigger != Trigger::Witness);
+        extra.add_to(&mut policy.swept, scenario, bounds, is_forbidden);
         policy.swept.is_right()
     });
     policies
@@ -52,7 +55,7 @@ pub(crate) fn safe_policies(
 pub(crate) fn failure_behind(spec: &RunSpec, bounds: &Bounds, swept: &SweepResult) -> Option<Failure> {
     let (plan, kind) = swept.wrong.as_ref()?;
     let forbid = [Forbid::Kind(*kind)];
-    let run = under(spec, plan.clone()).simulate().ok()?;
+    let run = JudgedRun::counted(under(spec, plan.clone()).simulate().ok()?);
     let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };
     failure_of(trigger, &run, &forbid).or_else(|| ExtraRuns::all(spec, bounds).failure(&forbid))
 }
@@ -68,9 +71,8 @@ impl ExtraRuns {
     ) {
         swept.too_long += u64::from(self.too_long);
         let mut best = swept.wrong.as_ref().map(|(plan, kind)| Rank::of(settings, plan, *kind));
-        for (trigger, run) in &self.runs {
+        for ExtraRun { trigger, run: JudgedRun { trace: run, kinds }, .. } in &self.runs {
             let plan = &run.scenario().fault.plan;
-            let kinds = run.kinds();
             let rank = |kind: &OutcomeKind| Rank::of(run.scenario(), plan, *kind);
             let wrong = kinds.iter().copied().filter(|kind| is_forbidden(*kind)).min_by_key(rank);
             if let Some(kind) = wrong

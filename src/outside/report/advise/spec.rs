@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 use crate::advise::{Question, Remedy};
 use crate::report::json::pretty;
 use crate::report::markdown::cell;
-use crate::report::{excerpt, fix, service, shown, story, written};
+use crate::report::outline::{Length, Outline};
+use crate::report::{assumptions, excerpt, fix, service, shown, story, written};
 
 /// Introduces the outline, which leaves out too much to be copied.
 const OUTLINE: &str = "The recipe in outline, which is not complete code:";
@@ -29,64 +30,72 @@ fn ci_commands(search: Option<&CiSearch>, file: &str) -> Vec<String> {
     commands
 }
 
-/// The verdict, its example, the fix, the checklist, the recipe, the answers and the CI commands.
-pub fn text(advice: &SpecAdvice, file: &str) -> String {
-    written(|out| {
-        verdict_and_fix(out, advice)?;
-        writeln!(out, "\nChecklist:")?;
-        for item in advice.precautions() {
-            writeln!(out, "[ ] {item}")?;
-        }
-        if !advice.results().is_safe() {
-            recipe_text(out, advice)?;
-        }
+/// The verdict with its assumptions, its example, the fix and the CI commands. The full text also has the checklist, the
+/// recipe and the answers.
+pub fn text(advice: &SpecAdvice, file: &str, length: Length) -> String {
+    let mut report = Outline::default();
+    add_verdict(&mut report, advice);
+    add_fix(&mut report, advice);
 
-        writeln!(out)?;
-        for (ask, answer) in answers(advice.spec()) {
-            writeln!(out, "{ask}\n  {answer}")?;
-        }
-
-        let search = advice.ci_search();
-        writeln!(out, "\n--scenario-out saves the recommended scenario. Run this in CI:")?;
-        for command in ci_commands(search.as_ref(), file) {
-            writeln!(out, "  {command}")?;
-        }
-        caveat(advice, search.as_ref(), file).map_or(Ok(()), |caveat| writeln!(out, "{caveat}"))
-    })
-}
-
-fn verdict_and_fix(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
-    let lines = advice.verdict_lines();
-    let failure = advice.failure();
-    writeln!(out, "{}\nSetup: {}.", lines[0], advice.spec().setup())?;
-    match &failure {
-        Some(failure) => writeln!(out, "\n{}", excerpt::text(failure))?,
-        None => lines[1..].iter().try_for_each(|line| writeln!(out, "{line}"))?,
-    }
-
-    writeln!(out)?;
-    if let Some(fields) = advice.changes().as_ref().and_then(fix::to_paste) {
-        writeln!(out, "{fields}")?;
-    }
-    writeln!(out, "{}", advice.fix_lines("- ").join("\n"))?;
-
-    let Some(failure) = failure else { return Ok(()) };
-    if let Some(hint) = failure.hint() {
-        writeln!(out, "{hint}")?;
-    }
+    report.blank();
     let own_fault = if advice.spec().plain().fault.plan.is_empty() { "" } else { ", and the file's own fault" };
-    writeln!(out, "\nBounds: {}{own_fault}.", advice.describe_bounds())
+    report.line(format!("Bounds: {}{own_fault}.", advice.describe_bounds()));
+    // A fix that is enough has said what was not tested.
+    if !matches!(advice.results().mend, Remedy::Policy(_)) {
+        report.line(advice.not_tested());
+    }
+    report.details(details(advice));
+
+    let search = advice.ci_search();
+    report.line("--scenario-out saves the recommended scenario. Run this in CI:");
+    report.lines(ci_commands(search.as_ref(), file).iter().map(|command| format!("  {command}")));
+    report.lines(caveat(advice, search.as_ref(), file));
+    fix::add_pointers(
+        &mut report,
+        !advice.results().is_safe(),
+        "a checklist, and the answers that describe this setup",
+    );
+    report.text(length)
 }
 
-fn recipe_text(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
-    if let Some(condition) = advice.recipe_condition() {
-        writeln!(out, "\n{condition}")?;
+fn add_verdict(report: &mut Outline, advice: &SpecAdvice) {
+    let assumed = advice.assumptions();
+    if advice.results().is_safe() {
+        assumptions::add_claim(report, "Safe", &assumed.named);
+        report.line(advice.meaning_of_safe());
+    } else {
+        report.line(advice.objection());
+        assumptions::add_failed(report, &assumed);
     }
-    writeln!(out, "\n{OUTLINE}")?;
-    for line in &recipe::outline().lines {
-        writeln!(out, "{}", format!("  {line}").trim_end())?;
+    report.line(format!("Setup: {}.", advice.spec().setup()));
+}
+
+fn add_fix(report: &mut Outline, advice: &SpecAdvice) {
+    let failure = advice.failure();
+    if let Some(failure) = &failure {
+        excerpt::add_example(report, failure);
     }
-    writeln!(out, "\n{}\n{}", recipe::NEXT_STEP, recipe::GUARD)
+    let changes = advice.changes();
+    if let Some(changes) = &changes {
+        fix::add_to_paste(report, changes);
+    }
+    fix::add_lines(report, advice.fix_outline(), changes.as_ref());
+    report.lines(failure.and_then(|failure| failure.hint()));
+}
+
+/// The checklist, the recipe if the policy needs it, and the answers, with a blank line around each.
+fn details(advice: &SpecAdvice) -> Vec<String> {
+    let mut paragraphs = vec![vec!["Checklist:".to_owned()]];
+    paragraphs[0].extend(advice.precautions().iter().map(|item| format!("[ ] {item}")));
+    if !advice.results().is_safe() {
+        paragraphs.extend(advice.recipe_condition().map(|condition| vec![condition.to_owned()]));
+        let code = recipe::outline().lines.iter().map(|line| format!("  {line}").trim_end().to_owned());
+        paragraphs.push(std::iter::once(OUTLINE.to_owned()).chain(code).collect());
+    }
+    paragraphs.push(answers(advice.spec()).iter().map(|(ask, answer)| format!("{ask}\n  {answer}")).collect());
+
+    let spaced = paragraphs.into_iter().flat_map(|lines| lines.into_iter().chain([String::new()]));
+    std::iter::once(String::new()).chain(spaced).collect()
 }
 
 /// The same as Markdown, plus the counterexample and the recommended contents of the scenario `file`.
@@ -186,6 +195,7 @@ pub fn json(advice: &SpecAdvice, file: &str, assumed: bool) -> String {
         "answers": all_questions().into_iter().map(answer).collect::<Value>(),
         "safe": advice.results().is_safe(),
         "verdict": advice.verdict_lines().join(" "),
+        "assumptions": assumptions::json(&advice.assumptions()),
         "setup": advice.spec().setup(),
         "bounds": advice.describe_bounds(),
         "plans": advice.results().now.plans,

@@ -58,7 +58,7 @@ pub(crate) fn act(advising: &mut AdviceState, action: Action, screen: Option<Siz
     Reply::Handled
 }
 
-/// Shows the rest of the advice if it does not fit on a phone, and otherwise the next question or page.
+/// Shows the rest of the details if they do not fit, and otherwise the next question or page.
 fn advance(advising: &mut AdviceState, screen: Option<Size>) {
     match screen.and_then(|screen| view::continuation(advising, screen)) {
         Some(sentence) => advising.continuations.push(sentence),

@@ -8,7 +8,7 @@ use retryscope_core::internal::advise::{
     retention_answer, usual_task,
 };
 use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 
 use crate::advise::{self, Advice, Answer, Question};
 use crate::keys::step::{StepDirection, wrapping_step};
@@ -25,7 +25,10 @@ const TYPED_MAX: usize = 12;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Page {
     Questions,
+    /// The verdict, the run that proves it, and the first actions.
     Advice,
+    /// All assumptions and changes, with the evidence.
+    Details,
     Recipe,
 }
 
@@ -66,7 +69,7 @@ pub struct AdviceState {
     /// The advice whose fix was just applied to the answers.
     applied: Option<SpecAdvice>,
     page: Page,
-    /// On a phone, the advice may need several screens. This is the first sentence of each later one, up to the current.
+    /// The details may need several screens. This is the first sentence of each later one, up to the current.
     pub(super) continuations: Vec<usize>,
     retention: RetentionAnswer,
     /// Whether the user has said anything about their own client. Until then, a verdict would be about a preset.
@@ -76,13 +79,13 @@ pub struct AdviceState {
 #[derive(Clone, Debug)]
 pub struct Assessment {
     pub advice: Advice,
-    /// The counterexample, or the run without faults if there is none.
+    /// The counterexample, or a lost response that a safe policy survives.
     pub shown: Option<Trace>,
 }
 
 impl Assessment {
     fn of(advice: SpecAdvice) -> Self {
-        let shown = advice.counterexample().unwrap_or_else(|| faultless(advice.spec())).simulate().ok();
+        let shown = advice.proof().simulate().ok();
         Self { advice: advice.into_advice(), shown }
     }
 }
@@ -218,8 +221,8 @@ impl AdviceState {
     /// [`Self::open`], with the record and the circumstances. The answers stay as they are while that run is open.
     pub(crate) fn open_run(&mut self) -> RunSpec {
         let latest = self.search().latest.as_ref();
-        let failing = latest.and_then(|latest| self.about_answers(&latest.advice).counterexample());
-        let run = failing.unwrap_or_else(|| faultless(&self.answered));
+        let proof = latest.map(|latest| self.about_answers(&latest.advice).proof());
+        let run = proof.unwrap_or_else(|| faultless(&self.answered));
         self.run = faultless(&run);
         run
     }
@@ -247,7 +250,11 @@ impl AdviceState {
                 self.accept_answer();
                 self.cursor += 1;
             }
-            Page::Advice => self.page = Page::Recipe,
+            Page::Advice => {
+                self.page = Page::Details;
+                self.continuations.clear();
+            }
+            Page::Details => self.page = Page::Recipe,
             Page::Recipe => {
                 self.page = Page::Questions;
                 self.cursor = 0;
@@ -262,12 +269,13 @@ impl AdviceState {
 
     /// Returns to the previous page, if there is one.
     pub(crate) fn go_back(&mut self) {
-        if self.page == Page::Advice && self.continuations.pop().is_some() {
+        if self.page == Page::Details && self.continuations.pop().is_some() {
             return;
         }
         self.page = match self.page {
             Page::Questions | Page::Advice => Page::Questions,
-            Page::Recipe => Page::Advice,
+            Page::Details => Page::Advice,
+            Page::Recipe => Page::Details,
         };
     }
 
@@ -392,7 +400,6 @@ impl AdviceState {
         self.knows_client = true;
         if self.page == Page::Questions {
             self.page = Page::Advice;
-            self.continuations.clear();
         }
         if !std::mem::replace(&mut self.mended, true) {
             self.told.renew();

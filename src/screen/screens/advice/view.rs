@@ -1,23 +1,28 @@
-//! The advice screen. It has three pages: the questions, the advice, and the recipe as code.
+//! The advice screen. It has four pages: the questions, the advice, its details, and the recipe as code.
 
+mod details;
 mod questions;
-mod result;
+mod recipe;
+mod verdict;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::internal::advise::SpecAdvice;
+use retryscope_core::internal::recipe::fix::FixLine;
 
 use super::state::{AdviceState, Page};
 use crate::advise::TOO_LONG;
 use crate::explain::wording;
+use crate::frame::annotations::Topic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::model::number::counted;
 use crate::runs::task::AnyTask as _;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines;
+use crate::widgets::lines::{self, LineBuilder, columns_in, lower, paragraph};
 
-pub(super) use result::continuation;
+pub(super) use details::continuation;
 
 /// Sentences that are longer than this are hard to read, however wide the terminal is.
 const COLUMNS_MAX: u16 = 120;
@@ -27,6 +32,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, advising: &AdviceState, in
     let title = match advising.page() {
         Page::Questions => format!("Advice  question {} of {}", advising.cursor + 1, advising.questions.len()),
         Page::Advice => "Advice".to_owned(),
+        Page::Details => "Advice  details".to_owned(),
         Page::Recipe => "Advice  the recipe".to_owned(),
     };
     let service = format!("service: {}", wording::service(&advising.scenario().contract));
@@ -35,9 +41,44 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, advising: &AdviceState, in
     let body = Rect { x: body.x + (body.width - width) / 2, width, ..body };
     match advising.page() {
         Page::Questions => questions::draw(frame, body, input, advising),
-        Page::Advice => result::draw_advice(frame, body, input, advising),
-        Page::Recipe => result::draw_recipe(frame, body, appearance, advising),
+        Page::Advice => with_advice(frame, body, input, advising, verdict::draw),
+        Page::Details => with_advice(frame, body, input, advising, details::draw),
+        Page::Recipe => recipe::draw(frame, body, appearance, advising),
     }
+}
+
+/// Draws a page that needs the complete advice, or the progress of its search.
+fn with_advice(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    input: &ViewInput<'_>,
+    advising: &AdviceState,
+    draw_page: fn(&mut Frame<'_>, Rect, &ViewInput<'_>, &AdviceState, &SpecAdvice),
+) {
+    if let Some(results) = advising.completed_advice() {
+        return draw_page(frame, area, input, advising, &advising.about_answers(results));
+    }
+    let progress = progress(input.appearance, advising, columns_in(area));
+    input.announce_lines(Topic::Prompt, &progress);
+    paragraph(frame, lower(area, 1), &progress);
+}
+
+/// A line of a fix. Only a step has a bullet, so that the bullets can be counted.
+fn styled(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Line<'static>> {
+    match sentence {
+        FixLine::Heading(heading) => lines::wrapped(appearance, StyleRole::Text, &format!("{heading}:"), columns),
+        FixLine::Step(step) => {
+            lines::beside(LineBuilder::new(appearance).text(StyleRole::Key, "- "), 2, StyleRole::Title, step, columns)
+        }
+        FixLine::Remark(remark) => lines::wrapped(appearance, StyleRole::Text, remark, columns),
+    }
+}
+
+/// Draws what Enter does in the last row, and returns the area above it.
+fn prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
+    let height = area.height.saturating_sub(1);
+    paragraph(frame, lower(area, height.into()), &lines::wrapped(appearance, StyleRole::Key, text, columns_in(area)));
+    Rect { height, ..area }
 }
 
 /// Why there is no result to show: the search is still running, or it would take too long.

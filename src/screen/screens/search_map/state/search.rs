@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
 
+use retryscope_core::internal::assumption::Assumptions;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 
 use crate::keys::Direction;
@@ -66,6 +67,7 @@ impl Setting {
 pub(crate) struct Conclusion {
     pub(crate) extra_runs: ExtraRuns,
     pub(crate) failure: Option<Failure>,
+    pub(crate) assumptions: Assumptions,
     /// The circumstances that could not be simulated, as clauses.
     pub(crate) left_out: Vec<String>,
 }
@@ -113,6 +115,7 @@ impl Search {
                     conclusion.get_or_init(|| Conclusion {
                         extra_runs: search.extra_runs().clone(),
                         failure: search.failure(),
+                        assumptions: Assumptions::of(&search),
                         left_out: spec.setup().left_out,
                     });
                 }

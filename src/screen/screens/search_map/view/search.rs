@@ -3,6 +3,7 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::internal::assumption::{harm_of, proviso};
 use retryscope_core::internal::coverage;
 
 use crate::explain::wording;
@@ -63,13 +64,19 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
         columns,
     ));
 
-    let SearchStatus { headline, lines } = status(appearance, search, &target, columns);
+    let SearchStatus { headline, mut lines } = status(appearance, search, &target, columns);
     let mut bars = findings.map_or_else(Vec::new, |findings| bars(appearance, findings, columns));
     // The bars count fault combinations, so they would contradict a failure that is none of them.
     let fails_elsewhere = findings.is_some_and(|found| found.forbidden == 0) && search.counterexample().is_some();
     let headline_rows = wrap(&headline, columns - 2).len();
     if fails_elsewhere || headline_rows + lines.len() + bars.len() + notes.len() > usize::from(area.height) {
         bars.clear();
+    }
+    // The first failed assumption is part of the status. The others need room.
+    let failed = search.conclusion().map_or_else(Vec::new, |conclusion| conclusion.assumptions.describe_failed());
+    let others = failed.get(1).map_or_else(Vec::new, |others| wrapped(appearance, StyleRole::Text, others, columns));
+    if headline_rows + lines.len() + others.len() + bars.len() + notes.len() <= usize::from(area.height) {
+        lines.extend(others);
     }
     let mut parts = vec![lines, bars, notes];
     parts.retain(|part| !part.is_empty());
@@ -82,6 +89,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
 fn example(failure: &Failure) -> String {
     let result = wording::outcome(failure.counterexample.kind);
     match failure.trigger {
+        // Its result may be an effect with other arguments, which no outcome names.
+        Trigger::Witness => format!("Example: {}. It can {}.", failure.describe(), harm_of(failure)),
         Trigger::Faults => {
             format!("Smallest example: {}. Result: {result}.", wording::faults(&failure.counterexample.plan))
         }
@@ -141,6 +150,7 @@ fn answer(
             let verb = if findings.forbidden > 1 { "end" } else { "ends" };
             format!("{} of {plans} {verb} in {target}.", thousands(findings.forbidden))
         }
+        Some(Trigger::Witness) if conclusion.assumptions.never_works() => "This client never takes effect.".to_owned(),
         Some(trigger) => format!("{} ends in {target}.", capital(coverage::event_of(trigger))),
     };
     let mut sentences = Vec::new();
@@ -153,16 +163,35 @@ fn answer(
     } else if conclusion.extra_runs.is_partial() {
         sentences.push("The longest runs were skipped: too many events.".to_owned());
     }
+    if conclusion.failure.is_none() && conclusion.assumptions.never_works() {
+        sentences.push("But this client never takes effect.".to_owned());
+    }
     let glyph = match (&conclusion.failure, sentences.is_empty()) {
         (None, true) => Glyph::Done,
         (None, false) => Glyph::Unsure,
         (Some(_), _) => Glyph::Failed,
     };
     let mut lines = Vec::new();
+    if let Some(assumed) = assumed(conclusion) {
+        lines.extend(wrapped(appearance, StyleRole::Text, &assumed, columns));
+    }
     if !sentences.is_empty() {
-        lines = wrapped(appearance, StyleRole::Late, &sentences.join(" "), columns);
+        lines.extend(wrapped(appearance, StyleRole::Late, &sentences.join(" "), columns));
     }
     SearchStatus { headline: format!("{} {result}", appearance.glyph(glyph)), lines }
+}
+
+/// The first assumption that has failed, or all on which a pass depends.
+fn assumed(conclusion: &Conclusion) -> Option<String> {
+    let assumptions = &conclusion.assumptions;
+    // Another sentence says that the client never takes effect.
+    if assumptions.never_works() {
+        return None;
+    }
+    if conclusion.failure.is_some() {
+        return assumptions.describe_failed().into_iter().next();
+    }
+    (!assumptions.named.is_empty()).then(|| format!("That holds{}.", proviso(&assumptions.named)))
 }
 
 /// A pass must not hide harm that the search was not looking for. Each outcome is mentioned once.

@@ -1,0 +1,127 @@
+//! The argument behind "safe": what a policy assumes, and the runs that test each assumption.
+//!
+//! No list of runs covers everything. So every value of a strategy and a contract is classified as harmless, or as
+//! needing an [`Assumption`]. Each assumption has *witnesses*: runs, computed from the policy's own numbers, in which it
+//! does not hold. If an *ordinary* witness breaks the policy, the check fails. Otherwise the verdict names the assumption.
+//!
+//! For example, a service locks a key for 1 min. That needs the assumption "the service's work never outlasts its 60 s
+//! lock". Its witness has 61 s of work, and a copy of the request after 60 s. If the contract states a processing time of
+//! 70 s, that witness is ordinary, and the check fails. If it states 5 s, the verdict is "Safe, if …".
+//!
+//! | Module | Job |
+//! |---|---|
+//! | [`profile`] | Reads every field of one agent's strategy and of the contract. |
+//! | [`table`] | Says which values need which assumption. |
+//! | [`witnesses`] | Lists the witnesses of each assumption. |
+//! | [`witness`] | Builds and runs one witness. |
+//! | [`cause`] | Tells whether a given run went wrong because an assumption did not hold. |
+
+mod cause;
+mod profile;
+mod table;
+pub(super) mod witness;
+mod witnesses;
+
+use std::sync::Arc;
+
+use strum::{IntoStaticStr, VariantArray};
+
+use crate::model::SimDuration;
+use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::text::capital;
+use profile::Profile;
+use witness::Witness;
+
+/// Every policy that can report "unknown" assumes this, so it has no row in the table.
+pub const PERSON_WAITS: &str =
+    "If no response settles the outcome, a person must wait as long as a request can take, and then decide.";
+
+/// The subject of an assumption. Each has one row in the table of `docs/reference/explore.md`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
+#[expect(missing_docs, reason = "`table` has the sentence of each")]
+pub enum AssumptionKind {
+    RequestsAccepted,
+    NoHiddenEffect,
+    StartedOnce,
+    NoCopies,
+    SameArguments,
+    ChangeIntended,
+    UniqueArguments,
+    CompletedIsTrue,
+    FailedIsTrue,
+    ResendsConnect,
+    FailedIsFinal,
+    OneKeySource,
+    PersonWaits,
+    RequestTime,
+    KeyRetention,
+    NoOverlap,
+    LockHolds,
+    NoServiceCrash,
+}
+
+impl AssumptionKind {
+    /// Its name in JSON.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+}
+
+/// A condition on which a policy's safety depends.
+#[derive(Clone, Debug)]
+pub struct Assumption {
+    /// Its subject.
+    pub kind: AssumptionKind,
+    /// The condition in the user's numbers, as a clause that can follow "if".
+    pub clause: String,
+    /// The time that the clause states, if it has one.
+    pub limit: Option<SimDuration>,
+    /// The agents that depend on it.
+    profiles: Vec<Arc<Profile>>,
+}
+
+/// The assumptions of all agents of a run, each once.
+pub fn of(spec: &RunSpec) -> Vec<Assumption> {
+    let mut all: Vec<Assumption> = Vec::new();
+    for profile in Profile::all_in(spec).into_iter().map(Arc::new) {
+        for table::Row { kind, clause, limit } in table::rows(&profile) {
+            match all.iter_mut().find(|known| known.kind == kind && known.clause == clause) {
+                Some(known) => known.profiles.push(Arc::clone(&profile)),
+                None => all.push(Assumption { kind, clause, limit, profiles: vec![Arc::clone(&profile)] }),
+            }
+        }
+    }
+    all
+}
+
+impl Assumption {
+    /// The condition as a sentence.
+    pub fn sentence(&self) -> String {
+        capital(&self.clause) + "."
+    }
+
+    /// The first witness that breaks the policy, whether or not it is ordinary or within any bounds.
+    pub fn breaking_run(&self) -> Option<RunSpec> {
+        let mut runs = self.witnesses().filter_map(Witness::run_unbounded);
+        runs.find(|run| self.kind.is_broken_in(run)).map(|run| run.trace.spec().clone())
+    }
+
+    pub(super) fn witnesses(&self) -> impl Iterator<Item = Witness> {
+        self.profiles.iter().flat_map(|profile| witnesses::of(self.kind, profile))
+    }
+}
+
+/// The assumptions that have failed: one sentence for the first, and one for all others.
+pub fn wrongly_assumed<'a>(failed: impl IntoIterator<Item = &'a Assumption>) -> Vec<String> {
+    let clauses: Vec<&str> = failed.into_iter().map(|assumption| assumption.clause.as_str()).collect();
+    let Some((first, others)) = clauses.split_first() else { return Vec::new() };
+    let others = (!others.is_empty()).then(|| format!("It also assumes that {}.", others.join("; and that ")));
+    std::iter::once(format!("It wrongly assumes that {first}.")).chain(others).collect()
+}
+
+/// The end of a claim that has these assumptions: `, if A, and if B`. It is empty if there are none.
+pub fn proviso(assumptions: &[Assumption]) -> String {
+    let clauses: Vec<String> = assumptions.iter().map(|assumption| format!("if {}", assumption.clause)).collect();
+    if clauses.is_empty() { String::new() } else { format!(", {}", clauses.join(", and ")) }
+}

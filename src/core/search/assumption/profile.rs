@@ -1,0 +1,366 @@
+//! The facts about one agent and its service, from which its assumptions and their witnesses follow.
+//!
+//! No pattern here has `..`, and no `match` has a wildcard. A new field or value therefore does not compile until it is
+//! classified: it either becomes a fact that the table reads, or it is listed here as harmless, with the reason.
+
+use std::collections::BTreeSet;
+use std::mem::discriminant;
+
+use crate::judgement::caveat::is_beyond_rewording;
+use crate::model::circumstance::Rewording;
+use crate::model::contract::{
+    InProgress, KeyRecording, Keys, Mismatch, ReadPath, Reads, Repeat, StoredOutcomes, UnfinishedKey,
+};
+use crate::model::spec::{KeySource, Pin, Policy, RunSpec, rename_changed_presets};
+use crate::model::strategy::habit::Setback;
+use crate::model::strategy::{Crash, Drift, OnExhausted, Reaction, RetryTrigger, SuccessCache, Transport, Verify};
+use crate::model::task::Args;
+use crate::model::{AgentId, Contract, Scenario, SimDuration, Strategy, Task};
+use crate::search::safety::crash::ASSUMED;
+
+/// One agent of a file.
+#[derive(Debug)]
+pub(super) struct Profile {
+    pub(super) file: RunSpec,
+    /// The agent with the file's settings, but none of its events. They would renumber the calls of a witness.
+    pub(super) alone: RunSpec,
+    pub(super) client: Client,
+    pub(super) service: Service,
+    pub(super) key: KeyScope,
+    /// What survives a restart.
+    pub(super) crash: Crash,
+    /// The file's own rewording.
+    pub(super) rewording: Option<Rewording>,
+    /// How long a person waits, if one resolves this agent's record.
+    pub(super) person_waits: Option<SimDuration>,
+    /// Whether another agent runs the same operation with another source of keys.
+    pub(super) has_rival_key: bool,
+}
+
+/// The requests that the service recognises as repeats of each other. A wider scope includes the narrower ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum KeyScope {
+    /// None: the client sends no key, or the service stores none.
+    Keyless,
+    /// All but the first attempt, which has no key.
+    Retries,
+    /// Those of one attempt.
+    Attempt,
+    /// Those of one run of one agent.
+    Run,
+    /// All requests of the operation.
+    Operation,
+}
+
+#[derive(Debug)]
+pub(super) struct Client {
+    pub(super) attempts: u32,
+    pub(super) timeout: SimDuration,
+    /// No attempt takes longer, with its backoff and its lookup, unless it meets a 429.
+    pub(super) longest_attempt: SimDuration,
+    /// `None` if no SDK ever resends.
+    pub(super) sdk: Option<Sdk>,
+    /// `None` if no attempt has changed arguments.
+    pub(super) drift: Option<Drift>,
+    /// Whether a lookup or a cache takes equal arguments for the same operation.
+    pub(super) compares_arguments: bool,
+    /// The reaction to each setback that can occur.
+    pub(super) reactions: Vec<(Setback, Reaction)>,
+    pub(super) at_end: Reaction,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Sdk {
+    pub(super) resends: u32,
+    pub(super) repeats_key: bool,
+    /// Whether it resends after a failure that may have had an effect.
+    pub(super) hides_effects: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct Service {
+    pub(super) retention: Option<SimDuration>,
+    pub(super) locking: Locking,
+    pub(super) refuses_other_arguments: bool,
+    /// Whether a crash can leave an effect without its key, or a key that passes for an effect.
+    pub(super) is_hurt_by_crash: bool,
+    pub(super) processing: SimDuration,
+    pub(super) lookups_work: bool,
+    pub(super) lag: SimDuration,
+}
+
+/// How the service protects a key while its request runs.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Locking {
+    Never,
+    For(SimDuration),
+    /// For as long as it keeps the key.
+    Always,
+}
+
+impl Profile {
+    /// One profile for each agent that differs from those before it.
+    pub(super) fn all_in(file: &RunSpec) -> Vec<Self> {
+        let mut all: Vec<Self> = Vec::new();
+        for profile in file.agents().map(|agent| Self::of(file, agent)) {
+            if !all.iter().any(|known| known.alone == profile.alone && known.crash == profile.crash) {
+                all.push(profile);
+            }
+        }
+        all
+    }
+
+    fn of(file: &RunSpec, agent: AgentId) -> Self {
+        let settings = file.settings();
+        let (task, strategy, _) = settings.agent_settings(agent.index());
+        let source = file.key_of(agent);
+        let service = Service::of(&settings.contract);
+        let key = KeyScope::of(source, settings.contract.keys);
+
+        let is_rival = |other: AgentId| {
+            settings.agent_settings(other.index()).0.id == task.id
+                && discriminant(file.key_of(other)) != discriminant(source)
+        };
+        Self {
+            file: file.clone(),
+            alone: alone(file, agent),
+            client: Client::of(strategy, &service, key),
+            service,
+            key,
+            crash: strategy.crash.clone().unwrap_or(ASSUMED),
+            rewording: file.rewording().cloned(),
+            person_waits: source.pin().and(file.person_waits()),
+            has_rival_key: file.agents().any(is_rival),
+        }
+    }
+
+    pub(super) fn source(&self) -> &KeySource {
+        self.alone.key()
+    }
+
+    pub(super) fn pin(&self) -> Option<&Pin> {
+        self.source().pin()
+    }
+
+    pub(super) fn sends_once(&self) -> bool {
+        self.pin().is_some_and(Pin::sends_once)
+    }
+
+    pub(super) fn latency(&self) -> SimDuration {
+        self.alone.settings().network.latency
+    }
+
+    /// Whether changed arguments get another key.
+    pub(super) fn key_follows_arguments(&self) -> bool {
+        let follows_drift = self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
+        self.source().is_hashed() || (follows_drift && *self.source() == KeySource::AfterFirst)
+    }
+
+    /// The file's own rewording, or else the usual one.
+    pub(super) fn any_rewording(&self) -> Rewording {
+        self.rewording.clone().unwrap_or_else(|| Rewording::of(&self.alone.settings().task))
+    }
+
+    /// The arguments that the file changes in a retry.
+    pub(super) fn changed_arguments(&self) -> BTreeSet<&String> {
+        self.changes(|task, sent| *sent != task.args)
+    }
+
+    /// The changed arguments that make a retry another write, such as the amount.
+    pub(super) fn changes_beyond_wording(&self) -> BTreeSet<&String> {
+        self.changes(is_beyond_rewording)
+    }
+
+    fn changes(&self, counts: fn(&Task, &Args) -> bool) -> BTreeSet<&String> {
+        let task = &self.alone.settings().task;
+        let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);
+        let changes = drifted.chain(self.rewording.iter().flat_map(Rewording::retry));
+        let is_counted = |(name, value): &(&String, &serde_json::Value)| {
+            let patch = serde_json::Map::from_iter([((*name).clone(), (*value).clone())]);
+            task.args.patched(&patch).is_ok_and(|sent| counts(task, &sent))
+        };
+        changes.filter(is_counted).map(|(name, _)| name).collect()
+    }
+}
+
+/// The run of one agent without faults, events or expectations.
+fn alone(file: &RunSpec, agent: AgentId) -> RunSpec {
+    let settings = file.settings();
+    let (task, strategy, _) = settings.agent_settings(agent.index());
+    file.with(|parts| {
+        parts.plain = Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
+        let strategy = Strategy { crash: None, ..strategy.clone() };
+        parts.set_policy(Policy { strategy, key: file.key_of(agent).clone() });
+        rename_changed_presets(&mut parts.plain);
+        // The settings include those of the circumstances. A witness adds the events that it needs.
+        parts.circumstances.clear();
+    })
+}
+
+impl KeyScope {
+    const fn of(source: &KeySource, keys: Keys) -> Self {
+        let is_required = match keys {
+            Keys::Ignored | Keys::Refused => return Self::Keyless,
+            Keys::Stored => false,
+            Keys::Required => true,
+        };
+        match source {
+            KeySource::None => Self::Keyless,
+            // The service rejects the first attempt, so every effect has the intent key.
+            KeySource::AfterFirst if is_required => Self::Operation,
+            KeySource::AfterFirst => Self::Retries,
+            KeySource::PerAttempt => Self::Attempt,
+            KeySource::PerRun => Self::Run,
+            // The table reads both options of a pinned key.
+            KeySource::Pinned(Pin { key_lifetime: _, material: _ })
+            | KeySource::PerIntent
+            | KeySource::Hashed
+            | KeySource::HashedWithId => Self::Operation,
+        }
+    }
+}
+
+impl Client {
+    fn of(strategy: &Strategy, service: &Service, key: KeyScope) -> Self {
+        let Strategy {
+            name: _,
+            // `KeyScope` reads the key's source, which says more.
+            key: _,
+            verify,
+            max_attempts,
+            timeout,
+            backoff,
+            on_refused,
+            on_exhausted,
+            on_timeout,
+            on_server_error,
+            on_reset,
+            on_conflict,
+            on_unavailable,
+            on_unverified,
+            verify_after,
+            // It only delays a lookup.
+            verify_knows_lag: _,
+            memo,
+            transport,
+            drift,
+            // Any agent can crash. This field only says what survives.
+            crash: _,
+        } = strategy;
+
+        let (looks_up, lookup_compares) = match verify {
+            Verify::None => (false, false),
+            Verify::ByKey => (true, false),
+            Verify::LookAlike | Verify::LookAlikeSince => (true, service.lookups_work),
+        };
+        let cache_compares = match memo {
+            SuccessCache::None | SuccessCache::ByTask => false,
+            SuccessCache::ByArguments => true,
+        };
+
+        let mut reactions = vec![
+            (Setback::Refusal, *on_refused),
+            (Setback::Timeout, *on_timeout),
+            (Setback::ServerError, *on_server_error),
+            (Setback::ConnectionError, *on_reset),
+            (Setback::Unavailable, *on_unavailable),
+        ];
+        reactions.extend((key != KeyScope::Keyless).then_some((Setback::Conflict, *on_conflict)));
+        reactions.extend(looks_up.then_some((Setback::InconclusiveLookup, *on_unverified)));
+
+        let attempts = max_attempts.get();
+        let is_reached = |drift: &Drift| {
+            let Drift { from_attempt, args: _, key_follows: _ } = drift;
+            from_attempt.get() <= attempts
+        };
+        let longest_pause = backoff.pause(attempts, |_, longest| longest);
+        Self {
+            attempts,
+            timeout: *timeout,
+            longest_attempt: *timeout + *timeout + longest_pause + *verify_after + service.lag,
+            sdk: transport.as_ref().and_then(|transport| Sdk::of(transport, *timeout)),
+            drift: drift.clone().filter(is_reached),
+            compares_arguments: lookup_compares || cache_compares,
+            reactions,
+            at_end: match on_exhausted {
+                OnExhausted::Failed => Reaction::Fail,
+                OnExhausted::Escalate => Reaction::Escalate,
+                OnExhausted::Completed => Reaction::Completed,
+            },
+        }
+    }
+
+    /// The most requests of one attempt.
+    pub(super) fn requests_per_attempt(&self) -> u32 {
+        1 + self.sdk.map_or(0, |sdk| sdk.resends)
+    }
+}
+
+impl Sdk {
+    /// `None` if the attempt always ends before the first resend.
+    fn of(transport: &Transport, attempt_timeout: SimDuration) -> Option<Self> {
+        let Transport { retries, timeout, backoff, repeats_key, retry_on } = transport;
+        let may_hide_effect = |trigger| match trigger {
+            RetryTrigger::Timeout => *timeout < attempt_timeout,
+            RetryTrigger::Reset | RetryTrigger::Conflict | RetryTrigger::ServerError => true,
+            RetryTrigger::TooMany => false,
+        };
+        let hides_effects = retry_on.each().any(may_hide_effect);
+
+        let has_time = backoff.pause(0, |shortest, _| shortest) < attempt_timeout;
+        let resends = retries.get() > 0 && has_time && (hides_effects || retry_on.has(RetryTrigger::TooMany));
+        resends.then_some(Self { resends: retries.get(), repeats_key: *repeats_key, hides_effects })
+    }
+}
+
+impl Service {
+    fn of(contract: &Contract) -> Self {
+        let Contract {
+            name: _,
+            // `KeyScope` reads it.
+            keys: _,
+            retention,
+            mismatch,
+            in_progress,
+            lock,
+            unfinished,
+            // A stored error can leave a task undone, but the client is told of that error.
+            stores: StoredOutcomes::Successes | StoredOutcomes::Everything,
+            repeat,
+            recorded,
+            processing,
+            // A lookup by key finds only the operation's own effect.
+            reads: Reads { path, lag, by_key: _ },
+            // Only a client that compares arguments can mistake an earlier effect for its own.
+            ledger: _,
+            source: _,
+        } = contract;
+
+        let locking = match (in_progress, lock.limit()) {
+            (InProgress::BothRun, _) => Locking::Never,
+            (InProgress::Conflict | InProgress::Wait, Some(lock)) if retention.holds(lock) => Locking::For(lock),
+            (InProgress::Conflict | InProgress::Wait, _) => Locking::Always,
+        };
+        let is_hurt_by_crash = match (recorded, unfinished, repeat) {
+            (KeyRecording::After, _, _) | (KeyRecording::Before, UnfinishedKey::Success, Repeat::Replay) => true,
+            (KeyRecording::WithEffect, _, _)
+            | (KeyRecording::Before, UnfinishedKey::InProgress, _)
+            | (KeyRecording::Before, UnfinishedKey::Success, Repeat::Conflict) => false,
+        };
+        Self {
+            retention: retention.limit(),
+            locking,
+            refuses_other_arguments: match mismatch {
+                Mismatch::Refuse => true,
+                Mismatch::Answer => false,
+            },
+            is_hurt_by_crash,
+            processing: *processing,
+            lookups_work: match path {
+                ReadPath::Works => true,
+                ReadPath::Fails | ReadPath::None => false,
+            },
+            lag: *lag,
+        }
+    }
+}

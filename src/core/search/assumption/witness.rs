@@ -1,0 +1,216 @@
+//! One run in which an assumption does not hold.
+
+use super::profile::Profile;
+use crate::judgement::caveat;
+use crate::model::circumstance::Circumstance;
+use crate::model::fault::{Call, CallFault, Copies, MessageDelivery, RequestDelivery, ServiceOutcome};
+use crate::model::spec::{HasSpec as _, RunSpec, rename_changed_presets};
+use crate::model::strategy::Crash;
+use crate::model::{Fault, FaultPlan, SimDuration};
+use crate::search::fix::is_wrong;
+use crate::search::safety::exhaustion::MessageCount;
+use crate::search::safety::{Trigger, under};
+use crate::search::{Bounds, FaultKind};
+use crate::sim::TooManyEvents;
+use crate::trace::{OutcomeKind, Trace};
+
+/// The most lookups that a witness loses.
+const LOOKUPS_MAX: u32 = 3;
+/// The last call with a fault. With the lookups, the plan still fits in a scenario file.
+const LAST_CALL: u32 = 96;
+const _: () = assert!((LAST_CALL + LOOKUPS_MAX) as usize <= Fault::LONGEST_PLAN);
+
+/// A fault of one call.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Injection {
+    LostRequest,
+    RefusedConnection,
+    LateRequest(SimDuration),
+    Copy(SimDuration),
+    ErrorBefore,
+    ErrorAfter,
+    Unavailable,
+    RateLimit(SimDuration),
+    ServiceCrash,
+    LostResponse,
+    ResetResponse,
+}
+
+impl Injection {
+    fn apply(self, fault: &mut CallFault) {
+        match self {
+            Self::LostRequest => fault.request = RequestDelivery::Once(MessageDelivery::Lost),
+            Self::RefusedConnection => fault.request = RequestDelivery::Refused,
+            Self::LateRequest(delay) => fault.request = RequestDelivery::Once(MessageDelivery::Delayed(capped(delay))),
+            Self::Copy(apart) => {
+                fault.request = RequestDelivery::Copied { copies: Copies::new(2), apart: capped(apart) }
+            }
+            Self::ErrorBefore => fault.service = ServiceOutcome::ErrorBefore,
+            Self::ErrorAfter => fault.service = ServiceOutcome::ErrorAfter,
+            Self::Unavailable => fault.service = ServiceOutcome::Unavailable,
+            Self::RateLimit(wait) => {
+                fault.service = ServiceOutcome::RateLimited { retry_after: wait.min(ServiceOutcome::RETRY_AFTER_MAX) };
+            }
+            Self::ServiceCrash => fault.service = ServiceOutcome::Crash,
+            Self::LostResponse => fault.response = MessageDelivery::Lost,
+            Self::ResetResponse => fault.response = MessageDelivery::Reset,
+        }
+    }
+}
+
+/// The time, or the longest that a scenario file can state.
+pub(super) fn capped(time: SimDuration) -> SimDuration {
+    time.min(SimDuration::MAX)
+}
+
+/// A run that is yet to be simulated.
+#[derive(Clone, Debug)]
+pub(in crate::search) struct Witness {
+    spec: RunSpec,
+    plan: FaultPlan,
+    pub(in crate::search) trigger: Trigger,
+    /// Whether it can fail the check.
+    is_ordinary: bool,
+}
+
+/// A simulated run of the check.
+#[derive(Clone, Debug)]
+pub(in crate::search) struct JudgedRun {
+    pub(in crate::search) trace: Trace,
+    /// The outcome of each agent.
+    pub(in crate::search) kinds: Vec<OutcomeKind>,
+}
+
+impl JudgedRun {
+    /// Judges a run by its counts alone.
+    pub(in crate::search) fn counted(trace: Trace) -> Self {
+        Self { kinds: trace.kinds(), trace }
+    }
+
+    /// Also counts "completed" as a false success if the effect has another amount or the like.
+    pub(in crate::search) fn with_arguments(trace: Trace) -> Self {
+        let wrong_task = caveat::other_arguments(&trace).and_then(|id| trace.ledger()[id.index()].task);
+        let judge = |(agent, kind)| match kind {
+            OutcomeKind::Right if wrong_task == Some(trace.task_id_of(agent)) => OutcomeKind::FalseSuccess,
+            counted => counted,
+        };
+        Self { kinds: trace.agents().zip(trace.kinds()).map(judge).collect(), trace }
+    }
+
+    pub(in crate::search) fn is_wrong(&self) -> bool {
+        self.kinds.iter().copied().any(is_wrong)
+    }
+
+    pub(in crate::search) fn has_no_effect(&self) -> bool {
+        self.trace.tally().charges == 0
+    }
+}
+
+impl Witness {
+    /// The agent alone, without a fault. It is ordinary until stated otherwise.
+    pub(super) fn of(agent: &Profile) -> Self {
+        Self::of_spec(agent.alone.clone())
+    }
+
+    pub(super) fn of_spec(spec: RunSpec) -> Self {
+        Self { spec, plan: FaultPlan::default(), trigger: Trigger::Witness, is_ordinary: true }
+    }
+
+    /// Adds a fault to one call.
+    pub(super) fn on(self, call: u32, injection: Injection) -> Self {
+        self.on_each([call], injection)
+    }
+
+    pub(super) fn on_each(mut self, calls: impl IntoIterator<Item = u32>, injection: Injection) -> Self {
+        for call in calls.into_iter().take_while(|call| *call <= LAST_CALL) {
+            injection.apply(self.plan.call_mut(Call::new(call)));
+        }
+        self
+    }
+
+    /// Adds a fault to this call and all later ones.
+    pub(super) fn on_all_from(self, first: u32, injection: Injection) -> Self {
+        self.on_each(first..=LAST_CALL, injection)
+    }
+
+    pub(super) fn without_lookups(mut self) -> Self {
+        let lost = |lookup| FaultKind::LookupLost.of_lookup(Call::new(lookup), MessageDelivery::Lost);
+        self.plan.lookups = (1..=LOOKUPS_MAX).map(lost).collect();
+        self
+    }
+
+    pub(super) fn with(self, circumstance: Circumstance) -> Self {
+        Self { spec: self.spec.with(|parts| parts.add(circumstance)), ..self }
+    }
+
+    pub(super) fn with_crash(self, crash: Crash) -> Self {
+        let spec = self.spec.with(|parts| {
+            parts.plain.strategy.crash = Some(crash);
+            rename_changed_presets(&mut parts.plain);
+        });
+        Self { spec, ..self }
+    }
+
+    pub(super) fn ordinary_if(self, is_ordinary: bool) -> Self {
+        Self { is_ordinary, ..self }
+    }
+
+    /// Makes it a witness that never fails the check.
+    pub(super) fn unusual(self) -> Self {
+        self.ordinary_if(false)
+    }
+
+    pub(super) fn reported_as(self, trigger: Trigger) -> Self {
+        Self { trigger, ..self }
+    }
+
+    /// Runs it with the delays that the bounds of a `file` allow. `None` if it is not ordinary, or they leave it out.
+    pub(in crate::search) fn run_within(
+        mut self,
+        bounds: &Bounds,
+        file: &RunSpec,
+    ) -> Option<Result<JudgedRun, TooManyEvents>> {
+        let has_copy = self.plan.calls.iter().any(|fault| matches!(fault.request, RequestDelivery::Copied { .. }));
+        if !self.is_ordinary || (has_copy && !bounds.kinds.contains(&FaultKind::Copied)) {
+            return None;
+        }
+        self.delays().for_each(|delay| *delay = bounds.delays.nearest(*delay, file));
+        self.run()
+    }
+
+    /// Runs it with a horizon that covers its delays.
+    pub(super) fn run_unbounded(mut self) -> Option<JudgedRun> {
+        let longest = self.delays().map(|delay| *delay).max().unwrap_or_default();
+        let settings = self.spec.settings();
+        self.spec = self.spec.with_horizon_for(capped(longest + settings.network.latency));
+        self.run()?.ok()
+    }
+
+    fn delays(&mut self) -> impl Iterator<Item = &mut SimDuration> {
+        self.plan.calls.iter_mut().filter_map(|fault| match &mut fault.request {
+            RequestDelivery::Once(MessageDelivery::Delayed(delay)) | RequestDelivery::Copied { apart: delay, .. } => {
+                Some(delay)
+            }
+            RequestDelivery::Once(_) | RequestDelivery::Leased { .. } | RequestDelivery::Refused => None,
+        })
+    }
+
+    /// `None` if no file could state it. For example, a task may have no room for the argument that a rewording adds.
+    fn run(self) -> Option<Result<JudgedRun, TooManyEvents>> {
+        if self.spec.rewording().is_some() && self.spec.check().is_err() {
+            return None;
+        }
+        let whole = under(&self.spec, self.plan).simulate().map(JudgedRun::with_arguments);
+        // Only a wrong run can be shown.
+        Some(whole.and_then(|run| if run.is_wrong() { without_unused_faults(&run.trace) } else { Ok(run) }))
+    }
+}
+
+fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
+    let sent = MessageCount::of(run);
+    let shortened = run.spec().with(|parts| {
+        parts.plain.fault.plan.calls.retain(|fault| fault.call.get() <= sent.calls);
+        parts.plain.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
+    });
+    shortened.simulate().map(JudgedRun::with_arguments)
+}
