@@ -8,6 +8,7 @@
 //!   call with another call's result. Pure.
 //! - `store`, `journal`: transactions on records, and their implementation in `SQLite`.
 //! - `coordinator`: commits each decision, and tracks the requests that wait. It has no clock and no I/O of its own.
+//! - `output_schema`: validates a result, to learn whether the client's SDK will throw on it.
 //! - `tools`, `request`, `outcome`, `reply`: translate between MCP messages and the types above.
 //! - `proxy`: the pipes, the event loop, and the questions that it puts to a person.
 //! - `review`: lets a person list and resolve calls.
@@ -19,6 +20,7 @@ mod error;
 mod journal;
 mod options;
 mod outcome;
+mod output_schema;
 mod proxy;
 mod record;
 mod reply;

@@ -2,7 +2,7 @@
 //! what they do with each [`Kind`].
 //!
 //! - `http` and `rpc` read what the protocols define: statuses, error codes and the wording of the official SDKs.
-//! - `json` removes `wrappers` and looks for members that report a failure. `schema` checks structured content.
+//! - `json` removes `wrappers` and looks for members that report a failure.
 //! - `text` decides whether a message reports an error, and `error` decides which kind.
 //! - `page` reads the title and the first heading of an HTML page.
 //! - `lines` and `arguments` remove the words that say nothing about the outcome.
@@ -18,7 +18,6 @@ mod lines;
 mod page;
 mod phrases;
 mod rpc;
-mod schema;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -50,7 +49,6 @@ pub(crate) struct Call<'a> {
     pub(crate) tool: Option<&'a str>,
     /// Words that a response only quotes from these say nothing about the outcome.
     pub(crate) arguments: Option<&'a Value>,
-    pub(crate) output_schema: Option<&'a Value>,
 }
 
 /// In the order of doubt, like [`Kind`].
@@ -217,7 +215,7 @@ pub(crate) fn read(input: Input<'_>, call: Call<'_>) -> Reading {
     let from = |origin| Content::new(call.tool, &arguments, origin);
     match input {
         Input::Http { status, body } => http::read(status, body, from(Origin::Service)),
-        Input::Rpc(response) => rpc::read(response, from(Origin::Service), call.output_schema),
+        Input::Rpc(response) => rpc::read(response, from(Origin::Service)),
         Input::Logged { text, is_error } => from(Origin::Log).flagged(is_error).read_text(text),
         Input::ClientError(message) => match from(Origin::Log).flagged(true).read_text(message) {
             reading if reading.rule == Rule::RelayedNotSent => Rule::NotSent.into(),

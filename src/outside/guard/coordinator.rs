@@ -163,8 +163,7 @@ impl<M: Clone> Coordinator<M> {
     ) -> Vec<Action<M>> {
         let state = outcome.state();
         // An error says nothing about a later send.
-        let has_ended =
-            |it: Binding| it.ticket == ticket || (it.ticket.call == ticket.call && outcome == Outcome::Success);
+        let has_ended = |it: Binding| it.ticket == ticket || (it.ticket.call == ticket.call && state.is_success());
         let is_answered = |it: Binding| has_ended(it) && (response.is_none() || it.takes_response(state));
         let answered: Vec<_> =
             self.pending.extract_if(.., |pending| pending.binding.is_some_and(is_answered)).collect();

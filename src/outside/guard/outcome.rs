@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::coordinator::Reason;
+use super::output_schema::{Conformance, OutputSchema};
 use super::record::Outcome;
 use crate::evidence::reader::{self, Call, Input, Kind, Rule};
 use crate::mcp::message::Message;
@@ -23,6 +24,24 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
         Kind::AmbiguousError if reading.rule == Rule::HiddenCause && !is_strict => Outcome::HiddenCause,
         Kind::AmbiguousError if reading.is_guess() && !is_strict => Outcome::GuessedTimeout,
         Kind::Rejection | Kind::OrdinaryError | Kind::AmbiguousError => Outcome::Unknown,
+    }
+}
+
+/// Revises the outcome of a result on which the client's SDK may throw. The model then sees an error, although the tool ran.
+pub(super) fn check_output(outcome: Outcome, response: &Message, schema: Option<&OutputSchema>) -> Outcome {
+    let result = &response.json["result"];
+    let is_interim = matches!(outcome, Outcome::Task { .. } | Outcome::NeedsInput);
+    let Some(schema) = schema else { return outcome };
+    if is_interim || !result.is_object() || result["isError"] == true {
+        return outcome;
+    }
+
+    // `null` is content like any other (MCP 2026-07-28).
+    match result.get("structuredContent").map_or(Conformance::Rejected, |content| schema.check(content)) {
+        Conformance::Rejected => Outcome::Unknown,
+        // After any other outcome, a repeat is withheld anyway.
+        Conformance::Disputed if outcome == Outcome::Success => Outcome::DisputedSuccess,
+        Conformance::Disputed | Conformance::Accepted => outcome,
     }
 }
 

@@ -22,8 +22,8 @@ pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const NEVER: Timestamp = Timestamp::MAX;
 /// How long a finished call stays, for a cancellation that crosses its result and for requests in other processes.
 pub(super) const BRIEF_RETENTION: i64 = 10 * SECOND;
-/// How long the same operation is withheld once after an ordinary error or a late reply, and another call to the tool
-/// after a suspect response.
+/// How long the same operation is withheld once after an ordinary error, a disputed result or a late reply, and
+/// another call to the tool after a suspect response.
 pub(super) const HOLD_PERIOD: i64 = 600 * SECOND;
 /// How long the result of a call that has ended may be shared, counted from its first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
@@ -45,6 +45,8 @@ pub(super) enum State {
     /// The server asked for input, which the client supplies by calling again.
     NeedsInput,
     Succeeded,
+    /// It succeeded, but some SDKs throw on the result, because it does not fit the tool's `outputSchema`.
+    Disputed,
     /// The result says that the work is still going on, and gives no way to follow it.
     Accepted,
     /// An ordinary error, which may have followed an effect.
@@ -67,7 +69,12 @@ pub(super) enum State {
 impl State {
     /// Whether the call has ended in a way that a reply can tell the client.
     pub(super) const fn has_result(self) -> bool {
-        matches!(self, Self::Succeeded | Self::Accepted | Self::Failed | Self::Applied)
+        matches!(self, Self::Succeeded | Self::Disputed | Self::Accepted | Self::Failed | Self::Applied)
+    }
+
+    /// Whether the server has reported that the call took effect.
+    pub(super) const fn is_success(self) -> bool {
+        matches!(self, Self::Succeeded | Self::Disputed)
     }
 
     /// Whether the response may stand for a timeout, without saying so. That costs a warning, and needs no person.
@@ -244,7 +251,7 @@ impl Record {
         match self.state {
             State::Running | State::Task | State::Unknown => true,
             State::Stopped => self.needs_certainty(),
-            State::Succeeded | State::Accepted => self.is_strict && self.seen_at.is_none(),
+            State::Succeeded | State::Disputed | State::Accepted => self.is_strict && self.seen_at.is_none(),
             State::Failed
             | State::GuessedTimeout
             | State::HiddenCause

@@ -59,11 +59,7 @@ impl ToolRequest {
 
     /// What the reader of responses needs to know about the call.
     pub(super) fn for_reader(&self) -> reader::Call<'_> {
-        reader::Call {
-            tool: Some(self.name()),
-            arguments: Some(&self.message.json["params"]["arguments"]),
-            output_schema: self.tool.output_schema.as_deref(),
-        }
+        reader::Call { tool: Some(self.name()), arguments: Some(&self.message.json["params"]["arguments"]) }
     }
 
     pub(super) fn to_call(&self, options: &Options) -> Call {

@@ -53,7 +53,7 @@ fn describe(calls: &Calls<'_>, record: Record) -> store::Result<UnresolvedCall> 
         id: record.id.to_string(),
         state: match record.state_at(now(), |process| calls.is_alive(process)) {
             State::Running | State::Task => "running",
-            State::Succeeded | State::Accepted => "unseen",
+            State::Succeeded | State::Disputed | State::Accepted => "unseen",
             _ => "unknown",
         },
         sent_at: sent_at.to_rfc3339_opts(SecondsFormat::Secs, true),

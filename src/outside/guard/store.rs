@@ -108,7 +108,7 @@ pub(super) trait Table {
             self.supersede_all_but(records.first().map(|record| record.id))?;
         }
         for mut record in records {
-            let had_succeeded = matches!(record.state, State::Succeeded | State::Applied);
+            let had_succeeded = record.state.is_success() || record.state == State::Applied;
             if !record.apply(&update.change) {
                 continue;
             }
@@ -121,7 +121,7 @@ pub(super) trait Table {
                 }
                 _ => {}
             }
-            if matches!(update.change, Change::Finish { outcome: Outcome::Success, .. }) {
+            if matches!(update.change, Change::Finish { outcome: Outcome::Success | Outcome::DisputedSuccess, .. }) {
                 let change = Change::LaterWrite { directory: record.directory, sent_at: record.started_at };
                 self.update(&Update::new(Target::Held, change))?;
             }

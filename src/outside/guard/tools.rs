@@ -6,6 +6,7 @@ use std::rc::Rc;
 use serde_json::{Map, Value};
 
 use super::options::Options;
+use super::output_schema::OutputSchema;
 use crate::evidence::fields::{is_key, may_identify_request};
 use crate::model::text::fits;
 
@@ -18,7 +19,7 @@ pub(super) struct Tool {
     /// Whether it has `idempotentHint`, and no argument on which that may depend.
     is_idempotent: bool,
     pub(super) output: Output,
-    pub(super) output_schema: Option<Rc<Value>>,
+    pub(super) output_schema: Option<Rc<OutputSchema>>,
     arguments: Vec<String>,
     pub(super) key: Option<KeyArgument>,
 }
@@ -74,7 +75,7 @@ impl Tool {
                 && key.is_none()
                 && !takes_request_id(&definition["inputSchema"]),
             output: Output::new(output_schema),
-            output_schema: output_schema.is_object().then(|| Rc::new(output_schema.clone())),
+            output_schema: output_schema.is_object().then(|| Rc::new(OutputSchema::new(output_schema.clone()))),
             arguments: properties.keys().cloned().collect(),
             key: key.map(|(name, schema)| KeyArgument::new(name, schema)),
         }

@@ -37,10 +37,9 @@ fn tool_result(text: &str, is_error: bool) -> Value {
 }
 
 fn kind_of(input: Input<'_>, body: &Value) -> Kind {
-    // Some rules compare the response with the call's own arguments, or with the tool's schema.
+    // Some rules compare the response with the call's own arguments.
     let arguments = json!({"title": "Login timed out", "body": body});
-    let output_schema = body.get("outputSchema");
-    reader::read(input, Call { tool: Some("create_issue"), arguments: Some(&arguments), output_schema }).kind
+    reader::read(input, Call { tool: Some("create_issue"), arguments: Some(&arguments) }).kind
 }
 
 /// The programs that write in a shell line.

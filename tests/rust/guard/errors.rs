@@ -146,6 +146,38 @@ fn a_result_without_its_declared_output_is_unknown() {
     }
 }
 
+/// A result of the tool `file`, on which only some SDKs throw.
+fn with_extra_field() -> Value {
+    json!({ "content": [{ "type": "text", "text": "filed as 7" }], "structuredContent": { "id": 7, "link": "/7" } })
+}
+
+#[test]
+fn a_result_that_breaks_another_keyword_withholds_only_its_repeat_and_only_once() {
+    for options in [&[][..], &["--strict"]] {
+        let setup = Setup::new();
+        let mut guard = setup.start(options);
+        guard.completes("file", &mail("hi"), &with_extra_field());
+        guard.completes("file", &mail("other"), &json!({ "content": [], "structuredContent": { "id": 8 } }));
+        guard.completes("send", &mail("hi"), &success("sent"));
+        assert_eq!(setup.unresolved(), [] as [Value; 0]);
+
+        assert_error(&guard.intercepted("file", &mail("hi")), &["succeeded", "output schema", "filed as 7"]);
+        guard.completes("file", &mail("hi"), &with_extra_field());
+        guard.assert_quiet();
+        setup.pass_minutes(11);
+        assert!(guard.forwards("file", &mail("hi")));
+    }
+}
+
+#[test]
+fn a_result_that_breaks_another_keyword_needs_no_person_under_an_identity() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&["--identity", "file=to"]);
+    guard.completes("file", &mail("hi"), &with_extra_field());
+    assert_eq!(guard.intercepted("file", &mail("hello"))["_meta"]["idempotentReplayed"], true);
+    assert_eq!(setup.unresolved(), [] as [Value; 0]);
+}
+
 #[test]
 fn null_is_a_result_if_the_schema_allows_it() {
     let mut null = success("null");

@@ -321,11 +321,13 @@ pub(crate) fn tools() -> Value {
     let plain = json!({ "type": "object", "properties": { "to": {}, "text": {} } });
     let keyed = json!({ "type": "object", "properties": { "amount": {}, "idempotency_key": { "type": "string" } } });
     let wrapped = json!({ "type": "object", "properties": { "result": { "type": "string" } }, "required": ["result"] });
+    let closed = json!({ "type": "object", "properties": { "id": {} }, "additionalProperties": false });
     json!({ "tools": [
         { "name": "send", "inputSchema": plain },
         { "name": "pay", "inputSchema": keyed, "annotations": { "idempotentHint": true } },
         { "name": "order", "inputSchema": plain },
         { "name": "report", "inputSchema": plain, "outputSchema": { "type": "object", "required": ["id"] } },
+        { "name": "file", "inputSchema": plain, "outputSchema": closed },
         { "name": "log", "inputSchema": plain, "outputSchema": { "type": "object" } },
         { "name": "note", "inputSchema": plain, "outputSchema": wrapped },
         { "name": "pop", "inputSchema": plain, "outputSchema": { "type": ["string", "null"] } },

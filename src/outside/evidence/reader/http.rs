@@ -20,7 +20,7 @@ pub(super) fn read(status: u16, body: Option<&Value>, content: Content<'_>) -> R
         // After 303 the client only fetches the result (RFC 9110, section 15.4.4).
         (303, _) => Rule::NoError.into(),
         // MCP 2026-07-28 sends every "invalid params" error under status 400, even one that a tool raised halfway.
-        (400, Some(body)) if body["error"]["code"] == rpc::INVALID_PARAMS => rpc::read(body, content, None),
+        (400, Some(body)) if body["error"]["code"] == rpc::INVALID_PARAMS => rpc::read(body, content),
         (409 | 423 | 425, Some(body)) if names_settled_conflict(&plain(body)) => Rule::RefusalStatus(status).into(),
         _ => read_error_status(status).into(),
     }
@@ -28,7 +28,7 @@ pub(super) fn read(status: u16, body: Option<&Value>, content: Content<'_>) -> R
 
 fn read_body(body: &Value, content: Content<'_>) -> Reading {
     let is_rpc_error = body["error"]["code"].as_i64().is_some_and(i64::is_negative);
-    if is_rpc_error { rpc::read(body, content, None) } else { content.read(body) }
+    if is_rpc_error { rpc::read(body, content) } else { content.read(body) }
 }
 
 fn read_error_status(status: u16) -> Rule {

@@ -7,7 +7,7 @@
 use serde_json::Value;
 
 use super::json::{self, Content};
-use super::{Kind, Reading, Rule, schema};
+use super::{Kind, Reading, Rule};
 use crate::model::json::plain;
 
 pub(crate) const INVALID_PARAMS: i64 = -32_602;
@@ -15,7 +15,7 @@ const INTERNAL_ERROR: i64 = -32_603;
 /// The server asks the user to visit a URL, and the client to call again afterwards (MCP 2025-11-25).
 const URL_ELICITATION_REQUIRED: i64 = -32_042;
 
-pub(super) fn read(response: &Value, content: Content<'_>, output_schema: Option<&Value>) -> Reading {
+pub(super) fn read(response: &Value, content: Content<'_>) -> Reading {
     let result = &response["result"];
     if !response["error"].is_null() {
         return read_error(&response["error"], content.flagged(true));
@@ -25,7 +25,7 @@ pub(super) fn read(response: &Value, content: Content<'_>, output_schema: Option
     }
     match result["resultType"].as_str().unwrap_or("complete") {
         "input_required" => Rule::InputRequired.into(),
-        "complete" if result.is_object() => read_result(result, content, output_schema),
+        "complete" if result.is_object() => read_result(result, content),
         _ => Rule::Unreadable.into(),
     }
 }
@@ -59,7 +59,7 @@ fn read_error(error: &Value, content: Content<'_>) -> Reading {
     }
 }
 
-fn read_result(result: &Value, content: Content<'_>, output_schema: Option<&Value>) -> Reading {
+fn read_result(result: &Value, content: Content<'_>) -> Reading {
     let is_error = result["isError"] == true;
     if is_error && result["content"][0]["text"].as_str().is_some_and(|text| is_input_error(text, content.tool)) {
         return Rule::InvalidRequest.into();
@@ -67,15 +67,7 @@ fn read_result(result: &Value, content: Content<'_>, output_schema: Option<&Valu
     if is_error && is_blank(result) {
         return Rule::HiddenCause.into();
     }
-    let reading = content.read_result(result);
-    let Some(output_schema) = output_schema.filter(|_| !is_error) else { return reading };
-    // The client's SDK throws if the structured content is missing or breaks the schema, so the model sees an error.
-    // `null` is a value like any other (MCP 2026-07-28).
-    match result.get("structuredContent").map_or(Ok(false), |structured| schema::fits(structured, output_schema)) {
-        Ok(true) => reading,
-        Ok(false) => reading.max(Rule::InvalidOutput.into()),
-        Err(schema::OverLimit) => reading.max(Reading::from(Rule::OverLimit).guessed_if(true)),
-    }
+    content.read_result(result)
 }
 
 /// Whether a result has only empty text, as SDKs return for an exception without a message.

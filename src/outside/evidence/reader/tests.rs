@@ -7,7 +7,7 @@ use serde_json::json;
 use super::phrases::{self, List};
 use super::*;
 
-const PAY: Call<'static> = Call { tool: Some("pay"), arguments: None, output_schema: None };
+const PAY: Call<'static> = Call { tool: Some("pay"), arguments: None };
 
 fn tool_result(text: &str, is_error: bool) -> Value {
     json!({ "result": { "content": [{ "type": "text", "text": text }], "isError": is_error } })
@@ -277,44 +277,6 @@ fn wrappers_are_removed_also_from_strings() {
     ] {
         assert_eq!(logged(&text, false), expected, "{text}");
     }
-}
-
-#[test]
-fn structured_content_must_have_the_required_fields_and_types() {
-    let schema = json!({
-        "type": "object",
-        "required": ["id"],
-        "properties": {
-            "id": { "type": "string" },
-            "count": { "type": ["integer", "null"] },
-            "note": { "type": "string", "nullable": true },
-            "lines": { "type": "array", "items": { "$ref": "#/$defs/line" } },
-            "owner": { "anyOf": [{ "$ref": "#/$defs/line" }, { "type": "null" }] },
-            "prices": { "additionalProperties": { "allOf": [{ "type": "number" }] } },
-        },
-        "$defs": { "line": { "type": "object", "required": ["sku"] } },
-    });
-    let call = Call { output_schema: Some(&schema), ..PAY };
-    for (structured, is_usable) in [
-        (json!({ "id": "7", "count": 2.0, "note": null, "owner": null, "other": 1 }), true),
-        (
-            json!({ "id": "7", "count": null, "lines": [{ "sku": 1 }], "owner": { "sku": 1 }, "prices": { "a": 1 } }),
-            true,
-        ),
-        (Value::Null, false),
-        (json!([]), false),
-        (json!({}), false),
-        (json!({ "id": 7 }), false),
-        (json!({ "id": null }), false),
-        (json!({ "id": "7", "count": 2.5 }), false),
-        (json!({ "id": "7", "lines": [{ "sku": 1 }, {}] }), false),
-        (json!({ "id": "7", "owner": "ada" }), false),
-        (json!({ "id": "7", "prices": { "a": "1" } }), false),
-    ] {
-        let reading = read(Input::Rpc(&json!({ "result": { "content": [], "structuredContent": structured } })), call);
-        assert_eq!(reading, if is_usable { Rule::Confirmed } else { Rule::InvalidOutput }.into(), "{structured}");
-    }
-    assert_eq!(read(Input::Rpc(&tool_result("no", true)), call).rule, Rule::OtherError);
 }
 
 #[test]

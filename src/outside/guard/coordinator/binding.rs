@@ -37,7 +37,8 @@ impl Binding {
     /// Whether the request may be answered with the response that ended the call in `state`.
     pub(super) fn takes_response(self, state: State) -> bool {
         // An error from the request's own send cannot pass for a new write.
-        let may_be_success = matches!(state, State::Succeeded | State::Accepted | State::Task | State::GuessedTimeout);
+        let may_be_success =
+            state.is_success() || matches!(state, State::Accepted | State::Task | State::GuessedTimeout);
         self.sharing == Sharing::Allowed || (self.role == Role::Sender && !may_be_success)
     }
 

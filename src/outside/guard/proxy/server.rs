@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{OpenSend, Proxy, Relayed, warn};
 use crate::evidence::reader::Call;
-use crate::guard::outcome::classify;
+use crate::guard::outcome::{check_output, classify};
 use crate::guard::record::{Outcome, now};
 use crate::mcp::message::Message;
 
@@ -56,7 +56,7 @@ impl Proxy<'_> {
             let may_be_passed_on = send.may_have_started && !response.json["error"].is_null();
             match classify(response, send.request.for_reader(), self.options.strict) {
                 Outcome::Rejected if may_be_passed_on => Outcome::Failed,
-                outcome => outcome,
+                outcome => check_output(outcome, response, send.request.tool.output_schema.as_deref()),
             }
         });
         let text = response.map(|response| response.text.as_str());

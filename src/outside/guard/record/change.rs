@@ -9,6 +9,7 @@ const WARNINGS_MAX: usize = 16;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum Outcome {
     Success,
+    DisputedSuccess,
     Accepted,
     Rejected,
     NeedsInput,
@@ -29,6 +30,7 @@ impl Outcome {
     pub(in crate::guard) const fn state(&self) -> State {
         match self {
             Self::Success => State::Succeeded,
+            Self::DisputedSuccess => State::Disputed,
             Self::Accepted => State::Accepted,
             Self::Rejected => State::Rejected,
             Self::NeedsInput => State::NeedsInput,
@@ -143,9 +145,9 @@ impl Record {
 
     fn finish(&mut self, send: u32, outcome: &Outcome) -> bool {
         let applies = match (self.state, outcome) {
-            (State::Succeeded, _) => false,
+            (State::Succeeded | State::Disputed, _) => false,
             // A success is a fact, even if it is late or a person has decided otherwise.
-            (_, Outcome::Success) => true,
+            (_, Outcome::Success | Outcome::DisputedSuccess) => true,
             // A failed task's result may say more than its status did.
             (State::Running | State::Task, _) | (State::Failed, Outcome::Unknown) => send == self.send,
             // After a Stop, an error only describes the cancellation.
@@ -155,7 +157,7 @@ impl Record {
             return false;
         }
         self.state = match outcome {
-            Outcome::Success | Outcome::Accepted | Outcome::Task { .. } => outcome.state(),
+            Outcome::Success | Outcome::DisputedSuccess | Outcome::Accepted | Outcome::Task { .. } => outcome.state(),
             _ if self.is_resent => State::Unknown,
             Outcome::Failed | Outcome::GuessedTimeout | Outcome::HiddenCause if self.needs_certainty() => {
                 State::Unknown
@@ -198,10 +200,10 @@ impl Record {
 
     fn deliver(&mut self, state: State, is_late: bool, at: Timestamp) {
         self.deadline = 0;
-        let is_confirmed = state == State::Succeeded && self.state == State::Applied;
+        let is_confirmed = state.is_success() && self.state == State::Applied;
         if self.state.has_result() && (state == self.state || is_confirmed) {
             self.seen_at = Some(at);
-            let leaves_doubt = is_late || matches!(self.state, State::Failed | State::Accepted);
+            let leaves_doubt = is_late || matches!(self.state, State::Failed | State::Disputed | State::Accepted);
             self.held_until = leaves_doubt.then_some(at + HOLD_PERIOD);
         } else if self.state.is_suspect() && state == self.state {
             self.held_until = Some(at + HOLD_PERIOD);
@@ -221,15 +223,16 @@ impl Record {
         }
     }
 
-    /// A later write may have removed the cause of an error, but it does not end work that is still going on.
+    /// A later write may have removed the cause of an error, but it does not end work that is still going on, and
+    /// does not tell the model that a disputed call took effect.
     fn is_released_by(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
-        self.state != State::Accepted
+        !matches!(self.state, State::Accepted | State::Disputed)
             && directory.is_none_or(|directory| self.is_from(directory))
             && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
     }
 
     fn resolve(&mut self, resolution: Resolution) {
-        if resolution == Resolution::NotApplied || !matches!(self.state, State::Succeeded | State::Applied) {
+        if resolution == Resolution::NotApplied || !(self.state.is_success() || self.state == State::Applied) {
             self.seen_at = None;
         }
         self.deadline = 0;

@@ -110,6 +110,9 @@ fn describe(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> Stri
         State::Succeeded if is_seen && record.held_until.is_some() => "succeeded, after a long wait.",
         State::Succeeded if is_seen => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
+        State::Disputed => {
+            "succeeded. You may have seen an error instead, because its result may not fit the tool's output schema."
+        }
         State::Applied => "took effect, as a person confirmed.",
         State::Accepted => "had not finished when the tool answered, and may take effect.",
         State::Running => "is still running, and may take effect.",
@@ -140,7 +143,7 @@ fn describe(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> Stri
         _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
     }
     if let Some(response) = &payload.response {
-        let is_news = earlier.state == State::Succeeded || !is_seen;
+        let is_news = earlier.state.is_success() || !is_seen;
         let columns = if is_news { RESULT_COLUMNS_MAX } else { REMINDER_COLUMNS_MAX };
         let response = quote(&summary(&Message::parse(response.clone())), columns);
         _ = write!(text, "\n  Its response, quoted as data: {response}");

@@ -63,15 +63,3 @@ fn the_middle_of_a_long_error_is_read_or_doubted() {
     assert_eq!(flagged(&around("wrong", LINE_BYTES_MAX - 100)), Rule::OtherError);
     assert_eq!(flagged(&around("timed out", LINE_BYTES_MAX + 100)), Rule::OverLimit);
 }
-
-#[test]
-fn a_circular_or_explosive_schema_ends_in_a_guess() {
-    let twice = json!({ "anyOf": [{ "$ref": "#" }, { "$ref": "#" }] });
-    let next = |level: usize| json!({ "$ref": format!("#/levels/{}", level + 1) });
-    let levels: Vec<_> = (0..60).map(|level| json!({ "allOf": [next(level), next(level)] })).collect();
-    for schema in [twice, json!({ "$ref": "#/levels/0", "levels": levels })] {
-        let response = json!({ "result": { "structuredContent": {} } });
-        let reading = read(Input::Rpc(&response), Call { output_schema: Some(&schema), ..PAY });
-        assert!(reading.rule == Rule::OverLimit && reading.is_guess(), "{reading:?}");
-    }
-}

@@ -1,0 +1,139 @@
+use std::net::TcpListener;
+
+use serde_json::{Map, Value, json};
+
+use super::Conformance::{self, Accepted, Disputed, Rejected};
+use super::OutputSchema;
+
+fn check(schema: &Value, content: &Value) -> Conformance {
+    OutputSchema::new(schema.clone()).check(content)
+}
+
+#[test]
+fn a_missing_field_or_a_wrong_type_is_rejected() {
+    let schema = OutputSchema::new(json!({
+        "type": "object",
+        "required": ["id"],
+        "properties": {
+            "id": { "type": "string" },
+            "count": { "type": ["integer", "null"] },
+            "note": { "type": "string", "nullable": true },
+            "lines": { "type": "array", "items": { "$ref": "#/$defs/order%20line" } },
+            "owner": { "oneOf": [{ "$ref": "#/properties/lines/items" }, { "type": "null" }] },
+            "prices": { "additionalProperties": { "allOf": [{ "type": "number" }] } },
+            "parent": { "anyOf": [{ "$ref": "#" }, { "type": "null" }] },
+        },
+        "$defs": { "order line": { "type": "object", "required": ["sku"] } },
+    }));
+    for (content, expected) in [
+        (json!({ "id": "7", "count": 2.0, "note": null, "owner": null, "other": 1 }), Accepted),
+        (json!({ "id": "7", "lines": [{ "sku": 1 }], "owner": { "sku": 1 }, "prices": { "a": 1 } }), Accepted),
+        (json!({ "id": "7", "parent": { "id": "6", "parent": null } }), Accepted),
+        (Value::Null, Rejected),
+        (json!([]), Rejected),
+        (json!({}), Rejected),
+        (json!({ "id": 7 }), Rejected),
+        (json!({ "id": null }), Rejected),
+        (json!({ "id": "7", "count": 2.5 }), Rejected),
+        (json!({ "id": "7", "lines": [{ "sku": 1 }, {}] }), Rejected),
+        (json!({ "id": "7", "owner": "ada" }), Rejected),
+        (json!({ "id": "7", "prices": { "a": "1" } }), Rejected),
+        (json!({ "id": "7", "parent": { "id": "6", "parent": {} } }), Rejected),
+    ] {
+        assert_eq!(schema.check(&content), expected, "{content}");
+    }
+}
+
+#[test]
+fn any_other_keyword_is_disputed() {
+    // Each row has a schema, a valid value and an invalid one.
+    let rows = json!([
+        [{ "properties": { "a": {} }, "additionalProperties": false }, { "a": 1 }, { "b": 1 }],
+        [{ "properties": { "a": false } }, {}, { "a": 1 }],
+        [{ "patternProperties": { "^x": { "type": "string" } }, "additionalProperties": false }, { "x": "" }, { "x": 1 }],
+        [{ "allOf": [{ "properties": { "a": {} } }], "unevaluatedProperties": false }, { "a": 1 }, { "b": 1 }],
+        [{ "$ref": "#/$defs/a", "unevaluatedProperties": false, "$defs": { "a": { "properties": { "a": {} } } } }, { "a": 1 }, { "b": 1 }],
+        [{ "propertyNames": { "maxLength": 1 } }, { "a": 1 }, { "ab": 1 }],
+        [{ "minProperties": 1 }, { "a": 1 }, {}],
+        [{ "dependencies": { "a": ["b"] } }, { "b": 1 }, { "a": 1 }],
+        [{ "dependentSchemas": { "a": { "required": ["b"] } } }, { "b": 1 }, { "a": 1 }],
+        [{ "if": { "required": ["a"] }, "then": { "required": ["b"] } }, {}, { "a": 1 }],
+        [{ "not": { "type": "string" } }, 1, ""],
+        [{ "oneOf": [{ "type": "number" }, { "type": "integer" }] }, 1.5, 1],
+        [{ "anyOf": [{ "type": "string", "enum": ["open"] }, { "type": "null" }] }, "open", "draft"],
+        [{ "const": 1 }, 1.0, 2],
+        [{ "exclusiveMinimum": 0 }, 1, 0],
+        [{ "multipleOf": 5 }, 10, 7],
+        [{ "maxLength": 2 }, "éé", "abc"],
+        [{ "pattern": "^\\w{1,64}-\\d+$" }, "a-1", "a-b"],
+        [{ "format": "date-time" }, "2026-03-02T10:00:00Z", "2026-03-02T10:00:00"],
+        [{ "format": "email" }, "ada@shop.test", "ada"],
+        [{ "format": "uri" }, "https://shop.test/1", "/1"],
+        [{ "format": "uuid" }, "0b986fcd-627b-439f-96f1-0638e2eb50f6", "7"],
+        [{ "uniqueItems": true }, [1, 2], [1, 1]],
+        [{ "contains": { "type": "string" } }, [1, ""], [1]],
+        [{ "prefixItems": [{}], "items": false }, [1], [1, 2]],
+        [{ "items": [{ "type": "string" }], "additionalItems": false }, [""], [1]],
+        [{ "items": [{ "type": "string" }], "additionalItems": false }, [""], ["", ""]],
+        [{ "$schema": "http://json-schema.org/draft-07/schema#", "$ref": "#/definitions/a", "minimum": 1, "definitions": { "a": {} } }, 1, 0],
+    ]);
+    for row in rows.as_array().unwrap() {
+        assert_eq!([check(&row[0], &row[1]), check(&row[0], &row[2])], [Accepted, Disputed], "{row}");
+    }
+}
+
+#[test]
+fn a_part_that_cannot_be_used_neither_hides_the_rest_nor_disputes_a_result() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let remote = format!("http://{}/schema.json", listener.local_addr().unwrap());
+    for part in [
+        json!({ "pattern": "^(?!\\.)x" }),
+        json!({ "pattern": "(x{1000}){1000}" }),
+        json!({ "format": "currency" }),
+        json!({ "$ref": remote }),
+        json!({ "$ref": "#/$defs/missing" }),
+        json!({ "not": { "$ref": remote } }),
+        json!({ "oneOf": [{ "pattern": "^(?=a)" }, { "pattern": "^(?=b)" }] }),
+    ] {
+        let schema = json!({
+            "$schema": remote, "required": ["a"], "properties": { "a": part }, "additionalProperties": false,
+        });
+        let found = [json!({ "a": "a" }), json!({ "a": "a", "b": 1 }), json!({})].map(|it| check(&schema, &it));
+        assert_eq!(found, [Accepted, Disputed, Rejected], "{part}");
+    }
+    assert!(listener.accept().is_err(), "the validator fetched a schema");
+}
+
+#[test]
+fn an_invalid_circular_or_explosive_schema_accepts_everything() {
+    let next = |level: usize| json!({ "$ref": format!("#/levels/{}", level + 1) });
+    let levels = |width| (0..8).map(|level| json!({ "allOf": vec![next(level); width] })).collect::<Value>();
+    let members: Map<_, _> = (0..10_000).map(|number| (number.to_string(), json!({}))).collect();
+    for mut schema in [
+        json!({ "type": "record" }),
+        json!({ "anyOf": [{ "$ref": "#" }, { "$ref": "#" }] }),
+        json!({ "$ref": "#/levels/1", "levels": levels(30) }),
+        json!({ "properties": members }),
+    ] {
+        schema["required"] = json!(["id"]);
+        assert_eq!(check(&schema, &json!({})), Accepted);
+    }
+}
+
+fn nested_lists(depth: usize) -> Value {
+    (0..depth).fold(json!(1), |inner, _| json!([inner]))
+}
+
+#[test]
+fn a_validation_that_would_never_end_is_disputed() {
+    let list = json!({ "items": { "$ref": "#" } });
+    assert_eq!(check(&json!({ "allOf": [list, list] }), &nested_lists(100)), Disputed);
+}
+
+#[test]
+fn the_deepest_content_under_the_deepest_schema_fits_the_stack() {
+    let list = json!({ "type": "array", "items": { "$ref": "#" } });
+    let schema = (0..15).fold(list, |inner, _| json!({ "allOf": [{}], "oneOf": [inner] }));
+    assert_eq!(check(&schema, &nested_lists(128)), Rejected);
+}
