@@ -113,7 +113,7 @@ The --odds file gives probabilities:
 
 pub(super) const LAB: &str = "\
 Fault names: none, lost-ack, late-commit, redelivery, lost-request, heavy-tail, error-before, error-after, unavailable, \
-rate-limited, service-crash, outage, concurrent, gateway-502, gateway-503, gateway-504
+rate-limited, service-crash, outage, concurrent, gateway-502, gateway-503, gateway-504, broken-response
 
 Examples:
   retryscope lab --fault lost-ack

@@ -71,7 +71,8 @@ pub mod lesson {
 }
 
 pub mod live {
-    pub use crate::sim::live::gateway::fail_at_gateway;
+    pub use crate::sim::live::gateway::{break_off_upstream, fail_at_gateway, lost_response};
+    pub use crate::sim::live::overwrites::{ResourceWrite, declare_next_write, overwrites};
 }
 
 pub mod names {

@@ -33,7 +33,7 @@ use crate::model::participants::rules::RunRules;
 use crate::model::participants::{AgentSpec, ArgsClasses};
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, ArgsId, FaultPlan, Participants, Scenario, SimDuration, TaskId, Time};
-use crate::trace::{Event, EventKind, OutcomeKind, Recorder, Tally, Trace};
+use crate::trace::{ChargeId, Event, EventKind, OutcomeKind, Recorder, Tally, Trace};
 use agent::Agent;
 use queue::{LookupQuery, PendingCall, Queue};
 use store::Store;
@@ -123,6 +123,8 @@ pub struct Simulator {
     drawn: Vec<DrawnPause>,
     /// Used only by a run with rules.
     shared: rules::Shared,
+    /// Used only by a live run: the charge that the request in hand overwrites, instead of adding another.
+    overwritten: Option<ChargeId>,
 }
 
 /// A jittered backoff delay and its possible range.

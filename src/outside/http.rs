@@ -1,6 +1,7 @@
 //! HTTP for the network tools: bodies, errors, a client, a listener and the formats that they read.
 
 mod body;
+pub(crate) mod broken;
 pub(crate) mod buffer;
 pub mod client;
 pub(crate) mod connection;

@@ -2,11 +2,13 @@
 
 mod any_path;
 mod bounds;
+mod broken_response;
 mod command;
 mod gateway;
 mod key_place;
 mod load;
 mod mcp;
+mod overwrites;
 mod proxy;
 mod retry_body;
 mod scripted;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, ArgGroup, Args, ValueEnum};
 use retryscope_outside::internal::lab::early_reset::for_early_reset;
-use retryscope_outside::internal::lab::{CommandOptions, ContractChoice, mask_command};
+use retryscope_outside::internal::lab::{CommandOptions, ContractChoice, breaks_response, mask_command};
 
 use super::mcp::McpOptions;
 use crate::cli::input;
@@ -257,6 +257,11 @@ impl LabOptions {
         if self.at_most_once && self.is_proxy() && !has_count {
             let counts = "--count, --count-command or --count-tool";
             return Err(format!("--at-most-once: needs {counts}, to compare the client's report with the effects"));
+        }
+        if self.mcp_stdio && self.fault.as_ref().is_some_and(breaks_response) {
+            return Err(
+                "--fault broken-response: needs HTTP; with --mcp-stdio, use lost-ack and --lost reset".to_owned()
+            );
         }
         if self.pointer.as_ref().is_some_and(|pointer| !pointer.is_empty() && !pointer.starts_with('/')) {
             return Err("--pointer: expected a JSON pointer, such as /data".to_owned());

@@ -21,6 +21,7 @@ mod input;
 mod intents;
 mod journal;
 mod names;
+pub(crate) mod overwrites;
 mod upstream;
 
 pub use deprecated::aliases::*;
@@ -170,6 +171,7 @@ pub struct Live {
     /// The calls that a fault has touched.
     faulted_calls: BTreeSet<u32>,
     closed_intents: BTreeMap<String, intents::ClosedIntent>,
+    resources: overwrites::Resources,
     /// The tasks that were charged.
     tasks: BTreeMap<TaskName, TaskId>,
     now: Time,
@@ -207,6 +209,7 @@ impl Live {
             is_next_charge_separate: false,
             faulted_calls: BTreeSet::new(),
             closed_intents: BTreeMap::new(),
+            resources: overwrites::Resources::default(),
             tasks: BTreeMap::new(),
             now: Time::ZERO,
             messages: 0,

@@ -136,6 +136,9 @@ impl<R: Recorder> Run<'_, R> {
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, pending: PendingCall) -> ChargeId {
+        if let Some(charge) = self.state.overwritten.take() {
+            return charge;
+        }
         let look_alike = self.classes.of(pending.args).look_alike;
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(pending);

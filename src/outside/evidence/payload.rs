@@ -19,6 +19,10 @@ impl Fingerprint {
         value.hash(&mut hasher);
         Self(hasher.finish())
     }
+
+    pub(crate) const fn bits(self) -> u64 {
+        self.0
+    }
 }
 
 /// Parses JSON traffic, without the limits of scenario files. Drops a JSON-RPC `id`, which numbers the attempt.

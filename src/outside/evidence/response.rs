@@ -64,6 +64,8 @@ pub struct Response {
     pub(super) is_execution: bool,
     /// Whether it is a rejection only if another request for the same operation holds the key.
     pub(super) is_conflict: bool,
+    /// Whether the connection ended within the body.
+    pub(crate) is_broken: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,7 +89,13 @@ impl Response {
             body: None,
             is_execution: false,
             is_conflict: false,
+            is_broken: false,
         }
+    }
+
+    /// A response that broke off. Its status proves nothing, because the rest of the body may have reported an error.
+    pub(crate) const fn broken() -> Self {
+        Self { is_broken: true, ..Self::new(Outcome::Ambiguous) }
     }
 
     /// Adds the object id and fingerprint of a body. The outcome does not change.
@@ -155,10 +163,12 @@ impl Response {
         self.body?.shape
     }
 
-    /// Whether the service or a gateway stopped waiting for the handler, or never responded.
+    /// Whether the service or a gateway stopped waiting for the handler, or never responded in full.
     pub(super) fn is_timeout(&self) -> bool {
         let by_status = self.status.map(|status| reader::read(Input::status(status), Call::default()).rule);
-        *self == Self::new(Outcome::Ambiguous) || matches!(by_status, Some(Rule::Timeout | Rule::ServerError(504)))
+        self.is_broken
+            || *self == Self::new(Outcome::Ambiguous)
+            || matches!(by_status, Some(Rule::Timeout | Rule::ServerError(504)))
     }
 
     /// Id and body together, if there is an id.

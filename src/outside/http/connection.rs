@@ -35,11 +35,18 @@ struct Socket {
     pending_since: Option<Instant>,
     /// Whether hyper has written only whole responses so far.
     is_flushed: bool,
+    /// How often hyper has flushed, and the task that waits for the next time.
+    flushes: u64,
+    flush_waker: Option<Waker>,
     /// Whether the next response's first byte was sent ahead.
     has_sent_start: bool,
     /// Bytes that precede hyper's next write.
     unsent: Vec<u8>,
 }
+
+/// The number of a flush, at which hyper has written everything that it had buffered.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Flush(u64);
 
 /// Sends 1xx responses to one request, until its final response is ready.
 #[derive(Clone, Debug)]
@@ -56,6 +63,8 @@ impl Connection {
             requests: 0,
             pending_since: None,
             is_flushed: true,
+            flushes: 0,
+            flush_waker: None,
             has_sent_start: false,
             unsent: Vec::new(),
         };
@@ -72,6 +81,19 @@ impl Connection {
     /// Call this before the final response is handed to hyper.
     pub(crate) fn end_request(&self) {
         self.0.lock().pending_since = None;
+    }
+
+    pub(crate) fn next_flush(&self) -> Flush {
+        Flush(self.0.lock().flushes + 1)
+    }
+
+    pub(crate) fn poll_flushed(&self, flush: Flush, context: &Context<'_>) -> Poll<()> {
+        let mut socket = self.0.lock();
+        if socket.flushes >= flush.0 {
+            return Poll::Ready(());
+        }
+        socket.flush_waker = Some(context.waker().clone());
+        Poll::Pending
     }
 
     /// Makes closing the connection send a TCP reset.
@@ -215,7 +237,12 @@ impl AsyncWrite for Connection {
 
     /// hyper flushes only after it has written all that it had buffered.
     fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.0.lock().is_flushed = true;
+        let mut socket = self.0.lock();
+        socket.is_flushed = true;
+        socket.flushes += 1;
+        if let Some(waker) = socket.flush_waker.take() {
+            waker.wake();
+        }
         Poll::Ready(Ok(()))
     }
 

@@ -6,6 +6,7 @@ use serde_json::Value;
 use crate::evidence::secrets::Masker;
 use crate::lab::engine::Engine;
 use crate::lab::options::Options;
+use crate::model::Fault;
 use crate::model::json::plain;
 
 /// The settings of the command line that [`Options`] keeps private. The default is what a user of the library gets.
@@ -47,6 +48,11 @@ impl CommandOptions {
 /// Why the client's command could not start, if its exit status shows that.
 pub fn client_start_error(engine: &Engine) -> Option<String> {
     engine.client_start_error()
+}
+
+/// Whether a fault breaks off the body of an HTTP response.
+pub fn breaks_response(fault: &Fault) -> bool {
+    crate::lab::faults::breaks_response(fault)
 }
 
 /// A command line without its secrets.

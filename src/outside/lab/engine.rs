@@ -11,6 +11,7 @@ mod ending;
 mod judgement;
 pub(super) mod key;
 mod masking;
+mod puts;
 mod reach;
 mod retry;
 mod state;
@@ -30,13 +31,14 @@ use self::call::Call;
 pub use self::deprecated::aliases::*;
 pub use self::diagnostics::InvalidRequests;
 pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET};
+pub(super) use self::puts::UrlWrite;
 pub(super) use self::reach::{Baseline, Shortfall};
 pub(super) use self::retry::{DefectKind, RetryBody, RetryDefect};
 use self::state::{State, Streaming};
 use self::suite::Suite;
 pub(crate) use self::upstream::LAND_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
-use super::config::faults::gateway_status;
+use super::config::faults::{Substitute, substitute};
 use super::config::options::Options;
 use super::config::scale;
 pub use super::config::setup::{LossMode, Setup};
@@ -231,7 +233,7 @@ impl Engine {
         let mut state = self.lock();
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
         state.current.aim.is_manual = true;
-        state.armed_gateway = gateway_status(&fault);
+        state.armed_substitute = substitute(&fault);
         state.live.arm(fault);
     }
 
@@ -270,9 +272,13 @@ impl Engine {
 
     /// Records that the mock answers a tool call with an event stream. Returns false if it must use JSON instead.
     pub(crate) fn begin_stream(&self) -> bool {
-        let streaming = &mut self.lock().streaming;
-        *streaming = Streaming::Used.max(*streaming);
-        *streaming == Streaming::Used
+        let mut state = self.lock();
+        // The runs with a reset already break a stream.
+        if state.next_substitute() == Some(Substitute::BrokenResponse) {
+            return false;
+        }
+        state.streaming = Streaming::Used.max(state.streaming);
+        state.streaming == Streaming::Used
     }
 
     /// Records that the lab has started the client's command for the current run.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 
-use hyper::body::Incoming as Body;
+use hyper::body::{Body as _, Incoming as Body};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, StatusCode, Version};
@@ -27,12 +27,14 @@ use super::error_format::ErrorFormat;
 use super::mock::{Mock, REPORT_PATH};
 use super::proxy::Proxy;
 use super::proxy::tunnel::Tunnel;
+use crate::http::broken::{Breaker, is_early_close};
 use crate::http::connection::Connection;
 pub use crate::http::listener::{DeferredEof, HEAD_TIMEOUT, accept, defer_eof, listen};
-use crate::http::{ApiError, Reply, closing, into_reply};
+use crate::http::{ApiError, Reply, closing, into_reply, reset};
 
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 const TOO_LONG: &str = "the request head exceeds 64 KiB";
+const NO_BODY: &str = "The response had no body to break off in, so the lab reset the connection instead.";
 
 /// A running lab. Dropping it stops the server.
 #[derive(Debug)]
@@ -135,9 +137,15 @@ impl Router {
                 request.extensions_mut().insert(interim);
             }
             Box::pin(async {
-                let reply = self.route(request, peer).await;
+                let breaker = Breaker::default();
+                let reply = breaker.attach(self.route(request, peer)).await;
                 client.end_request();
-                reply.map(|reply| tunnel.prepare(reply))
+                let reply = reply?;
+                if breaker.is_tripped() && reply.body().is_end_stream() {
+                    self.engine.warn(NO_BODY);
+                    return Err(reset());
+                }
+                Ok(breaker.guard(tunnel.prepare(reply), client.clone()))
             })
         });
         let mut settings = http1::Builder::new();
@@ -178,9 +186,10 @@ impl Router {
         error
     }
 
-    /// A handler's error asks for a TCP reset. hyper has already responded to a malformed request.
+    /// A handler's error asks for a TCP reset, unless a body has ended early. hyper has already responded to a malformed
+    /// request.
     fn handle_error(&self, error: &hyper::Error, client: &Connection) {
-        if error.is_user() {
+        if error.is_user() && !is_early_close(error) {
             client.reset_on_close();
         } else if error.is_parse_too_large() {
             self.refuse_head();

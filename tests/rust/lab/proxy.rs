@@ -2,6 +2,7 @@
 
 mod aim;
 mod at_most_once;
+mod broken;
 mod causes;
 mod challenges;
 mod cli;

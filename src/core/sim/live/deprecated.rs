@@ -185,7 +185,7 @@ impl Live {
         // A new response is no replay; its effect may still appear.
         let charge = if made == 0 && served == UpstreamOutcome::New { None } else { charge };
         self.heuristics.latest = Some((request, call, false));
-        self.send_upstream_response(request, call, served, charge, made == 0 && charge.is_some())
+        self.send_upstream_response(request, call, served.response(charge, made == 0 && charge.is_some()))
     }
 
     /// Attributes effects that were counted late, giving each task one before any gets two.

@@ -34,10 +34,8 @@ impl Live {
         if intent.as_ref().is_some_and(|intent| self.closed_intents.contains_key(intent)) {
             return self.serve_closed_intent(call, due);
         }
-        let charges_before = self.charges().len();
-        self.step(call, |run| run.dispatch(due));
-        if let (Some(intent), Some(entry)) = (intent, self.charges().get(charges_before)) {
-            self.closed_intents.insert(intent, ClosedIntent::Charged(entry.charge));
+        if let (Some(intent), Some(charge)) = (intent, self.carry_out(call, due)) {
+            self.closed_intents.insert(intent, ClosedIntent::Charged(charge));
         }
     }
 

@@ -29,6 +29,15 @@ impl UpstreamOutcome {
     pub const fn is_success(self) -> bool {
         matches!(self, Self::Done | Self::New | Self::Unclear)
     }
+
+    /// The response in the trace. Only a success names `charge`.
+    pub(super) const fn response(self, charge: Option<ChargeId>, replayed: bool) -> Response {
+        match self {
+            Self::Done | Self::New | Self::Unclear | Self::Replayed => Response::Success { charge, replayed },
+            Self::Refused(refusal) => Response::Refused(refusal),
+            Self::Failed => Response::Error { replayed: false },
+        }
+    }
 }
 
 impl Live {
@@ -71,44 +80,32 @@ impl Live {
             }
             _ => None,
         };
-        self.send_upstream_response(
-            request,
-            call,
-            outcome,
-            charge,
-            outcome == UpstreamOutcome::Replayed && charge.is_some(),
-        )
+        let replayed = outcome == UpstreamOutcome::Replayed && charge.is_some();
+        self.send_upstream_response(request, call, outcome.response(charge, replayed))
     }
 
-    pub(super) fn send_upstream_response(
-        &mut self,
-        request: MessageId,
-        call: u32,
-        outcome: UpstreamOutcome,
-        charge: Option<ChargeId>,
-        replayed: bool,
-    ) -> bool {
+    /// Sends `response`, unless a fault replaces it. Returns whether it was sent.
+    pub(super) fn send_upstream_response(&mut self, request: MessageId, call: u32, response: Response) -> bool {
         let agent = AgentId::default();
         let pending = self.state.calls[call as usize - 1];
         let mut is_forwarded = false;
         self.step(call, |run| {
             let fault = run.service_outcome(pending);
             is_forwarded = !matches!(fault, ServiceOutcome::Crash | ServiceOutcome::ErrorAfter);
-            match (fault, outcome) {
+            match (fault, response) {
                 (ServiceOutcome::Crash, _) => {
                     run.record(agent, EventKind::ServiceCrashed { request, key_recorded: false });
                 }
-                (ServiceOutcome::ErrorAfter, _) | (_, UpstreamOutcome::Failed) => {
+                (ServiceOutcome::ErrorAfter, _) | (_, Response::Error { .. }) => {
                     run.record(agent, EventKind::Failed { request, replayed: false });
                     run.send_response(agent, request, pending, Response::Error { replayed: false });
                 }
-                (_, UpstreamOutcome::Refused(refusal)) => run.refuse(agent, request, call, refusal),
-                _ => {
-                    if replayed {
-                        run.record(agent, EventKind::Replayed { charge, request });
-                    }
-                    run.send_response(agent, request, pending, Response::Success { charge, replayed });
+                (_, Response::Refused(refusal)) => run.refuse(agent, request, call, refusal),
+                (_, Response::Success { charge, replayed: true }) => {
+                    run.record(agent, EventKind::Replayed { charge, request });
+                    run.send_response(agent, request, pending, response);
                 }
+                _ => run.send_response(agent, request, pending, response),
             }
         });
         self.land(self.now);

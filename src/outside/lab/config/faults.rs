@@ -1,4 +1,4 @@
-//! The named faults of the lab: the simulator's presets, and four that only matter to real clients and services.
+//! The named faults of the lab: the simulator's presets, and five that only matter to real clients and services.
 
 use std::sync::LazyLock;
 
@@ -11,12 +11,21 @@ use crate::model::{Fault, Scenario, SimDuration, Text, json};
 /// Simultaneous copies expose a service that checks for a key without locking it.
 const CONCURRENT: &str = r#"{"name": "concurrent", "plan": [{"call": 1, "request": {"copies": 4, "apart": "0ms"}}]}"#;
 
-/// A gateway loses the service's response, and sends an error of its own. To the service this is `lost-ack`, so a retry
-/// under the same key gets a replay of the success.
-const GATEWAY_ERRORS: [(&str, StatusCode); 3] = [
-    ("gateway-502", StatusCode::BAD_GATEWAY),
-    ("gateway-503", StatusCode::SERVICE_UNAVAILABLE),
-    ("gateway-504", StatusCode::GATEWAY_TIMEOUT),
+/// What the client receives in place of a response that a fault loses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::lab) enum Substitute {
+    /// A gateway's own error.
+    GatewayError(StatusCode),
+    /// The response's status and headers, and half of its body.
+    BrokenResponse,
+}
+
+/// To the service, each of these faults is `lost-ack`. So a retry under the same key gets a replay of the success.
+const SUBSTITUTES: [(&str, Substitute); 4] = [
+    ("gateway-502", Substitute::GatewayError(StatusCode::BAD_GATEWAY)),
+    ("gateway-503", Substitute::GatewayError(StatusCode::SERVICE_UNAVAILABLE)),
+    ("gateway-504", Substitute::GatewayError(StatusCode::GATEWAY_TIMEOUT)),
+    ("broken-response", Substitute::BrokenResponse),
 ];
 
 /// The faults of `--faults all`, in order.
@@ -25,7 +34,7 @@ pub fn all() -> &'static [Fault] {
         let mut faults = Fault::all();
         faults.push(json::from_str(CONCURRENT).expect("a valid fault"));
         let lost_ack = Fault::preset("lost-ack").expect("a preset");
-        faults.extend(GATEWAY_ERRORS.map(|(name, _)| Fault { name: Text::new(name), ..lost_ack.clone() }));
+        faults.extend(SUBSTITUTES.map(|(name, _)| Fault { name: Text::new(name), ..lost_ack.clone() }));
         faults
     });
     &ALL
@@ -39,9 +48,14 @@ pub fn named(name: &str) -> Option<Fault> {
     all().iter().find(|fault| fault.name.as_str() == name).cloned()
 }
 
-/// The status that the client receives in place of a response that this fault loses.
-pub(in crate::lab) fn gateway_status(fault: &Fault) -> Option<StatusCode> {
-    GATEWAY_ERRORS.into_iter().find(|(name, _)| fault.name.as_str() == *name).map(|(_, status)| status)
+/// `None` if `--lost` decides what the client sees of a lost response.
+pub(in crate::lab) fn substitute(fault: &Fault) -> Option<Substitute> {
+    SUBSTITUTES.into_iter().find(|(name, _)| fault.name.as_str() == *name).map(|(_, substitute)| substitute)
+}
+
+/// Whether a fault breaks off the body of an HTTP response.
+pub(crate) fn breaks_response(fault: &Fault) -> bool {
+    substitute(fault) == Some(Substitute::BrokenResponse)
 }
 
 /// Ends the name of a run that repeats a fault with a reset in place of a timeout.
@@ -64,7 +78,7 @@ pub fn for_reset(fault: &Fault) -> Option<Fault> {
             || entry.service == ServiceOutcome::Crash
     };
     let name = Text::new(&format!("{}{RESET_SUFFIX}", fault.name));
-    let can_reset = fault.plan.calls.iter().any(loses_message) && gateway_status(fault).is_none();
+    let can_reset = fault.plan.calls.iter().any(loses_message) && substitute(fault).is_none();
     can_reset.then(|| Fault { name, ..fault.clone() })
 }
 

@@ -22,6 +22,7 @@ use super::retry::{
 use super::state::State;
 use crate::evidence::Expectation;
 use crate::http::Reply;
+use crate::http::broken::is_broken;
 use crate::sim::live::Live;
 
 /// The limits on the requests that are kept for comparison. The latest two are kept whatever their size.
@@ -294,9 +295,9 @@ impl Attempt {
         self.stage = Stage::Ignored;
     }
 
-    /// Records the reply, and passes it on.
+    /// Records the reply, and passes it on. A broken one gives the client a reason to retry, whatever its status.
     pub(crate) fn end(mut self, reply: io::Result<Reply>) -> io::Result<Reply> {
-        self.response = reply.as_ref().ok().map(Reply::status);
+        self.response = reply.as_ref().ok().filter(|reply| !is_broken(reply)).map(Reply::status);
         reply
     }
 

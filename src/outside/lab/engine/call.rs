@@ -8,6 +8,7 @@ use hyper::http::request::Parts;
 use serde_json::{Map, Value};
 
 use super::key::{CandidateIds, FoundKey, KeyPlace, KeyRule, KeySources, VendorRule};
+use super::puts::UrlWrite;
 use crate::evidence::{self, Fingerprint, Identity, fields, payload, secrets};
 use crate::http::client::header_pairs;
 use crate::http::key::{take_key, truncate_key};
@@ -37,6 +38,8 @@ pub(crate) struct Call {
     pub action: Option<Fingerprint>,
     /// The values of the headers that hold a credential. The trace shows no headers, but the arguments may repeat one.
     pub credentials: Vec<String>,
+    /// `None` unless the mock of `--any-path` carries the call out.
+    pub write: Option<UrlWrite>,
 }
 
 impl Call {
@@ -91,6 +94,7 @@ impl Call {
             credentials: credentials(headers, sent_key),
             args: trace_args(route, headers, label, without_key(payload, found_key.as_ref())),
             found_key,
+            write: None,
         }
     }
 }

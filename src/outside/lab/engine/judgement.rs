@@ -72,6 +72,8 @@ pub(crate) struct Judgement {
     pub has_abandoned_task: bool,
     /// Whether the client sent the key of a completed operation with its next one.
     pub has_stuck_key: bool,
+    /// Whether the mock counted a PUT twice only because its URL has a query.
+    pub has_repeated_put_with_query: bool,
     /// Whether a retry went to another path.
     pub has_path_change: bool,
     /// Whether the client gave up at the first error, which the lab had injected.
@@ -233,6 +235,8 @@ impl State {
                 "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
             ));
         }
+        judgement.warnings.extend(self.overwrite_warning());
+        judgement.has_repeated_put_with_query = self.has_repeated_put_with_query();
 
         judgement.warnings.extend(self.current.attempts.path_change.as_ref().map(PathChange::warning));
         if let Some(RetryBody::Defective(defect)) = &judgement.retry_body {
@@ -306,6 +310,7 @@ impl Evidence {
             may_have_retry: self.ledger.may_have_retry(),
             has_abandoned_task: self.ledger.has_abandoned_task(),
             has_stuck_key: self.ledger.has_stuck_key(),
+            has_repeated_put_with_query: false,
             has_path_change: false,
             has_stopped_at_injected_error: false,
             has_skipped_write: false,

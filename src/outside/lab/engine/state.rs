@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
 use hyper::StatusCode;
-use retryscope_core::internal::live::fail_at_gateway;
+use retryscope_core::internal::live::{declare_next_write, fail_at_gateway, lost_response};
 use tokio::sync::oneshot;
 
 use super::aim::{self, Aim, WriteEvidence};
@@ -16,15 +16,20 @@ use super::diagnostics::Diagnostics;
 use super::judgement::Evidence;
 use super::key::KeyPlaces;
 use super::masking::Secrets;
+use super::puts::UrlWrite;
 use super::reach::{Baseline, is_delayed};
 use super::upstream::{Forwarded, LONG_QUIET, UpstreamLink};
 use super::{CallError, CallHooks, ChargeResponse, Dispatch, EVENTS_KEPT, LookupResponse, LossMode, Setup, Ticket};
 use crate::evidence::{Counting, Expectation, Fingerprint, Ledger};
-use crate::lab::config::faults::{gateway_status, with_overlapping_copies};
+use crate::http::broken::Breaker;
+use crate::lab::config::faults::{Substitute, substitute, with_overlapping_copies};
 use crate::lab::config::options::Options;
 use crate::model::{AgentId, SimDuration, Time};
 use crate::sim::live::{Charge, Full, Live, Outgoing};
 use crate::trace::{ChargeId, MessageId, Refusal, Report, Response};
+
+const BROKEN_RESPONSE: &str =
+    "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct State {
@@ -43,8 +48,8 @@ pub(super) struct State {
     pub upstream: Option<UpstreamLink>,
     /// Whether the user has asked the program to exit.
     pub is_interrupted: bool,
-    /// The gateway's status in the fault that was armed last.
-    pub armed_gateway: Option<StatusCode>,
+    /// The substitute in the fault that was armed last.
+    pub armed_substitute: Option<Substitute>,
     /// `--expect`, with which every run starts.
     stated_effects: Option<NonZeroU32>,
     /// Whether the mock takes every path.
@@ -104,6 +109,8 @@ pub(super) struct RunState {
     /// The latest call that was answered with an error.
     pub last_error_call: Option<u32>,
     pub attempts: Attempts,
+    /// The URL and body of each call that is a PUT with a query, under `--any-path`.
+    pub puts_with_query: BTreeMap<u32, Fingerprint>,
     secrets: Secrets,
 }
 
@@ -112,8 +119,12 @@ struct Waiter {
     respond: Responder,
     hooks: CallHooks,
     sent_at: Time,
-    /// The status that replaces its response, if that is lost.
-    gateway: Option<StatusCode>,
+    /// What replaces its response, if that is lost.
+    substitute: Option<Substitute>,
+    /// `None` unless the response is the body of an HTTP request's own reply.
+    breaker: Option<Breaker>,
+    /// A response that the client gets only in part. The trace has a broken connection in its place.
+    partial_answer: Option<Response>,
 }
 
 type Responder = oneshot::Sender<Result<ChargeResponse, CallError>>;
@@ -131,7 +142,7 @@ impl State {
             requests: 0,
             upstream: None,
             is_interrupted: false,
-            armed_gateway: None,
+            armed_substitute: None,
             stated_effects: options.expect,
             is_any_path: options.any_path.is_some(),
             has_default_match: options.has_default_match,
@@ -211,10 +222,20 @@ impl State {
         self.live.report_so_far().is_some_and(|(_, report)| report != Report::Completed)
     }
 
+    /// What the next call gets if its response is lost.
+    pub(super) fn next_substitute(&self) -> Option<Substitute> {
+        if self.live.is_armed() { self.armed_substitute } else { substitute(&self.setup.scenario.fault) }
+    }
+
     pub(super) fn add_call(&mut self, mut call: Call, hooks: CallHooks, respond: Responder) -> Result<Ticket, Full> {
-        let gateway =
-            if self.live.is_armed() { self.armed_gateway } else { gateway_status(&self.setup.scenario.fault) };
-        let mut waiter = Waiter { respond, hooks, sent_at: self.live.now(), gateway };
+        let mut waiter = Waiter {
+            respond,
+            hooks,
+            sent_at: self.live.now(),
+            substitute: self.next_substitute(),
+            breaker: Breaker::current(),
+            partial_answer: None,
+        };
         if self.current.is_closed {
             return Err(Full);
         }
@@ -238,7 +259,14 @@ impl State {
             }
             self.live.assign_next_call(evidence.ledger.add_call(&call.identity));
         }
+        let write = call.write;
+        if let Some(UrlWrite::Resource(write)) = write {
+            declare_next_write(&mut self.live, write);
+        }
         let call = self.live.request(AgentId::default(), key, call.args, waiter.hooks.in_hand.is_some())?;
+        if let Some(UrlWrite::PutWithQuery(request)) = write {
+            self.current.puts_with_query.insert(call, request);
+        }
         let ticket = Ticket { run: self.run, call };
         _ = waiter.hooks.ticket.set(ticket);
         self.current.forwarders.extend(waiter.hooks.work.take().map(|forward| (call, forward)));
@@ -298,12 +326,8 @@ impl State {
                         on_arrival();
                     }
                 }
-                Outgoing::Lost { call } if self.gateway(call).is_some() => self.fail_at_gateway(call),
-                Outgoing::Lost { .. } | Outgoing::LookupLost { .. } if self.setup.lost == LossMode::Hold => {}
-                Outgoing::Lost { call } => match self.hooks(call).and_then(|hooks| hooks.cut.take()) {
-                    Some(cut) => cut(),
-                    None => self.live.reset_connection(call),
-                },
+                Outgoing::Lost { call } => self.lose_response(call),
+                Outgoing::LookupLost { .. } if self.setup.lost == LossMode::Hold => {}
                 Outgoing::LookupLost { lookup } => {
                     self.live.reset_lookup_connection(lookup);
                     self.current.lookups.remove(&lookup);
@@ -322,16 +346,53 @@ impl State {
         self.current.calls.get_mut(&call).map(|waiter| &mut waiter.hooks)
     }
 
-    fn gateway(&self, call: u32) -> Option<StatusCode> {
-        self.current.calls.get(&call)?.gateway
+    /// Shows a client that it will get no response, in the way that the fault or else `--lost` asks for.
+    fn lose_response(&mut self, call: u32) {
+        let waiter = self.current.calls.get_mut(&call);
+        let substitute = waiter.and_then(|waiter| {
+            waiter.partial_answer = None;
+            waiter.substitute
+        });
+        match substitute {
+            Some(Substitute::GatewayError(status)) => self.fail_at_gateway(call, status),
+            Some(Substitute::BrokenResponse) => self.break_response(call),
+            None if self.setup.lost == LossMode::Hold => {}
+            None => self.end_connection(call),
+        }
     }
 
-    fn fail_at_gateway(&mut self, call: u32) {
-        fail_at_gateway(&mut self.live, call);
-        if let Some(Waiter { respond, gateway: Some(status), .. }) = self.current.calls.remove(&call) {
-            self.current.last_error_call = Some(call);
-            _ = respond.send(Err(CallError::Gateway(status)));
+    fn end_connection(&mut self, call: u32) {
+        match self.hooks(call).and_then(|hooks| hooks.cut.take()) {
+            Some(cut) => cut(),
+            None => self.live.reset_connection(call),
         }
+    }
+
+    fn fail_at_gateway(&mut self, call: u32, status: StatusCode) {
+        fail_at_gateway(&mut self.live, call);
+        if let Some(waiter) = self.current.calls.remove(&call) {
+            self.current.last_error_call = Some(call);
+            _ = waiter.respond.send(Err(CallError::Gateway(status)));
+        }
+    }
+
+    /// Without a breaker, the response belongs in an event stream that has begun, so ending the connection breaks it.
+    fn break_response(&mut self, call: u32) {
+        if let Some(waiter) = self.current.calls.get_mut(&call)
+            && let Some(breaker) = &waiter.breaker
+        {
+            breaker.trip();
+            waiter.partial_answer = lost_response(&self.live, call);
+        }
+        self.end_connection(call);
+    }
+
+    /// Lets a client have the part of its response that the upstream sent.
+    pub(super) fn pass_on_broken_response(&mut self, call: u32) {
+        if let Some(waiter) = self.current.calls.get_mut(&call) {
+            waiter.partial_answer = Some(Response::Broken { refused: false });
+        }
+        self.live.warn(BROKEN_RESPONSE);
     }
 
     fn respond(&mut self, call: u32, answer: Response) {
@@ -351,8 +412,13 @@ impl State {
         if !self.current.is_closed && is_delayed(&self.live, call) {
             self.current.outlasted_delays.insert(call, self.live.now().since(waiter.sent_at));
         }
+        let answer = match (answer, waiter.partial_answer) {
+            (Response::Broken { .. }, Some(partial)) => partial,
+            (Response::Broken { .. }, None) => return,
+            (whole, _) => whole,
+        };
         let charge = match answer {
-            Response::Broken { .. } => return,
+            Response::Broken { .. } => None,
             Response::Success { charge, .. } => charge.and_then(|charge| self.charge(charge)),
             _ => {
                 self.current.last_error_call = Some(call);

@@ -3,6 +3,7 @@
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
+use retryscope_core::internal::live::break_off_upstream;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::judgement::Evidence;
@@ -97,7 +98,13 @@ impl Engine {
                 state.end_call(dispatch.call, false);
             }
             state.commit(&effects);
-            if state.live.respond_upstream(dispatch.request, outcome) {
+            let is_forwarded = if response.is_broken {
+                state.pass_on_broken_response(dispatch.call);
+                break_off_upstream(&mut state.live, dispatch.request)
+            } else {
+                state.live.respond_upstream(dispatch.request, outcome)
+            };
+            if is_forwarded {
                 forward();
             }
         });

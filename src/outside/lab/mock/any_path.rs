@@ -1,4 +1,5 @@
-//! `--any-path`: stands in for any vendor's API. Every request succeeds, and each write is an effect.
+//! `--any-path`: stands in for any vendor's API. Every request succeeds, and each write is an effect, except a PUT that
+//! changes nothing.
 
 use std::io;
 
@@ -11,7 +12,7 @@ use crate::http::buffer::RequestBuffer;
 use crate::http::{ApiError, BufferedResponse, Reply, closing, encoding, into_reply, reset};
 use crate::lab::engine::call::{Call, validate_key};
 use crate::lab::engine::key::{KeyRule, VendorRule};
-use crate::lab::engine::{Attempt, CallHooks, Engine};
+use crate::lab::engine::{Attempt, CallHooks, Engine, UrlWrite};
 use crate::lab::error_format::{ErrorFormat, mark_replayed, with_guessed_type};
 use crate::trace::{self, ChargeId};
 
@@ -94,6 +95,7 @@ impl AnyPath {
         let rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.key.as_deref(), &rule);
         call.identity = call.identity.with_declared_write(!patterns.is_empty());
+        call.write = Some(UrlWrite::of(head, body));
         // The mock would deduplicate by it, which the vendor does not.
         if call.is_key_a_name {
             call.key = None;

@@ -50,6 +50,7 @@ pub(super) fn identify(engine: &Engine, headers: &HeaderMap, payer: &Payer, key:
         found_key: None,
         action: None,
         credentials: Vec::new(),
+        write: None,
     }
 }
 

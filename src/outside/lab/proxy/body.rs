@@ -12,7 +12,7 @@ use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue, TRANSFER_ENCODING};
 use super::disconnect::Disconnect;
 use crate::evidence;
 use crate::http::client::{ClientError, classify, header_pairs};
-use crate::http::{Reply, into_reply};
+use crate::http::{Reply, broken, into_reply};
 
 /// The largest response body that is inspected.
 const BODY_BYTES_MAX: usize = 1024 * 1024;
@@ -20,6 +20,7 @@ const BODY_BYTES_MAX: usize = 1024 * 1024;
 const DISCONNECT_GRACE: Duration = Duration::from_millis(200);
 
 /// Buffers and classifies a response. An event stream or a very large body is streamed on, and counts as unreadable.
+/// If the body breaks off, so does the reply.
 pub(super) async fn inspect(
     response: Response<Incoming>,
     disconnect: Disconnect,
@@ -38,7 +39,10 @@ pub(super) async fn inspect(
             frame = rest.frame() => frame,
             () = &mut abandoned => return Err(ClientError::NoResponse),
         };
-        let frame = frame.transpose().map_err(|_| ClientError::NoResponse)?;
+        let frame = match frame.transpose() {
+            Ok(frame) => frame,
+            Err(error) => return Ok((evidence::Response::broken(), broken::pass_on(head, start.into(), error.into()))),
+        };
         if let Some(data) = frame.as_ref().and_then(Frame::data_ref) {
             start.extend_from_slice(data);
             continue;

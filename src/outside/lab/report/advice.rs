@@ -181,6 +181,14 @@ impl Problem {
                 "The retry goes to another path than the first attempt, so the service does not take it for the same request.",
                 Fix::test(&[SAME_URL]),
             ),
+            Self::PutWithQuery => (
+                "A PUT was repeated. Its URL has a query, so it may append instead of overwriting, and the mock counts it again.",
+                Fix::test(&[
+                    "To learn which it does, run a test instance of the service, and use --upstream with its URL and \
+                     --count instead of --any-path. If it appends, send a condition that makes a repeat fail, or do not \
+                     resend.",
+                ]),
+            ),
             Self::FullPage => (
                 "The service confirmed a write that did not change the count.",
                 Fix::test(&[

@@ -44,6 +44,8 @@ pub(super) enum Problem {
     DefectiveRetry(DefectKind),
     /// A retry went to another path.
     PathChanged,
+    /// The mock counted a repeated PUT, which may only have overwritten the first.
+    PutWithQuery,
     /// The count seems to be the size of a page.
     FullPage,
     NewKey,
@@ -116,6 +118,7 @@ impl Problem {
             _ if summary.basis.defect().is_some() => Self::DefectiveRetry(summary.basis.defect()?.kind()),
             _ if blames_path => Self::PathChanged,
             (Some(Verdict::Duplicate), _) if judgement.has_several_kinds && !has_repeat => Self::SeveralKinds,
+            (Some(Verdict::Duplicate), _) if judgement.has_repeated_put_with_query => Self::PutWithQuery,
             (Some(Verdict::Duplicate), _) => match Self::of_duplicate(judgement, live, options) {
                 problem @ (Self::KeylessApi | Self::ExtraEffects) => problem,
                 _ if judgement.key_places.misplacement(judgement.is_mcp).is_some() => Self::MisplacedKey,

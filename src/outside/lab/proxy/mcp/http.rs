@@ -7,6 +7,7 @@ use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{ACCEPT_ENCODING, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
+use hyper::http::response;
 use hyper::{Response, StatusCode};
 use serde_json::Value;
 use tokio::sync::mpsc::WeakSender;
@@ -17,9 +18,9 @@ use super::legacy::{LegacyStreams, watch_stream};
 use super::resume::watch_resumed;
 use super::{Exchange, Interception, Interceptor};
 use crate::evidence::{self, Fingerprint};
-use crate::http::client::{self, ClientError, header_pairs};
+use crate::http::client::{ClientError, header_pairs};
 use crate::http::sse::{self, EventReader, EventSender};
-use crate::http::{self, ApiError, Reply, forget_body, into_reply, reset};
+use crate::http::{self, ApiError, BoxError, Reply, broken, forget_body, into_reply, reset};
 use crate::lab::engine::LossMode;
 use crate::lab::error_format::mcp::as_http_error;
 use crate::lab::proxy::disconnect::{ClientConnection, Disconnect};
@@ -216,6 +217,10 @@ impl HeldCall {
 
     async fn end_stream(&self, result: Interception<FinalResponse>, events: &EventSender) {
         let last = match result {
+            Interception::Response(response) if response.reply.as_ref().is_ok_and(broken::is_passed_on) => {
+                _ = events.send(Ok(response.event)).await;
+                Err(reset())
+            }
             Interception::Response(response) => response.reply.map(|_| response.event),
             Interception::Error(error) => Ok(sse::encode("message", &self.error_response(&error).to_string())),
             Interception::Lost => Err(reset()),
@@ -236,7 +241,7 @@ impl HeldCall {
     ) -> Exchange<FinalResponse> {
         let result = match self.send(&id, disconnect).await {
             Ok(response) if is_plain_stream(&response) => self.read_stream(response, &early).await,
-            Ok(response) => client::buffer(response, MESSAGE_BYTES_MAX).await.map(|response| self.read_body(response)),
+            Ok(response) => self.read_body(response).await,
             Err(error) => Err(error),
         };
         result.unwrap_or_else(|error| Exchange {
@@ -245,7 +250,22 @@ impl HeldCall {
         })
     }
 
-    fn read_body(&self, mut response: Response<Bytes>) -> Exchange<FinalResponse> {
+    async fn read_body(&self, response: Response<Incoming>) -> Result<Exchange<FinalResponse>, ClientError> {
+        let (head, mut body) = response.into_parts();
+        let mut received = Vec::new();
+        while let Some(frame) = body.frame().await {
+            match frame {
+                Ok(frame) => received.extend(frame.into_data().unwrap_or_default()),
+                Err(error) => return Ok(broken_off(head, received.into(), error.into())),
+            }
+            if received.len() > MESSAGE_BYTES_MAX {
+                return Err(ClientError::TooLarge(MESSAGE_BYTES_MAX));
+            }
+        }
+        Ok(self.read_message(Response::from_parts(head, received.into())))
+    }
+
+    fn read_message(&self, mut response: Response<Bytes>) -> Exchange<FinalResponse> {
         let message = find_response(response.headers(), response.body());
         let evidence = classify(response.status(), response.headers(), message.as_ref());
         let mut event = Bytes::new();
@@ -272,7 +292,13 @@ impl HeldCall {
         let mut reader = EventReader::new(body, MESSAGE_BYTES_MAX);
         let mut unsent = Vec::new();
         let result = loop {
-            let Some(event) = reader.next().await? else {
+            let next = reader.next().await;
+            let is_broken = next.as_ref().is_err_and(|error| *error == ClientError::NoResponse);
+            if is_broken {
+                unsent.extend(reader.remainder());
+                return Ok(broken_off(head, unsent.into(), reset().into()));
+            }
+            let Some(event) = next? else {
                 unsent.extend(reader.remainder());
                 break None;
             };
@@ -300,6 +326,12 @@ impl HeldCall {
         let reply = Ok(into_reply(Response::from_parts(head, Full::new(event.clone()))));
         Ok(Exchange { evidence, response: Some(FinalResponse { reply, event }) })
     }
+}
+
+/// A response that failed with `error`. `unsent` is the part that the client has not got yet.
+fn broken_off(head: response::Parts, unsent: Bytes, error: BoxError) -> Exchange<FinalResponse> {
+    let reply = Ok(broken::pass_on(head, unsent.clone(), error));
+    Exchange { evidence: evidence::Response::broken(), response: Some(FinalResponse { reply, event: unsent }) }
 }
 
 impl EarlyEvents {

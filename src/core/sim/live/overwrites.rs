@@ -1,0 +1,66 @@
+//! A PUT that gives a resource the content that it already has is no further effect (RFC 9110, section 9.2.2).
+//!
+//! The rule applies when a request is carried out, because a fault may delay or copy it. If a client writes A and then B,
+//! and a delayed copy of A arrives last, that copy undoes B. So it is an effect.
+
+use std::collections::BTreeMap;
+
+use super::Live;
+use crate::sim::queue::ScheduledEvent;
+use crate::trace::ChargeId;
+
+/// What a call writes, as hashes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ResourceWrite {
+    /// The resource's URL.
+    pub resource: u64,
+    /// The whole new content. `None` if the call changes the resource in another way, as a PATCH does.
+    pub content: Option<u64>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Resources {
+    writes: BTreeMap<u32, ResourceWrite>,
+    /// The latest write that each resource has had, with its effect.
+    latest: BTreeMap<u64, (ResourceWrite, ChargeId)>,
+    overwrites: usize,
+}
+
+impl Resources {
+    /// The effect that gave a resource the content that this call has.
+    fn effect_repeated_by(&self, call: u32) -> Option<ChargeId> {
+        let write = self.writes.get(&call)?;
+        let (latest, charge) = self.latest.get(&write.resource)?;
+        (write.content.is_some() && latest == write).then_some(*charge)
+    }
+}
+
+/// Says what the next call writes.
+pub fn declare_next_write(live: &mut Live, write: ResourceWrite) {
+    let call = u32::try_from(live.calls() + 1).unwrap_or(u32::MAX);
+    live.resources.writes.insert(call, write);
+}
+
+/// How many requests have overwritten a resource with the same content.
+pub const fn overwrites(live: &Live) -> usize {
+    live.resources.overwrites
+}
+
+impl Live {
+    /// Lets the mock service work on a request. Returns the charge, if it has made a new one.
+    pub(super) fn carry_out(&mut self, call: u32, due: ScheduledEvent) -> Option<ChargeId> {
+        let charges_before = self.charges().len();
+        let repeated = self.resources.effect_repeated_by(call);
+        self.state.overwritten = repeated;
+        self.step(call, |run| run.dispatch(due));
+        // A commit takes the value. The request may also have been refused or replayed.
+        let has_overwritten = self.state.overwritten.take() != repeated;
+        self.resources.overwrites += usize::from(has_overwritten);
+
+        let charge = self.charges().get(charges_before)?.charge;
+        if let Some(write) = self.resources.writes.get(&call) {
+            self.resources.latest.insert(write.resource, (*write, charge));
+        }
+        Some(charge)
+    }
+}

@@ -1,0 +1,58 @@
+//! What the mock of `--any-path` assumes about a repeated PUT.
+//!
+//! Without a query, a PUT replaces the resource at its URL, so an identical one is no second effect. With a query it may
+//! append, as Azure's `comp=appendblock` does, so every such request counts.
+
+use std::collections::HashSet;
+
+use hyper::Method;
+use hyper::body::Bytes;
+use hyper::header::CONTENT_RANGE;
+use hyper::http::request::Parts;
+use retryscope_core::internal::live::{ResourceWrite, overwrites};
+
+use super::state::State;
+use crate::evidence::Fingerprint;
+use crate::http::encoding;
+
+const OVERWRITE_ASSUMED: &str = "The mock took a PUT that repeated another's URL and body for an overwrite, and counted \
+    no second effect. Check that the real API overwrites too.";
+
+/// What a request does to its URL.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum UrlWrite {
+    Resource(ResourceWrite),
+    /// Has the fingerprint of the URL and the body.
+    PutWithQuery(Fingerprint),
+}
+
+impl UrlWrite {
+    pub(in crate::lab) fn of(head: &Parts, body: &Bytes) -> Self {
+        let resource = Fingerprint::of(head.uri.path()).bits();
+        if head.method != Method::PUT {
+            return Self::Resource(ResourceWrite { resource, content: None });
+        }
+
+        // A compressed body may hold the time of its compression. Two pieces of one file may have the same bytes.
+        let decoded = encoding::decode(&head.headers, body);
+        let content = Fingerprint::of((decoded.as_ref().unwrap_or(body), head.headers.get(CONTENT_RANGE)));
+        match head.uri.query() {
+            None | Some("") => Self::Resource(ResourceWrite { resource, content: Some(content.bits()) }),
+            Some(query) => Self::PutWithQuery(Fingerprint::of((resource, query, content))),
+        }
+    }
+}
+
+impl State {
+    /// Says what the verdict rests on, if an overwrite was not counted.
+    pub(super) fn overwrite_warning(&self) -> Option<String> {
+        (overwrites(&self.live) > 0).then(|| OVERWRITE_ASSUMED.to_owned())
+    }
+
+    /// Whether a PUT with a query had an effect twice.
+    pub(super) fn has_repeated_put_with_query(&self) -> bool {
+        let mut seen = HashSet::new();
+        let mut puts = self.live.charges().iter().filter_map(|entry| self.current.puts_with_query.get(&entry.call));
+        puts.any(|put| !seen.insert(put))
+    }
+}
