@@ -137,7 +137,8 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
     if !errors.is_empty() {
         status = Failure::from(problems()).tell();
     } else if args.check && analysis.summary.is_incomplete() && !analysis.has_duplicates() {
-        let problem = "the check is incomplete, because the parts that were skipped could hide a duplicate";
+        let problem =
+            "the check is incomplete, because the parts that are missing or were skipped could hide a duplicate";
         status = Failure::from(problem.to_owned()).tell();
     }
     Ok(if args.check && analysis.has_duplicates() { 1 } else { status })

@@ -14,6 +14,7 @@ mod fuzz;
 mod har;
 mod identity;
 mod limits;
+mod orphans;
 mod policy;
 mod properties;
 mod round_trip;

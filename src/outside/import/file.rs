@@ -81,7 +81,7 @@ pub(super) fn read(
         {
             error.message = secrets::mask_text(&error.message);
         }
-        let has_calls = unsupported::mentions_calls(&head) || sink.contents.transcripts.unread_calls() > 0;
+        let has_calls = unsupported::mentions_calls(&head) || sink.unread_calls() > 0;
         if has_calls && matches!(error, ImportError::Empty) {
             error = Unsupported::UNREAD_CALLS.into();
         }
@@ -110,10 +110,15 @@ struct FileSink<'a> {
 }
 
 impl FileSink<'_> {
+    fn unread_calls(&self) -> usize {
+        let transcripts = &self.contents.transcripts;
+        transcripts.unread_calls().max(transcripts.calls_with_only_results())
+    }
+
     /// Refuses a file whose calls were not read.
     fn check(&mut self, Leftovers { unrecognised, hint }: Leftovers) -> Result<(), ImportError> {
         let transcripts = &self.contents.transcripts;
-        let unread_calls = transcripts.unread_calls();
+        let unread_calls = self.unread_calls();
         if unread_calls > 0 && !transcripts.has_calls() {
             return Err(ImportError::UnreadToolCalls(unread_calls));
         }

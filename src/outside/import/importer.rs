@@ -17,7 +17,7 @@ use super::readers::record;
 use super::source_file::SourceFile;
 use super::spans::{self, span::Span};
 use super::task::Task;
-use super::transcript::{self, Owners, Transcripts};
+use super::transcript::{self, CallIndex, Owners, Transcripts};
 use super::unmatched::{self, ExcludedFiles};
 use crate::model::Text;
 use crate::model::number::counted;
@@ -93,8 +93,9 @@ impl Importer {
         // With `--trace`, the conversation that has the original may not be selected.
         let compared = if options.given.selection.trace.is_some() { &[] } else { contents.as_slice() };
         let owners = Owners::new(compared.iter().map(|contents| &contents.transcripts));
+        let calls = CallIndex::new(contents.iter().map(|contents| &contents.transcripts));
 
-        let mut search = TaskSearch::new(&options, owners, files.len());
+        let mut search = TaskSearch::new(&options, owners, calls, files.len());
         for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
             search.add_file(index, source, contents);
         }
@@ -112,6 +113,7 @@ impl Importer {
 struct TaskSearch<'a> {
     options: &'a TrackedOptions,
     owners: Owners,
+    calls: CallIndex,
     file_count: usize,
     builder: AnalysisBuilder,
     limits: Vec<Reached>,
@@ -122,10 +124,11 @@ struct TaskSearch<'a> {
 }
 
 impl<'a> TaskSearch<'a> {
-    fn new(options: &'a TrackedOptions, owners: Owners, file_count: usize) -> Self {
+    fn new(options: &'a TrackedOptions, owners: Owners, calls: CallIndex, file_count: usize) -> Self {
         Self {
             options,
             owners,
+            calls,
             file_count,
             builder: AnalysisBuilder::default(),
             limits: Vec::new(),
@@ -143,6 +146,12 @@ impl<'a> TaskSearch<'a> {
         let has_no_requests = transcripts.is_recognised || events.len() > 0;
         self.excluded.without_requests += usize::from(has_no_requests && self.options.selects_only_requests());
 
+        let mut orphan_lines = events.results_without_call(self.options);
+        // A call that was not read has a warning of its own, and explains one result.
+        let in_transcripts = transcripts.results_without_call(&self.calls, self.options);
+        orphan_lines.extend(in_transcripts.into_iter().skip(transcripts.unread_calls()));
+        self.builder.summary.unread_tool_calls += orphan_lines.len();
+
         let mut add_task = |task| {
             if self.options.selects_task(&task) {
                 self.builder.add(Task { file: index, ..task });
@@ -156,6 +165,7 @@ impl<'a> TaskSearch<'a> {
 
         self.builder.summary.damaged_lines += damaged_lines.iter().map(Range::len).sum::<usize>();
         warnings.extend(damage_warning(&damaged_lines));
+        warnings.extend(orphan_warning(orphan_lines));
         self.builder.warnings.extend(warnings.iter().map(|warning| format!("{}: {warning}", source.name)));
 
         self.builder.summary.spans += span_count;
@@ -212,12 +222,27 @@ impl<'a> TaskSearch<'a> {
 }
 
 fn damage_warning(lines: &[Range<usize>]) -> Option<String> {
-    const LISTED_MAX: usize = 5;
     let count: usize = lines.iter().map(Range::len).sum();
-    let listed: Vec<String> = lines.iter().cloned().flatten().take(LISTED_MAX).map(|line| line.to_string()).collect();
+    let listed = list_lines(lines.iter().cloned().flatten(), count);
+    (count > 0).then(|| format!("Skipped {} ({listed}).", counted(count, "damaged line")))
+}
+
+fn orphan_warning(mut lines: Vec<usize>) -> Option<String> {
+    let results = counted(lines.len(), "result");
+    lines.sort_unstable();
+    lines.dedup();
+    let listed = list_lines(lines.iter().copied(), lines.len());
+    let remedy = "If the log continues another file, import both.";
+    (!lines.is_empty()).then(|| format!("Found {results} without a call ({listed}). {remedy}"))
+}
+
+/// The first few of `count` lines, as in `lines 3, 8`.
+fn list_lines(lines: impl Iterator<Item = usize>, count: usize) -> String {
+    const LISTED_MAX: usize = 5;
+    let listed: Vec<String> = lines.take(LISTED_MAX).map(|line| line.to_string()).collect();
     let more = if count > LISTED_MAX { ", ..." } else { "" };
     let label = if count == 1 { "line" } else { "lines" };
-    (count > 0).then(|| format!("Skipped {} ({label} {}{more}).", counted(count, "damaged line"), listed.join(", ")))
+    format!("{label} {}{more}", listed.join(", "))
 }
 
 /// A trace may be spread over files, so files are analysed together. A trace has only one root, though: two files

@@ -6,6 +6,7 @@ mod conversation;
 mod copies;
 mod copilot;
 mod messages;
+mod orphans;
 mod responses;
 mod runs;
 mod sessions;
@@ -18,6 +19,7 @@ use serde_json::{Map, Value};
 use self::conversation::Conversation;
 use self::copies::ConversationId;
 pub(super) use self::copies::Owners;
+pub(super) use self::orphans::CallIndex;
 use self::runs::Runs;
 pub(super) use self::sessions::join_retries;
 use self::unread::UnreadCalls;
@@ -30,6 +32,9 @@ use super::memory::Usage;
 use super::options::TrackedOptions;
 use super::task::Task;
 use crate::evidence::Fingerprint;
+
+/// Vendors' random ids are longer, and counters such as `call_1` shorter.
+const RANDOM_ID_BYTES_MIN: usize = 20;
 
 /// One step of a conversation.
 #[derive(Debug)]
@@ -67,8 +72,6 @@ struct ToolResult {
 impl ToolCall {
     /// What identifies the call in a copy of its session. `None` if another call could look the same.
     fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
-        /// Vendors' random ids are longer, and counters such as `call_1` shorter.
-        const RANDOM_ID_BYTES_MIN: usize = 20;
         let is_random = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.is_in_session;
         let line = if is_random { None } else { Some(stamp.uuid?) };
         Some(Fingerprint::of((line, &self.id, &self.name, &self.input)))
@@ -113,6 +116,8 @@ struct Stamp {
     uuid: Option<Fingerprint>,
     /// Whether the log names a session. A benchmark's trajectories do not, and they reuse call ids.
     is_in_session: bool,
+    /// Whether the log has had no call since a summary of earlier messages.
+    follows_summary: bool,
 }
 
 /// The conversations in one file.
@@ -126,6 +131,7 @@ pub(super) struct Transcripts {
     line_positions: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
     session: Option<String>,
+    follows_summary: bool,
     runs: Runs,
     unread: UnreadCalls,
     pub is_recognised: bool,
@@ -145,6 +151,7 @@ impl Transcripts {
         let parsed = codex::parse(&record).or_else(|| copilot::parse(&record)).or_else(|| responses::parse(&record));
         let parsed = parsed.or_else(|| messages::parse(&record));
         self.unread.add(&record, parsed.as_ref());
+        self.follows_summary |= orphans::is_summary(&record);
         let Some(Parsed { format, entries }) = parsed else { return Usage::default() };
         self.is_recognised = true;
         if let Some(session) = codex::session(&record).or_else(|| copilot::session(&record)) {
@@ -163,7 +170,9 @@ impl Transcripts {
             time,
             uuid: uuid.map(|uuid| Fingerprint::of((uuid, time))),
             is_in_session: self.session(&record).is_some(),
+            follows_summary: self.follows_summary,
         };
+        self.follows_summary &= !entries.iter().any(|entry| matches!(entry, Entry::Call(_)));
         let conversation = &mut self.conversations[position];
         let before = if position < known_conversations { conversation.usage } else { Usage::default() };
         for entry in entries {
@@ -220,9 +229,28 @@ impl Transcripts {
     /// How many tool calls have a shape that no reader understands.
     pub(super) fn unread_calls(&self) -> usize {
         // A tracing tool's copies of the messages do not matter.
-        let in_messages = || self.unread.count().max(self.conversations.iter().map(Conversation::lost_calls).sum());
+        let in_messages = || self.unread.count().max(self.conversations.iter().map(|it| it.nameless_calls).sum());
         let in_runs = self.runs.untraced_calls();
         if self.runs.has_tools() { in_runs } else { in_runs.max(in_messages()) }
+    }
+
+    /// How many calls are known only by their results, in conversations that no other file can continue.
+    pub(super) fn calls_with_only_results(&self) -> usize {
+        let standalone = self.conversations.iter().filter(|conversation| !conversation.is_in_session);
+        standalone.map(|conversation| conversation.unexplained_orphans().count()).sum()
+    }
+
+    /// The line of each result whose call is in none of the logs.
+    pub(super) fn results_without_call(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
+        let mut lines = self.runs.results_without_call(options);
+        for conversation in &self.conversations {
+            let repeats_runs = self.runs.has_tools() && !conversation.is_in_session;
+            if options.selects_trace(&conversation.id) && !repeats_runs {
+                let orphans = conversation.unexplained_orphans();
+                lines.extend(orphans.filter(|orphan| !calls.has_call(conversation, orphan)).map(|orphan| orphan.line));
+            }
+        }
+        lines
     }
 
     pub(super) fn rerun_commands(&self, options: &TrackedOptions) -> usize {

@@ -138,6 +138,23 @@ impl EventLog {
         Ok(bytes)
     }
 
+    /// The line of each event that ends a call of which the log has neither the start nor anything to match a retry by.
+    pub(in crate::import) fn results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
+        let describes_call = |event: &&Event| {
+            let has_payload = event.payload.arguments.is_some() || event.payload.key.text().is_some();
+            matches!(event.kind, EventKind::Sent | EventKind::Received) || has_payload || !event.task.is_empty()
+        };
+        // Such a call belongs to no task that `--trace` could name.
+        if options.given.selection.trace.is_some() {
+            return Vec::new();
+        }
+
+        let mut known: HashSet<&str> = self.events.iter().filter(describes_call).map(|event| &*event.call).collect();
+        let is_ending =
+            |event: &&Event| matches!(event.kind, EventKind::TimedOut | EventKind::Broke | EventKind::Answered);
+        self.events.iter().filter(is_ending).filter(|event| known.insert(&event.call)).map(|event| event.line).collect()
+    }
+
     /// Passes each task to `emit`. Returns warnings.
     pub(in crate::import) fn analyze(mut self, options: &TrackedOptions, emit: &mut dyn FnMut(Task)) -> Vec<String> {
         let unit_warning = units::settle(&mut self.events);

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
+use super::orphans::Orphan;
 use super::{Entry, Stamp, ToolCall, ToolResult};
 use crate::evidence::{Fingerprint, words};
 use crate::import::access::{self, Access};
@@ -40,10 +41,12 @@ pub(super) struct Conversation {
     timed_out_commands: HashSet<Fingerprint>,
     /// The limits that its calls reached, each with the call's line.
     pub limits: Vec<(Limit, usize)>,
-    /// How many results belong to no call.
-    orphaned_results: usize,
+    /// The results that no call was waiting for.
+    pub orphans: Vec<Orphan>,
+    /// The tools that were called. Some formats use a tool's name in place of an id.
+    tool_names: HashSet<Fingerprint>,
     /// How many calls name no tool, and so cannot be matched with a retry.
-    nameless_calls: usize,
+    pub nameless_calls: usize,
     /// What it counts towards the limits of an import. This never decreases.
     pub usage: Usage,
     /// Counts entries. A call's times are steps until its task turns out to have timestamps.
@@ -121,7 +124,8 @@ impl Conversation {
             rerun_commands: 0,
             timed_out_commands: HashSet::new(),
             limits: Vec::new(),
-            orphaned_results: 0,
+            orphans: Vec::new(),
+            tool_names: HashSet::new(),
             nameless_calls: 0,
             usage: Usage { records: CONVERSATION_WEIGHT, text_bytes: memory::name_bytes([id]) },
             step: 0,
@@ -173,6 +177,7 @@ impl Conversation {
         self.usage.records += CALL_WEIGHT;
         self.usage.text_bytes += memory::name_bytes([call.id.as_str()]);
         self.identities.push(call.identity(stamp));
+        self.tool_names.insert(Fingerprint::of(call.name.as_str()));
         crate::evidence::spelling::unify_in_place(&mut call.name);
         self.nameless_calls += usize::from(call.name.is_empty());
         let input = named_arguments(call.input);
@@ -258,8 +263,10 @@ impl Conversation {
     }
 
     fn add_result(&mut self, result: &ToolResult, stamp: Stamp) {
+        if !result.is_for_latest_call && self.is_orphan(&result.id) {
+            return self.add_orphan(result, stamp);
+        }
         let id = if result.is_for_latest_call { &self.latest_id } else { &result.id };
-        self.orphaned_results += usize::from(!result.is_for_latest_call && !self.open.contains_key(id));
         match self.open.get_mut(id).and_then(Vec::pop) {
             Some(Pending::Writes(writes)) => {
                 if let Some(handle) = result.output().running_handle() {
@@ -289,10 +296,44 @@ impl Conversation {
         }
     }
 
-    /// How many calls lack a name, or are known only by their results. A session's file may start after a call.
-    pub(super) fn lost_calls(&self) -> usize {
-        let unanswered: usize = self.open.values().map(Vec::len).sum();
-        self.nameless_calls + if self.is_in_session { 0 } else { self.orphaned_results.saturating_sub(unanswered) }
+    /// A log may repeat a result under its call's id. But all calls to a tool share its name, so each answers only one.
+    fn is_orphan(&self, id: &str) -> bool {
+        self.open.get(id).is_none_or(|waiting| waiting.is_empty() && self.is_shared_id(id))
+    }
+
+    fn is_shared_id(&self, id: &str) -> bool {
+        id.is_empty() || self.tool_names.contains(&Fingerprint::of(id))
+    }
+
+    fn add_orphan(&mut self, result: &ToolResult, stamp: Stamp) {
+        let is_ambiguous = failure::of_tool_result(&result.text, result.is_error).is_ambiguous();
+        if stamp.follows_summary && !is_ambiguous {
+            return;
+        }
+        self.usage.text_bytes += size_of::<Orphan>() + memory::name_bytes([result.id.as_str()]);
+        let has_time = stamp.time.is_some();
+        self.orphans.push(Orphan { id: result.id.clone(), line: stamp.line, is_ambiguous, has_time });
+    }
+
+    pub(super) fn call_ids(&self) -> impl Iterator<Item = &str> {
+        self.open.keys().map(String::as_str)
+    }
+
+    pub(super) fn has_call(&self, id: &str) -> bool {
+        self.open.contains_key(id)
+    }
+
+    /// The orphans that cannot belong to one of this conversation's unanswered calls.
+    pub(super) fn unexplained_orphans(&self) -> impl Iterator<Item = &Orphan> {
+        let unanswered = || self.open.iter().filter(|(_, waiting)| !waiting.is_empty());
+        let mut calls_left: usize = unanswered().map(|(_, waiting)| waiting.len()).sum();
+        let has_call_without_id = unanswered().any(|(id, _)| self.is_shared_id(id));
+        self.orphans.iter().filter(move |orphan| {
+            let has_same_id = self.open.get(&orphan.id).is_some_and(|waiting| !waiting.is_empty());
+            let is_explained = calls_left > 0 && (has_same_id || has_call_without_id || self.is_shared_id(&orphan.id));
+            calls_left -= usize::from(is_explained);
+            !is_explained
+        })
     }
 
     fn is_followed_by_same(&self, index: usize) -> bool {

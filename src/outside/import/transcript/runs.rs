@@ -146,6 +146,13 @@ impl Runs {
             .sum()
     }
 
+    /// The line of each patch that ends a run whose start is missing. Nothing shows whether that run was a tool's.
+    pub(super) fn results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
+        let has_result = |run: &Run| run.is_error() || !run.output.0.is_empty();
+        let patches = self.all.iter().filter(|run| run.kind.is_none() && has_result(run));
+        patches.filter(|run| options.selects_trace(&content::id(&run.trace))).map(|run| run.line).collect()
+    }
+
     /// The names of the runs that count as tool calls.
     fn tool_names(&self) -> HashSet<&str> {
         let marked = self.all.iter().filter(|run| run.kind == Some(RunKind::Tool));
