@@ -25,6 +25,9 @@ const DISCONNECTS: usize = INTERRUPTIONS.len() + HANG_UPS.len() + 1;
 /// The bursts of copies, and the retries after them, that tell the causes of a duplicate apart.
 pub(super) const DIAGNOSIS_BURSTS: usize = 2;
 pub(super) const DIAGNOSIS_RETRIES: usize = 6;
+/// When the requests of a staggered trial leave, in the time of one response.
+pub(super) const STAGGERED_STARTS: [Percent; 3] = [0, 25, 55];
+pub(super) const STAGGERED_TRIALS_MAX: usize = 3;
 /// Requests that belong to no check's own plan: tests of the count, resends after 429, second tries and diagnosis.
 pub(super) const RESERVE: usize = 100;
 /// The most times that a request is repeated while its key is locked.

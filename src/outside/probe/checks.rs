@@ -49,6 +49,7 @@ pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Obser
         }
     }
     runner.diagnose_duplicates().await;
+    runner.diagnose_race().await;
     runner.verify_idle().await;
     runner.verify_count().await;
     Ok(runner.observations)

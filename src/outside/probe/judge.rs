@@ -10,7 +10,7 @@ mod rules;
 mod separate;
 
 pub(super) use advice::{Cause, Defect};
-pub(super) use diagnosis::{causes, has_general_cause, ignores_keys};
+pub(super) use diagnosis::{causes, has_general_cause, ignores_keys, needs_staggered_trial};
 
 use super::Check;
 use super::comparison::{Comparison, Relation};

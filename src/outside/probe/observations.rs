@@ -30,6 +30,8 @@ pub(super) struct Observations {
     pub(super) auxiliary: Vec<Trial>,
     /// The repeats of a completed request that follow a duplicate, to find its cause.
     pub(super) diagnosis: Option<Trial>,
+    /// Copies that were sent one after another while a request ran, to learn whether refusing one frees the key.
+    pub(super) staggered: Vec<Trial>,
     pub(super) counting: Counting,
     /// The shortest response time of a new operation.
     pub(super) latency: Duration,
@@ -44,7 +46,7 @@ impl Observations {
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = &Trial> {
-        self.trials.values().flatten().chain(&self.auxiliary).chain(&self.diagnosis)
+        self.trials.values().flatten().chain(&self.auxiliary).chain(&self.diagnosis).chain(&self.staggered)
     }
 
     /// A trial's effects in operations, if the count is reliable. A partial operation counts as one.

@@ -2,35 +2,131 @@
 
 use retryscope_core::internal::recipe;
 
-use crate::probe::run::{COUNT, DATA, in_parallel, probe, quick_cases, skip_slow};
+use self::Subject::{Mutant, Quirks};
+use crate::probe::differential;
+use crate::probe::machine::State::{KeyDone, KeyRunning, Main};
+use crate::probe::machine::Step::{self, ClaimBeforeBody, ReadAnyBody, ReadBody, Release, SendStored, Store, Work};
+use crate::probe::machine::{Body, Busy, Mutation, Repeat, Style};
+use crate::probe::run::{COUNT, DATA, OPTIONAL, in_parallel, probe, quick_cases, skip_slow};
 use crate::probe::service::{Quirk, Service};
-use crate::support::effort::is_thorough;
+
+/// A service with one defect.
+#[derive(Clone, Copy, Debug)]
+enum Subject {
+    /// With the options that the defect needs.
+    Quirks(&'static [Quirk], &'static [&'static str]),
+    Mutant(Mutation),
+}
+
+/// Each row has a service, the slow checks that it needs, and words of its cause. The services of one call have similar
+/// defects, and each must get its own cause and no other. A quick run tries the first `quick` of them.
+fn assert_told_apart(quick: usize, rows: &[(Subject, &str, &str)]) {
+    in_parallel(quick_cases(quick, rows), |&(subject, needed, cause)| {
+        let skip = skip_slow(needed);
+        let skip: &[&str] = if needed == ALL_SLOW { &[] } else { &[&skip] };
+        let run = match subject {
+            Quirks(quirks, options) => {
+                let service = Service::start(quirks);
+                let run = probe(&service, &[DATA, COUNT, options, skip]);
+                assert_eq!(run.json()["effects"], service.rows.lock().len(), "{subject:?}");
+                run
+            }
+            Mutant(mutation) => {
+                let style = Style { busy: Busy::Conflict, repeat: Repeat::Marked, body: Body::Id };
+                differential::probe(mutation, style, &[COUNT, skip].concat())
+            }
+        };
+        let causes = &run.json()["causes"];
+        assert_eq!(causes.as_array().unwrap().len(), 1, "{subject:?} {causes}\n{}", run.summary());
+        assert!(causes[0]["cause"].as_str().unwrap().contains(cause), "{subject:?} {causes}\n{}", run.summary());
+    });
+}
+
+const ALL_SLOW: &str = "concurrent disconnect history";
 
 #[test]
-fn one_defect_gives_one_cause() {
-    // The defect, the slow checks that the quick run needs, and words of the cause.
-    let defects: [(&[Quirk], &str, &str); 10] = [
-        (&[Quirk::IgnoresKey], "concurrent", "ignores"),
-        (&[Quirk::Workers(2)], "concurrent", "several workers"),
-        (&[Quirk::Workers(4), Quirk::ConstantResponse, Quirk::NoReplayMarker], "", "several workers"),
-        (&[Quirk::KeepsKeys(1)], "history", "evicted"),
-        (&[Quirk::Workers(3), Quirk::OrderNumbers], "", "several workers"),
-        (&[Quirk::Workers(2), Quirk::RefusesRepeats], "", "several workers"),
-        (&[Quirk::KeepsKeys(4)], "", "evicted"),
-        (&[Quirk::NoLock], "", "separate steps"),
-        (&[Quirk::WritesOnReplay], "", "handler runs as well"),
-        (&[Quirk::EmptyReplay], "", "whole response"),
-    ];
-    in_parallel(quick_cases(4, defects), |(quirks, needed, cause)| {
-        let service = Service::start(quirks);
-        let skip = skip_slow(needed);
-        let skip: &[&str] = if is_thorough() { &[] } else { &[&skip] };
-        let run = probe(&service, &[DATA, COUNT, skip]);
-        let causes = &run.json()["causes"];
-        assert_eq!(causes.as_array().unwrap().len(), 1, "{quirks:?} {causes}");
-        assert!(causes[0]["cause"].as_str().unwrap().contains(cause), "{quirks:?} {causes}");
-        run.assert_effects_match(&service);
-    });
+fn the_causes_of_a_plain_retry_that_runs_again_are_told_apart() {
+    let only_replay = &["--skip=volatile-headers,reordered-json,missing-key", "--settle=1500ms"];
+    assert_told_apart(
+        4,
+        &[
+            (Quirks(&[Quirk::IgnoresKey], &[]), "concurrent", "ignores"),
+            (Quirks(&[Quirk::Workers(2)], &[]), "concurrent", "several workers"),
+            (Quirks(&[Quirk::Workers(4), Quirk::ConstantResponse, Quirk::NoReplayMarker], &[]), "", "several workers"),
+            (Mutant(Mutation(KeyDone, &[Step::Repeat], &[Release, SendStored])), "", "after it has been replayed"),
+            (Quirks(&[Quirk::ForgetsWhenWritten], only_replay), "", "does not point to a single cause"),
+            (Quirks(&[Quirk::Workers(3), Quirk::OrderNumbers], &[]), ALL_SLOW, "several workers"),
+            (Quirks(&[Quirk::Workers(2), Quirk::RefusesRepeats], &[]), ALL_SLOW, "several workers"),
+            (Mutant(Mutation(Main, &[Store], &[Release])), "concurrent", "without a stored response"),
+            (Quirks(&[Quirk::WritesOnReplay], &[]), ALL_SLOW, "handler runs as well"),
+            (Quirks(&[Quirk::WritesOnReplay, Quirk::RefusesRepeats], &[]), "", "although the key check has failed"),
+        ],
+    );
+}
+
+#[test]
+fn the_causes_of_a_race_are_told_apart() {
+    assert_told_apart(
+        2,
+        &[
+            (
+                Mutant(Mutation(KeyRunning, &[Step::Busy], &[Release, Step::Busy])),
+                "concurrent",
+                "refused request releases",
+            ),
+            (Mutant(Mutation(Main, &[ReadBody, Step::Claim], &[ClaimBeforeBody])), "concurrent", "separate steps"),
+            (Quirks(&[Quirk::NoLock], &[]), ALL_SLOW, "separate steps"),
+            (Mutant(Mutation(Main, &[Store], &[Release, Work, Store])), "history", "neither locked nor stored"),
+        ],
+    );
+}
+
+#[test]
+fn the_causes_of_an_interrupted_request_are_told_apart() {
+    assert_told_apart(
+        1,
+        &[
+            (Quirks(&[Quirk::WritesBeforeError], OPTIONAL), "", "the failure releases the key"),
+            (Quirks(&[Quirk::StuckOnError], OPTIONAL), "", "skips the cleanup"),
+            (Quirks(&[Quirk::StuckOnHangUp], &[]), "disconnect", "skips the cleanup"),
+            (Quirks(&[Quirk::ForgetsOnHangUp], &[]), "disconnect", "when the client hangs up"),
+            (Quirks(&[Quirk::RollsBackOnHangUp], &[]), "disconnect", "before the effect is committed"),
+            (Mutant(Mutation(Main, &[ReadBody], &[ReadAnyBody])), "disconnect", "incomplete body"),
+            (Mutant(Mutation(Main, &[Store], &[])), "", "never stored"),
+        ],
+    );
+}
+
+#[test]
+fn the_causes_of_a_wrong_response_are_told_apart() {
+    let other_data = &[r#"--other-data={"item":"lamp {{unique}}"}"#, "--skip=changed-body"];
+    assert_told_apart(
+        2,
+        &[
+            (Quirks(&[Quirk::SharedByUsers], OPTIONAL), "", "All users share"),
+            (Quirks(&[Quirk::SharedByRoutes], OPTIONAL), "", "by key alone"),
+            (Quirks(&[Quirk::IgnoresBody], OPTIONAL), "", "payload is not compared"),
+            (Quirks(&[Quirk::SharesEmptyKey, Quirk::IgnoresBody], other_data), "", "same empty key"),
+            (Quirks(&[Quirk::KeyedByPayload], &[]), "", "deduplicated by payload"),
+            (Quirks(&[Quirk::EmptyReplay], &[]), ALL_SLOW, "whole response"),
+            (Quirks(&[Quirk::ReplaysLatest, Quirk::OrderNumbers], &[]), "history", "state of another key"),
+        ],
+    );
+}
+
+#[test]
+fn the_causes_of_a_key_that_is_not_found_again_are_told_apart() {
+    assert_told_apart(
+        2,
+        &[
+            (Quirks(&[Quirk::KeepsKeys(1)], &[]), "history", "when other keys arrive"),
+            (Quirks(&[Quirk::BytesInKey], &[]), "", "raw bytes"),
+            (Quirks(&[Quirk::KeepsKeys(4)], &[]), ALL_SLOW, "when other keys arrive"),
+            (Quirks(&[Quirk::FingerprintsTracing], &[]), "", "includes headers"),
+            (Quirks(&[Quirk::ShortRetention], &["--retention=4s"]), "", "before the tested time"),
+            (Quirks(&[Quirk::KeysInMemory], OPTIONAL), "", "memory of one process"),
+        ],
+    );
 }
 
 #[test]

@@ -10,13 +10,9 @@ use crate::probe::machine::Step::{
     Cancel, Check, Claim, ClaimBeforeBody, Commit, EvictOthers, Lock, ReadAnyBody, ReadBody, Refuse, Release, Respond,
     SendStored, Store, Work,
 };
-use crate::probe::machine::{Body, Busy, Machine, Repeat, State, Step, Style, correct_program};
+use crate::probe::machine::{Body, Busy, Machine, Mutation, Repeat, Step, Style};
 use crate::probe::run::{COUNT, DATA, Run, in_parallel, program, quick_cases, skip_slow, skip_slowest};
 use crate::support::effort::is_thorough;
-
-/// Replaces some consecutive steps of a state.
-#[derive(Clone, Copy, Debug)]
-struct Mutation(State, &'static [Step], &'static [Step]);
 
 const NONE: Mutation = Mutation(Main, &[Work], &[Work]);
 const HARMLESS: [Mutation; 4] = [
@@ -62,17 +58,13 @@ fn round() -> usize {
 }
 
 /// Probes a mutant, and checks what must hold for any service.
-fn probe(Mutation(state, old, new): Mutation, style: Style, options: &[&str]) -> Run {
-    let mut steps = correct_program();
-    let list = steps.get_mut(&state).unwrap();
-    let start = list.windows(old.len()).position(|window| window == old).unwrap();
-    list.splice(start..start + old.len(), new.iter().copied());
-    let machine = Machine::start(steps, style);
+pub(super) fn probe(mutation: Mutation, style: Style, options: &[&str]) -> Run {
+    let machine = Machine::start(mutation.program(), style);
     let seed = format!("--seed={}", round() + 1);
     let common = ["probe", &machine.url, "--format=json", r#"--other-data={"item":"lamp"}"#, "--timeout=4s", &seed];
     let run = program(&[&common, DATA, options].concat(), ".");
 
-    let context = format!("{state:?} {old:?} -> {new:?} {style:?}\n{}", run.summary());
+    let context = format!("{mutation:?} {style:?}\n{}", run.summary());
     let ledger = machine.ledger.lock();
     // Only `new-key` repeats a payload on purpose, and it uses two keys.
     let has_duplicate = ledger.iter().collect::<HashSet<_>>().len() < ledger.len();

@@ -90,7 +90,22 @@ pub(crate) struct Style {
 
 pub(crate) type Program = HashMap<State, Vec<Step>>;
 
-pub(crate) fn correct_program() -> Program {
+/// Replaces some consecutive steps of a state.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Mutation(pub(crate) State, pub(crate) &'static [Step], pub(crate) &'static [Step]);
+
+impl Mutation {
+    pub(crate) fn program(self) -> Program {
+        let Self(state, old, new) = self;
+        let mut program = correct_program();
+        let steps = program.get_mut(&state).unwrap();
+        let start = steps.windows(old.len()).position(|window| window == old).unwrap();
+        steps.splice(start..start + old.len(), new.iter().copied());
+        program
+    }
+}
+
+fn correct_program() -> Program {
     use Step::{Cancel, Claim, Commit, ReadBody, Respond, Store, Validate, Work};
     Program::from([
         (State::Main, vec![ReadBody, Claim, Validate, Work, Cancel, Commit, Work, Store, Respond]),

@@ -29,6 +29,10 @@ pub(crate) enum Quirk {
     LeaksInRefusal,
     IgnoresBody,
     BodyInKey,
+    /// Keeps keys apart for each spelling of a body.
+    BytesInKey,
+    /// Writes in the background, and forgets the key once it has done so.
+    ForgetsWhenWritten,
     KeyedByPayload,
     FingerprintsTracing,
     SharedByUsers,
@@ -332,7 +336,9 @@ impl Service {
             return self.handle(request);
         }
         let body = request.body.to_string();
+        let bytes = String::from_utf8_lossy(&request.bytes);
         let slot = [
+            if self.has(Quirk::BytesInKey) { &bytes } else { "" },
             if self.has(Quirk::KeyedByPayload) { &body } else { key },
             if self.has(Quirk::BodyInKey) { &body } else { "" },
             if self.has(Quirk::SharedByUsers) || self.has(Quirk::LeaksInRefusal) {
@@ -346,7 +352,7 @@ impl Service {
             &worker.unwrap_or_default().to_string(),
         ]
         .join("|");
-        let body = if self.has(Quirk::RawFingerprint) { String::from_utf8_lossy(&request.bytes).into() } else { body };
+        let body = if self.has(Quirk::RawFingerprint) { bytes.into() } else { body };
         let fingerprint = body + if self.has(Quirk::FingerprintsTracing) { request.header("traceparent") } else { "" };
         let entry = Entry { fingerprint, created: Instant::now(), response: None };
         if let Some(response) = self.claim(&slot, &entry, request) {
@@ -472,6 +478,9 @@ impl Service {
         let status = if self.has(Quirk::Queued) {
             self.write_later(request, Duration::from_millis(100));
             202
+        } else if self.has(Quirk::ForgetsWhenWritten) {
+            self.write_later(request, Duration::from_millis(600));
+            201
         } else if self.has(Quirk::SlowWorker) && !self.rows.lock().is_empty() {
             self.write_later(request, Duration::from_secs(3));
             201
@@ -503,6 +512,9 @@ impl Service {
         let row = self.row(request);
         thread::spawn(move || {
             thread::sleep(delay);
+            if service.has(Quirk::ForgetsWhenWritten) {
+                service.keys.lock().retain(|slot, _| !slot.contains(&row.key));
+            }
             service.rows.lock().push(row);
         });
     }

@@ -1,10 +1,10 @@
 //! Sends the requests that tell the causes of a duplicate apart. They change no check's status.
 
 use crate::probe::Check;
-use crate::probe::catalog::{COPIES, DIAGNOSIS_BURSTS, DIAGNOSIS_RETRIES};
+use crate::probe::catalog::{COPIES, DIAGNOSIS_BURSTS, DIAGNOSIS_RETRIES, STAGGERED_STARTS, STAGGERED_TRIALS_MAX};
 use crate::probe::judge::{self, Defect};
-use crate::probe::runner::Runner;
-use crate::probe::transport::Release;
+use crate::probe::runner::{Runner, Scheduled};
+use crate::probe::transport::{Delivery, Release};
 use crate::probe::trial::Role;
 
 impl Runner<'_> {
@@ -38,5 +38,24 @@ impl Runner<'_> {
             }
         }
         self.observations.diagnosis = Some(self.close_trial(0).await);
+    }
+
+    /// If some simultaneous copies ran and others were refused, sends two copies in turn while a request runs.
+    pub(super) async fn diagnose_race(&mut self) {
+        for _ in 0..STAGGERED_TRIALS_MAX {
+            if !judge::needs_staggered_trial(&self.observations) || !self.can_afford(STAGGERED_STARTS.len()) {
+                return;
+            }
+            let request = self.target.template.new_request();
+            let schedule = |percent| Scheduled {
+                role: Role::Copy,
+                request: request.clone(),
+                delivery: Delivery::Whole,
+                delay: self.observations.latency * percent / 100,
+            };
+            self.send_batch(STAGGERED_STARTS.map(schedule).into()).await;
+            let trial = self.close_trial(1).await;
+            self.observations.staggered.push(trial);
+        }
     }
 }

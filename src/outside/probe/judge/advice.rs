@@ -34,6 +34,8 @@ pub(in crate::probe) enum Cause {
     ResponseNeverStored,
     ResponseIncomplete,
     ClaimNotAtomic,
+    /// Either `ClaimNotAtomic` or `RefusalChangesKey`.
+    ClaimOrRefusal,
     GapInLock,
     RefusalChangesKey,
     HangUpReleasesKey,
@@ -102,6 +104,9 @@ impl Cause {
             Self::ClaimNotAtomic => {
                 "The key is checked and claimed in separate steps, so simultaneous requests all pass the check."
             }
+            Self::ClaimOrRefusal => {
+                "Either the claim of the key is not atomic, or a refused copy releases it. The probe could not tell which."
+            }
             Self::GapInLock => "For a part of the handler's time, the key is neither locked nor stored.",
             Self::RefusalChangesKey => {
                 "A refused request releases or overwrites a key that belongs to another request."
@@ -151,6 +156,9 @@ impl Cause {
             Self::ClaimNotAtomic => {
                 "Claim the key atomically before the handler (a unique index, or SET NX) in a store that all workers \
                  share, and refuse copies while it is held."
+            }
+            Self::ClaimOrRefusal => {
+                "Claim the key atomically (a unique index, or SET NX), and let only the request that claimed it release it."
             }
             Self::GapInLock => "Hold the key from before the handler until its response is stored.",
             Self::RefusalChangesKey => "Let only the request that claimed a key release it or store its response.",

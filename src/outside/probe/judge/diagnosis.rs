@@ -20,7 +20,10 @@ enum Repeats {
     /// All run, unless another is running.
     AllRunInTurn,
     AllRun,
+    /// Of the repeats in a row, several run and several do not.
     SomeRun,
+    /// A few run, but the key then holds against a row of repeats.
+    FewRun,
 }
 
 /// The cause of each check that failed.
@@ -45,6 +48,50 @@ pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
         && observations.of(Check::Concurrent).iter().any(has_run_all)
 }
 
+/// Whether the cause of a race is still open. Copies that run beside refused ones may have passed the check together, or
+/// may have found the key freed by a refusal.
+pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bool {
+    let finding = check(Check::Concurrent, observations);
+    let is_race = finding.defect == Some(Defect::Duplicate) && finding.cause.is_none();
+    is_race
+        && !has_general_cause(Defect::Duplicate, observations)
+        && race_cause(&observations.of(Check::Concurrent)[finding.trial], observations) == Cause::ClaimOrRefusal
+}
+
+/// The cause of a duplicate among simultaneous copies.
+fn race_cause(race: &Trial, observations: &Observations) -> Cause {
+    if !race.exchanges.iter().any(|exchange| exchange.role == Role::Copy && is_error(exchange)) {
+        return Cause::ClaimNotAtomic;
+    }
+    let shown = observations.staggered.iter().find_map(|trial| staggered_cause(trial, observations));
+    shown.unwrap_or(Cause::ClaimOrRefusal)
+}
+
+/// `None` if the requests did not meet as planned, for example because the handler is too fast.
+fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> {
+    let [first, second, third] = trial.exchanges.as_slice() else { return None };
+    first.success()?;
+    let has_run_again = executions(trial, observations, |_| true) > 1;
+    if !is_error(second) {
+        // No refusal came before this duplicate.
+        return (has_run_again && second.success().is_some()).then_some(Cause::ClaimNotAtomic);
+    }
+
+    if third.sent < second.ended {
+        None
+    } else if is_error(third) {
+        // The key outlived a refusal, unless the first request had stored it again by then.
+        (third.ended < first.ended).then_some(Cause::ClaimNotAtomic)
+    } else {
+        has_run_again.then_some(Cause::RefusalChangesKey)
+    }
+}
+
+/// Whether the service's own code turned a request away. A rate limit usually comes before that code.
+fn is_error(exchange: &Exchange) -> bool {
+    exchange.reply().is_some_and(|reply| !reply.is_success()) && !exchange.is_rate_limited()
+}
+
 struct Diagnosis<'a> {
     findings: &'a BTreeMap<Check, Finding>,
     observations: &'a Observations,
@@ -64,6 +111,9 @@ impl Diagnosis<'_> {
         }
         match self.own_cause(check, defect) {
             Cause::KeyIgnored if self.repeats == Some(Repeats::AllRunInTurn) => Cause::OnlyLocked,
+            Cause::ClaimNotAtomic if self.has_evidence(Cause::ClaimNotAtomic, check, defect) => {
+                race_cause(&self.observations.of(check)[self.findings[&check].trial], self.observations)
+            }
             cause if self.has_evidence(cause, check, defect) => cause,
             _ => Cause::Unidentified,
         }
@@ -75,13 +125,19 @@ impl Diagnosis<'_> {
         let has_error = trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success());
         // If plain repeats run too, the special conditions of a check do not explain its duplicate.
         let happens_anyway = defect == Defect::Duplicate
-            && matches!(self.repeats, Some(Repeats::SomeRun | Repeats::AllRun | Repeats::AllRunInTurn));
+            && matches!(
+                self.repeats,
+                Some(Repeats::FewRun | Repeats::SomeRun | Repeats::AllRun | Repeats::AllRunInTurn)
+            );
         let has_run_again = matches!(defect, Defect::Duplicate | Defect::OtherResult);
 
         match cause {
-            Cause::KeyIgnored => !matches!(self.repeats, Some(Repeats::NoneRuns | Repeats::SomeRun)),
-            Cause::ReplayDeletesKey | Cause::HandlerRunsOnReplay => self.repeats != Some(Repeats::NoneRuns),
+            Cause::KeyIgnored => !matches!(self.repeats, Some(Repeats::NoneRuns | Repeats::FewRun | Repeats::SomeRun)),
+            // If each replay deleted the key, the next repeat would run.
+            Cause::ReplayDeletesKey => matches!(self.repeats, None | Some(Repeats::SomeRun)),
+            Cause::HandlerRunsOnReplay => self.repeats != Some(Repeats::NoneRuns),
             Cause::ClaimNotAtomic
+            | Cause::ClaimOrRefusal
             | Cause::GapInLock
             | Cause::HangUpReleasesKey
             | Cause::IncompleteBody
@@ -178,8 +234,10 @@ fn repeats(observations: &Observations) -> Option<Repeats> {
         [Role::Copy, Role::Retry].map(|role| executions(trial, observations, |exchange| exchange.role == role));
     Some(match (by_copies, by_retries) {
         (0, 0) => Repeats::NoneRuns,
+        (_, 0) if has_lost_first_result(trial, &comparison) => Repeats::FewRun,
         (_, 0) => Repeats::OnePerStore,
         _ if by_retries < retries && has_surviving_result(trial, &comparison) => Repeats::OnePerStore,
+        (_, 1) => Repeats::FewRun,
         _ if by_retries < retries => Repeats::SomeRun,
         _ if with_role(Role::Copy).any(|copy| copy.is_refused_with(409)) => Repeats::AllRunInTurn,
         _ => Repeats::AllRun,
@@ -201,6 +259,16 @@ fn executions(trial: &Trial, observations: &Observations, select: impl Fn(&Excha
 
 fn has_two_results(trial: &Trial, comparison: &Comparison) -> bool {
     trial.first().success().is_some_and(|first| trial.successes().any(|reply| differ(comparison, reply, first)))
+}
+
+/// Whether every repeat got another result than the first request did. With several stores, some would reach the first.
+fn has_lost_first_result(trial: &Trial, comparison: &Comparison) -> bool {
+    let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
+    let is_other_result = |repeat: &Exchange| {
+        repeat.success().zip(first.success()).is_some_and(|(reply, original)| differ(comparison, reply, original))
+    };
+    // A copy may also be refused while another one runs.
+    repeats.iter().all(|repeat| is_other_result(repeat) || (repeat.role == Role::Copy && repeat.is_temporary()))
 }
 
 /// Whether a result was replayed after a later one had been made. One store would have replaced it.

@@ -63,6 +63,11 @@ impl Judge<'_> {
             retry.is_marked_replay()
                 || results.is_some_and(|(reply, original)| reply.evidence.same_object(&original.evidence) == Some(true))
         };
+        // An effect may be counted late, so a response with a new result outweighs the count.
+        let may_be_unmarked_replay = |retry: &Exchange| {
+            let results = retry.success().zip(self.trial.first().success());
+            retry.counted == Some(0) && results.is_some_and(|(reply, original)| !reply.names_other_object(original))
+        };
         if finding.defect != Some(Defect::Duplicate) {
             finding
         } else if !retries.is_empty() && retries.iter().all(Exchange::is_marked_replay) {
@@ -74,7 +79,7 @@ impl Judge<'_> {
         } else if retries.first().is_some_and(is_replayed) {
             let is_forgotten = !is_replayed(self.trial.last());
             finding.because(if is_forgotten { Cause::ReplayDeletesKey } else { Cause::HandlerRunsOnReplay })
-        } else if self.effects.is_some() && retries.first().is_some_and(|retry| retry.counted == Some(0)) {
+        } else if self.effects.is_some() && retries.first().is_some_and(may_be_unmarked_replay) {
             finding.because(Cause::ReplayDeletesKey)
         } else {
             finding
