@@ -1,7 +1,17 @@
 //! Finds the secrets in a text of any kind: a command, a URL, code, JSON or a message. The text may be cut short.
+//!
+//! The scanner goes from word to word. A *word* is a run of letters, digits, `_`, `.` and `-`. A word may be a secret
+//! itself, as `sk_live_…` is, or introduce one, as `password` and `--token` do. [`values`] then finds the end of the secret,
+//! and the scan goes on from there.
+//!
+//! In `curl -H "Authorization: Bearer abc" /orders`, the word `Authorization` names a secret, its value is `Bearer abc`,
+//! and the credential in that value is `abc`.
 
+mod values;
+
+use self::values::{bare_word, named_value, quoted, until, value};
 use super::names::{self, Options, Secrecy};
-use super::shapes::{self, looks_random};
+use super::shapes;
 use super::{MASK_START, is_redacted};
 use crate::evidence::{fields, words};
 
@@ -29,8 +39,8 @@ pub(super) fn secrets(text: &str) -> Vec<&str> {
     let mut end = 0;
     while let Some(word) = scanner.next_word(end) {
         let secret = scanner.secret_at(word).and_then(credential);
-        let last = secret.unwrap_or(word);
-        end = offset(text, last) + last.len();
+        let scanned = secret.unwrap_or(word);
+        end = offset(text, scanned) + scanned.len();
         found.extend(secret);
     }
     found
@@ -82,7 +92,7 @@ impl<'a> Scanner<'a> {
         Some(word)
     }
 
-    /// The secret that a word is, or that it introduces.
+    /// The secret that a word is, or that it introduces. The first form that the word fits decides.
     fn secret_at(&self, word: &'a str) -> Option<&'a str> {
         let (before, from_word) = self.text.split_at(offset(self.text, word));
         let after = &from_word[word.len()..];
@@ -103,7 +113,7 @@ impl<'a> Scanner<'a> {
             Some(secret)
         } else if word == "echo" && self.pipes_password {
             value(after.trim_start_matches(" -n").trim_start())
-        } else if !before.ends_with([':', '/']) && after.starts_with(':') && !follows_key_name(before) {
+        } else if may_be_user_name(before, after) {
             login_without_scheme(word, from_word)
         } else if word.eq_ignore_ascii_case("identified") {
             // MySQL's `IDENTIFIED BY 'password'`.
@@ -113,6 +123,7 @@ impl<'a> Scanner<'a> {
         }
     }
 
+    /// The secret in `--password VALUE`, `-pVALUE`, `--user NAME:VALUE` or `-uNAME:VALUE`.
     fn option_value(&self, option: &'a str, from_option: &'a str) -> Option<&'a str> {
         let next = || {
             value(from_option[option.len()..].trim_start_matches([' ', '=']).trim_start_matches("\\\n").trim_start())
@@ -169,6 +180,11 @@ fn until_token_limit(text: &str) -> &str {
     &text[..end.unwrap_or_default()]
 }
 
+/// Whether the word between two texts may begin `user:password@host`. A key such as `refund:ann@shop.test` does not.
+fn may_be_user_name(before: &str, after: &str) -> bool {
+    after.starts_with(':') && !before.ends_with([':', '/']) && !follows_key_name(before)
+}
+
 /// Whether a text ends with the name of an idempotency key, as in `Idempotency-Key: ` and `"clientToken":"`.
 fn follows_key_name(before: &str) -> bool {
     before.rsplit(|letter| !is_word_letter(letter)).find(|word| !word.is_empty()).is_some_and(fields::is_key)
@@ -222,90 +238,4 @@ fn user_information(address: &str) -> Option<&str> {
         None if has_password => address.rsplit_once('@').map(|(user, _)| user).or_else(|| address.strip_suffix("...")),
         None => None,
     }
-}
-
-/// The value after the name of a secret: `name=value`, `"name": "value"`, `<name>value`, `("name", "value")` and others.
-fn named_value<'a>(before: &str, after: &'a str) -> Option<&'a str> {
-    let closed = after.trim_start_matches("%5D").trim_start_matches(['\\', '"', '\'', ']']);
-    let is_quoted_name = closed.len() < after.len();
-    let rest = closed.trim_start_matches(' ');
-    if let Some(rest) = rest.trim_start_matches("provided").strip_prefix([':', '=']) {
-        let rest = rest.trim_start_matches(['=', '>']).trim_start();
-        // In `-H 'Cookie: a=1; b=2'`, the value ends with the quotation that the name is in.
-        match before.chars().next_back().filter(|quote| QUOTES.contains(quote)) {
-            Some(quote) if after.starts_with(':') => {
-                Some(until(rest, |letter| letter == quote || letter == '\n').trim_end_matches('\\'))
-            }
-            _ => value(rest),
-        }
-    } else if let Some(rest) = rest.strip_prefix("%3D") {
-        // A URL in the query of another URL.
-        Some(until(rest, |letter| !is_word_letter(letter) && letter != '%')).filter(|value| !value.is_empty())
-    } else if before.ends_with('<') {
-        Some(until(rest.strip_prefix('>')?, |letter| letter == '<'))
-    } else if is_quoted_name {
-        quoted(rest.strip_prefix(',')?.trim_start())
-    } else if after.starts_with(' ') {
-        // With only a space between them, most words after a name are prose.
-        let rest = rest.strip_prefix("is ").unwrap_or(rest);
-        quoted(rest).or_else(|| value(rest).filter(|word| looks_random(word) && !word.contains("://")))
-    } else {
-        None
-    }
-}
-
-/// The quotation, list or word that a text starts with. A scheme takes the next word, and a cookie the next cookies.
-fn value(text: &str) -> Option<&str> {
-    // The literals of Python and Bash may have a prefix.
-    if let Some(inside) = quoted(text).or_else(|| quoted(text.strip_prefix(['f', 'b', 'r', '$'])?)) {
-        // A shell joins what directly follows the closing mark, as in `"$USER":password`.
-        let from_inside = &text[offset(text, inside)..];
-        let after = from_inside.get(inside.len() + 1..).unwrap_or_default();
-        let is_joined = after.starts_with(|letter: char| letter.is_alphanumeric() || letter == ':');
-        let joined = if is_joined { 1 + until(after, char::is_whitespace).trim_end_matches(QUOTES).len() } else { 0 };
-        return Some(&from_inside[..inside.len() + joined]);
-    }
-    if let Some(list) = text.strip_prefix("$(").or(text.strip_prefix(['(', '[', '{']))
-        && !text.starts_with(MASK_START)
-    {
-        return Some(until(list, |letter| ")]}".contains(letter)));
-    }
-    let mut length = bare_word(text).len();
-    if is_scheme(&text[..length]) && text[length..].starts_with(' ') {
-        length += 1 + bare_word(&text[length + 1..]).len();
-    }
-    while let Some(cookie) = text[length..].strip_prefix("; ").map(bare_word)
-        && text[..length].contains('=')
-        && cookie.contains('=')
-    {
-        length += "; ".len() + cookie.len();
-    }
-    (length > 0).then(|| &text[..length])
-}
-
-fn bare_word(text: &str) -> &str {
-    let is_end = |(at, letter): &(usize, char)| match letter {
-        ' ' => !text[..*at].ends_with('\\'),
-        // In a query, another name follows.
-        '&' => {
-            until(&text[at + 1..], |letter| letter == '&' || letter.is_whitespace()).contains('=')
-                || text[at + 1..].starts_with(['&', ' '])
-        }
-        _ => letter.is_whitespace() || QUOTES.contains(letter) || ";<".contains(*letter),
-    };
-    let word = &text[..text.char_indices().find(is_end).map_or(text.len(), |(at, _)| at)];
-    word.trim_end_matches([',', '.', ')', '}', '\\'])
-}
-
-/// The inside of the quotation that a text starts with. In JSON that is itself quoted, backslashes precede both marks.
-fn quoted(text: &str) -> Option<&str> {
-    let inside = text.trim_start_matches('\\').strip_prefix(QUOTES)?;
-    let mark = &text[..text.len() - inside.len()];
-    let is_escaped = |at: usize| (at - inside[..at].trim_end_matches('\\').len()) % 2 == 1;
-    let end = inside.match_indices(mark).map(|(at, _)| at).find(|at| !is_escaped(*at));
-    Some(&inside[..end.unwrap_or(inside.len())])
-}
-
-fn until(text: &str, is_end: impl Fn(char) -> bool) -> &str {
-    &text[..text.find(is_end).unwrap_or(text.len())]
 }

@@ -1,4 +1,7 @@
 //! The audit of a history: one effect for each key, and the original result for each retry.
+//!
+//! A *history* is one trial that interleaves the requests of several *operations*, each under a key of its own. For
+//! example, it sends A, abandons B, retries A and retries B. That must give two effects, and A's first result twice.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
 use crate::probe::comparison::Relation;
@@ -20,55 +23,87 @@ impl Judge<'_> {
         Judge { trial: operation, effects: self.effects.map(|_| 1), ..*self }
     }
 
+    /// Applies the rules in the order of the harm that they find.
     fn audit(&self, operations: &[Trial]) -> Rule<Finding> {
-        let expected = operations.len() as u64;
-        let requests = self.trial.exchanges.len();
-        let keys = if expected == 1 { "one key".to_owned() } else { format!("{expected} keys") };
-        let counted = |effects| format!("{effects} effects from {requests} requests with {keys}");
-        if let Some(effects) = self.effects.filter(|effects| *effects > expected) {
-            return Err(fail(Defect::Duplicate, counted(effects)));
-        }
-        operations.iter().try_for_each(|operation| self.of_operation(operation).no_duplicate())?;
+        self.no_operation_ran_twice(operations)?;
         self.accepts_new_operations()?;
-        // The audit stops at the first key that gets no answer.
-        if !self.retry_is_answered()
-            && let Some(operation) = operations.iter().find(|part| part.first().key == self.trial.last().key)
+        self.no_key_is_stuck(operations)?;
+        self.no_operation_was_lost(operations)?;
+        self.every_effect_is_proven(operations)?;
+        Ok(self.harmless_history(operations))
+    }
+
+    fn no_operation_ran_twice(&self, operations: &[Trial]) -> Rule {
+        if let Some(effects) = self.effects
+            && effects > operations.len() as u64
         {
-            return Err(self.of_operation(operation).stuck());
+            return Err(fail(Defect::Duplicate, self.describe_count(effects, operations)));
         }
+        operations.iter().try_for_each(|operation| self.of_operation(operation).no_duplicate())
+    }
+
+    /// A history ends at the first key that gets no answer, so only the last key can be stuck.
+    fn no_key_is_stuck(&self, operations: &[Trial]) -> Rule {
+        if self.retry_is_answered() {
+            return Ok(());
+        }
+        let last_key = &self.trial.last().key;
+        match operations.iter().find(|operation| operation.first().key == *last_key) {
+            Some(operation) => Err(self.of_operation(operation).stuck()),
+            None => Ok(()),
+        }
+    }
+
+    fn no_operation_was_lost(&self, operations: &[Trial]) -> Rule {
         if self.shares_a_result(operations) {
             return Err(fail(Defect::WrongReplay, "requests with different keys got the same result"));
         }
-        if let Some(effects) = self.effects.filter(|effects| *effects < expected) {
-            return Err(fail(
-                Defect::LostWrite,
-                format!("every key was answered, but there were only {}", counted(effects)),
-            ));
+        if let Some(effects) = self.effects
+            && effects < operations.len() as u64
+        {
+            let count = self.describe_count(effects, operations);
+            return Err(fail(Defect::LostWrite, format!("every key was answered, but there were only {count}")));
         }
+        Ok(())
+    }
+
+    fn every_effect_is_proven(&self, operations: &[Trial]) -> Rule {
         if self.trial.exchanges.iter().any(|exchange| matches!(exchange.ending, Ending::TimedOut)) {
             return Err(unknown("a request timed out and may still take effect; raise --timeout"));
         }
         for operation in operations {
             let judge = self.of_operation(operation);
             judge.keeps_its_id()?;
+            // An abandoned request has no response to compare. Without a count, the history gets a warning for that.
             if !operation.has_role(Role::Abandoned) {
                 judge.one_effect_is_proven()?;
             }
         }
+        Ok(())
+    }
+
+    /// The finding for a history that has broken no rule.
+    fn harmless_history(&self, operations: &[Trial]) -> Finding {
+        let result = format!("1 effect for each of {}", describe_keys(operations));
+        let requests = self.trial.exchanges.len();
         let limited = self.trial.exchanges.iter().filter(|exchange| exchange.is_rate_limited()).count();
-        Ok(if limited > 0 {
-            warn(format!(
-                "1 effect for each of {keys}, but {limited} of {requests} requests got 429 and tested nothing"
-            ))
+
+        if limited > 0 {
+            warn(format!("{result}, but {limited} of {requests} requests got 429 and tested nothing"))
         } else if self.effects.is_none() && self.trial.has_role(Role::Abandoned) {
             warn(DUPLICATES_UNTESTED)
         } else if operations.iter().any(|operation| self.of_operation(operation).has_different_results()) {
-            warn(format!("1 effect for each of {keys}, but a retry got a different body"))
+            warn(format!("{result}, but a retry got a different body"))
         } else {
-            pass(format!("1 effect for each of {keys} after {requests} interleaved requests"))
-        })
+            pass(format!("{result} after {requests} interleaved requests"))
+        }
     }
 
+    fn describe_count(&self, effects: u64, operations: &[Trial]) -> String {
+        format!("{effects} effects from {} requests with {}", self.trial.exchanges.len(), describe_keys(operations))
+    }
+
+    /// Whether two operations got the same result.
     fn shares_a_result(&self, operations: &[Trial]) -> bool {
         let is_shared = |one: &Trial, other: &Trial| {
             let is_same = |reply| {
@@ -81,7 +116,8 @@ impl Judge<'_> {
             && indexed.any(|(index, one)| operations[..index].iter().any(|other| is_shared(one, other)))
     }
 
-    /// Names a cause only if shrinking has left a single kind of disturbance.
+    /// The probe has shortened the history as far as it still fails. A cause is named only if one kind of disturbance is
+    /// left: other keys, a changed body, a hang-up or simultaneous copies.
     fn history_cause(&self, defect: Defect, operations: usize) -> Cause {
         let has = |role| self.trial.has_role(role);
         if operations > 1 {
@@ -101,4 +137,8 @@ impl Judge<'_> {
             _ => Cause::Unidentified,
         }
     }
+}
+
+fn describe_keys(operations: &[Trial]) -> String {
+    if operations.len() == 1 { "one key".to_owned() } else { format!("{} keys", operations.len()) }
 }

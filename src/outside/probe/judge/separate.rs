@@ -1,4 +1,11 @@
 //! Checks in which a request is a separate operation, so it must not get an earlier one's response.
+//!
+//! Each trial has a first request, whose response is the *original*, and then a second one that differs in one part: the
+//! key, the payload, the user or the endpoint. A *control* sends that second request under a fresh key, which shows how
+//! the service responds when it does carry it out.
+//!
+//! For example, Ann orders under the key K and gets order 1. Bob then sends K. If he gets order 1 too, the service has
+//! replayed. If he gets 403, that is a refusal of the key only if his control succeeds.
 
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
 use crate::probe::Check;
@@ -134,21 +141,11 @@ impl Judge<'_> {
         })
     }
 
+    /// What became of the second request. `option` names the part that changed, for the messages.
     fn reuse(&self, original: &Reply, option: &str, control: Option<&Trial>) -> Rule<Reuse> {
         let second = self.trial.last();
-        let has_effect =
-            self.effects > Some(1) || (self.effects.is_some() && self.trial.counted_as_other_user > Some(0));
-        if let Some(reply) = second.reply() {
-            // Separate tables can issue the same id. An id alone does not prove a replay, and a new effect disproves one,
-            // unless this service writes on replays too.
-            let writes_on_replay =
-                self.observations.of(Check::Replay).iter().any(|trial| self.observations.effects(trial) > Some(1));
-            let has_content = self.comparison.has_same_content(reply, original) || reply.quotes(original);
-            let is_same = self.comparison.relation(reply, original) == Relation::Same;
-            let is_copy = has_content && is_same && (!has_effect || writes_on_replay);
-            if is_copy || (reply.is_marked_replay && reply.is_success()) {
-                return Ok(Reuse::Replayed);
-            }
+        if second.reply().is_some_and(|reply| self.is_replay_of(original, reply)) {
+            return Ok(Reuse::Replayed);
         }
 
         // Without a successful control, a refusal may only mean that the changed request is invalid.
@@ -156,24 +153,14 @@ impl Judge<'_> {
         let Some(fresh) = control.first().success() else {
             return Err(unknown(format!("{option} must succeed under a new key, but got {}", control.first().brief())));
         };
-        let Some(reply) = second.success() else {
-            return match self.effects {
-                _ if has_effect => {
-                    Err(fail(Defect::RefusedWrite, format!("{option} got {}, but took effect", second.brief())))
-                }
-                _ if second.is_refused() => Ok(Reuse::Refused),
-                _ if second.reply().is_none() => Err(unknown(format!("{option} got no response; raise --timeout"))),
-                Some(_) => Ok(Reuse::Failed),
-                None => Err(unknown(NEEDS_COUNT)),
-            };
-        };
+        let Some(reply) = second.success() else { return self.reuse_without_success(option) };
 
         // The count may not cover the other user or endpoint. The control shows whether it does.
         let is_counted =
             self.effects.is_some() && (control.counted() > Some(0) || control.counted_as_other_user > Some(0));
         let is_unchanged = reply.has_same_content(original);
         let is_readable = reply.is_readable() && fresh.is_readable();
-        if has_effect {
+        if self.second_has_effect() {
             Ok(Reuse::Executed)
         } else if is_counted || (is_unchanged && is_readable && !fresh.has_same_content(original)) {
             Ok(Reuse::Replayed)
@@ -181,6 +168,39 @@ impl Judge<'_> {
             Ok(Reuse::Executed)
         } else {
             Err(unknown(format!("the response could be a replay or a new result; pass a --count that covers {option}")))
+        }
+    }
+
+    fn second_has_effect(&self) -> bool {
+        self.effects > Some(1) || (self.effects.is_some() && self.trial.counted_as_other_user > Some(0))
+    }
+
+    /// Separate tables can issue the same id, so an id alone does not prove a replay. A new effect disproves one, unless
+    /// this service also writes when it replays.
+    fn is_replay_of(&self, original: &Reply, reply: &Reply) -> bool {
+        if reply.is_marked_replay && reply.is_success() {
+            return true;
+        }
+        let has_content = self.comparison.has_same_content(reply, original) || reply.quotes(original);
+        let has_same_id = self.comparison.relation(reply, original) == Relation::Same;
+        let plain_retries = self.observations.of(Check::Replay);
+        let writes_on_replay = plain_retries.iter().any(|trial| self.observations.effects(trial) > Some(1));
+        has_content && has_same_id && (!self.second_has_effect() || writes_on_replay)
+    }
+
+    /// What became of a second request that got an error or no response.
+    fn reuse_without_success(&self, option: &str) -> Rule<Reuse> {
+        let second = self.trial.last();
+        if self.second_has_effect() {
+            Err(fail(Defect::RefusedWrite, format!("{option} got {}, but took effect", second.brief())))
+        } else if second.is_refused() {
+            Ok(Reuse::Refused)
+        } else if second.reply().is_none() {
+            Err(unknown(format!("{option} got no response; raise --timeout")))
+        } else if self.effects.is_some() {
+            Ok(Reuse::Failed)
+        } else {
+            Err(unknown(NEEDS_COUNT))
         }
     }
 
