@@ -37,7 +37,7 @@ fn latency(directory: &Path, rounds: usize) {
     bare.execute_batch(setup).expect("a table");
     let mut insert = bare.prepare("INSERT INTO calls VALUES ('a call')").expect("a statement");
 
-    let mut samples = [const { Vec::new() }; 5];
+    let mut samples = [const { Vec::new() }; 6];
     for _ in 0..rounds {
         let times = [
             time(|| direct.call("read", 1)),
@@ -48,17 +48,23 @@ fn latency(directory: &Path, rounds: usize) {
                 guarded.call("write", 1);
                 guarded.call("read", 1);
             }),
+            time(|| {
+                guarded.call("write_with_schema", 1);
+                guarded.call("read", 1);
+            }),
             time(|| (0..2).for_each(|_| _ = insert.execute([]).expect("a commit"))),
         ];
         for (sample, time) in samples.iter_mut().zip(times) {
             sample.push(time);
         }
     }
-    let [direct_read, read, direct_write, write_and_read, commits] = samples.map(median_ms);
+    let [direct_read, read, direct_write, write_and_read, validated_and_read, commits] = samples.map(median_ms);
     let added = write_and_read - read - direct_write;
     println!("medians of {rounds} interleaved rounds");
     println!("a read adds   {:.3} ms", read - direct_read);
     println!("a write adds  {added:.3} ms: {:.2} times two durable commits ({commits:.3} ms)", added / commits);
+    let validation = validated_and_read - write_and_read;
+    println!("a schema adds {validation:.3} ms to that: {:.2} times as much", validation / added);
 }
 
 fn memory(directory: &Path, calls: usize) {
@@ -98,8 +104,16 @@ fn guard(journal: &Path) -> Command {
 
 /// An MCP server that responds at once.
 fn serve() {
-    let tools = json!({ "tools": [{ "name": "read", "annotations": { "readOnlyHint": true } }, { "name": "write" }] });
-    let done = json!({ "content": [{ "type": "text", "text": "done" }] });
+    let fields =
+        json!({ "id": { "type": "string", "pattern": "^o_\\d+$" }, "at": { "type": "string", "format": "date-time" } });
+    let schema = json!({ "type": "object", "properties": fields, "required": ["id"], "additionalProperties": false });
+    let tools = json!({ "tools": [
+        { "name": "read", "annotations": { "readOnlyHint": true } },
+        { "name": "write" },
+        { "name": "write_with_schema", "outputSchema": schema },
+    ] });
+    let order = json!({ "id": "o_7", "at": "2026-03-02T10:00:00Z" });
+    let done = json!({ "content": [{ "type": "text", "text": "done" }], "structuredContent": order });
     for line in io::stdin().lines().map_while(Result::ok) {
         let request: Value = serde_json::from_str(&line).expect("a request");
         let result = if request["method"] == "tools/list" { &tools } else { &done };
