@@ -26,6 +26,7 @@ use crate::search::{Bounds, Delays, FaultKind, Forbid};
 const CHUNKS: usize = 32;
 
 #[derive(Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct ExploreArgs {
     /// Scenario files to search, ignoring their faults (- for stdin)
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario", "table"])]

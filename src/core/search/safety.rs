@@ -237,7 +237,7 @@ impl ExtraRuns {
         let mut extra = Self::default();
         match crash::runs(spec) {
             Ok(runs) => {
-                extra.runs.extend(runs.into_iter().map(|(agent, run)| ExtraRun::new(Trigger::Crash(agent), run)))
+                extra.runs.extend(runs.into_iter().map(|(agent, run)| ExtraRun::new(Trigger::Crash(agent), run)));
             }
             Err(TooManyEvents) => extra.too_long = true,
         }

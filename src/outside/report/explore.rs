@@ -48,7 +48,7 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
     report.details([String::new()]);
     match &failure {
         Some(failure) => {
-            report.details([summary_line(search), format!("Forbidden: {}.", forbidden_runs(search, failure))])
+            report.details([summary_line(search), format!("Forbidden: {}.", forbidden_runs(search, failure))]);
         }
         None if is_complete(search) => _ = report.line(format!("Certificate: {}", summary_line(search))),
         None => _ = report.line(summary_line(search)),

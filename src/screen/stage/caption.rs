@@ -48,8 +48,8 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     } else if world.ended {
         let Explanation { headline, detail, .. } = history.explain();
         (StyleRole::Bad, vec![headline, detail])
-    } else if let Some(sentence) = outlived_report(scene) {
-        (StyleRole::Title, vec![sentence])
+    } else if let Some(sentences) = outlived_report(scene) {
+        (StyleRole::Title, sentences)
     } else if trace.events_at(world.at).is_empty() {
         (StyleRole::Text, vec![event(scene), hidden(scene).unwrap_or_default(), late(scene).unwrap_or_default()])
     } else {
@@ -232,17 +232,16 @@ fn hidden(scene: &Scene<'_>) -> Option<String> {
 }
 
 /// Describes the time from a single agent's report until the next event, if one of its requests is still in flight.
-fn outlived_report(scene: &Scene<'_>) -> Option<String> {
+fn outlived_report(scene: &Scene<'_>) -> Option<Vec<String>> {
     let Scene { trace, world, .. } = scene;
     let (reported_at, report) = world.report.filter(|_| trace.agents().len() == 1)?;
     let request = world.wire.iter().find(|in_flight| matches!(in_flight.message.payload, Payload::Request { .. }))?;
-    let verb = match trace.events_at(world.at) {
-        _ if world.at == reported_at => "reports",
-        [] => "has reported",
-        _ => return None,
-    };
     let name = trace.message_label(request.message.id);
-    Some(format!("The agent {verb} \"{}\", but {name} is still in flight.", of_report(report)))
+    if world.at == reported_at {
+        return Some(vec![format!("The agent reports \"{}\", but {name} is still in flight.", of_report(report))]);
+    }
+    let is_quiet = trace.events_at(world.at).is_empty();
+    is_quiet.then(|| vec![format!("{} is still in flight.", capital(&name)), between_events(scene)])
 }
 
 /// Describes a message that is in flight although the agent no longer waits for it.

@@ -70,7 +70,7 @@ impl Setup {
     /// Makes the calls in the journal older.
     pub(crate) fn pass_minutes(&self, minutes: i64) {
         let statement = "UPDATE calls SET started_at = started_at - ?1, replay_until = replay_until - ?1, \
-            task_expires_at = task_expires_at - ?1, deadline = max(0, deadline - ?1)";
+            held_until = held_until - ?1, task_expires_at = task_expires_at - ?1, deadline = max(0, deadline - ?1)";
         rusqlite::Connection::open(self.journal()).unwrap().execute(statement, [minutes * 60_000_000]).unwrap();
     }
 

@@ -72,7 +72,7 @@ fn no_reader_passes_a_log_that_has_lost_the_first_attempt() {
             let time = |fraction| format!("2026-03-02T10:00:0{id}.{fraction}Z");
             [
                 json!({ "id": id, "trace_id": "t", "run_type": "tool", "name": TOOL, "inputs": { "order": 7 }, "start_time": time(0) }),
-                json!({ "id": id, "trace_id": "t", "outputs": { "output": result }, "end_time": time(5) }),
+                json!({ "id": id, "trace_id": "t", "dotted_order": id, "outputs": { "output": result }, "end_time": time(5) }),
             ]
         }),
         (Value::Null, |id, result| {

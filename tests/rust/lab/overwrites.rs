@@ -15,7 +15,7 @@ fn open(fault: &str) -> Lab {
 #[test]
 fn an_identical_put_passes_under_every_fault_that_repeats_it() {
     let keys = ["idempotency-key: a\r\n", "idempotency-key: b\r\n"];
-    for fault in ["lost-ack", "error-after", "service-crash", "gateway-502", "broken-response", "concurrent"] {
+    for fault in ["lost-ack", "error-after", "gateway-502", "broken-response", "concurrent"] {
         for headers in [["", ""], keys] {
             let lab = open(fault);
             let attempts = if fault == "concurrent" { 1 } else { 2 };

@@ -111,7 +111,10 @@ impl Host {
         for _ in 0..200 {
             self.tap("PgDn");
             if self.is_on_question() {
-                return self.app.advance(Duration::from_secs(600));
+                self.app.advance(Duration::from_secs(600));
+                if !self.shows("play on") {
+                    return;
+                }
             }
         }
         panic!("no question follows");

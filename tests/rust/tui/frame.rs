@@ -63,8 +63,8 @@ fn every_page_of_the_talk_with_one_run_has_the_same_frame() {
 
 #[test]
 fn a_larger_terminal_never_has_fewer_rows_for_the_stage_and_its_status() {
-    let with_code = page_where(|lesson| &*lesson.beat().title == "Idempotency keys");
-    for app in [opened(), page_where(|lesson| &*lesson.beat().title == "Naive retry"), with_code] {
+    let pages = ["Naive retry", "Idempotency keys"].into_iter();
+    for app in pages.map(|title| page_where(|lesson| &*lesson.beat().title == title)).chain([opened()]) {
         let rows = |size: (u16, u16)| {
             let buffer = paint(&app, size);
             let stage = Stage::on(&buffer);

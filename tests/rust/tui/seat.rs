@@ -191,6 +191,7 @@ fn every_screen_is_drawn_in_the_width_of_a_small_phone() {
         ("Enter x", "╭ What if"),
         ("Esc c", "Ledger"),
         ("Esc y = =", "Pin the key"),
+        ("Enter", "It wrongly assumes"),
         ("Enter", "op.save(response)"),
     ] {
         phone.keys(keys);

@@ -11,7 +11,7 @@ mod seeking;
 mod truth;
 
 pub(crate) use motion::stops;
-pub(crate) use reader::{Stage, time_in};
+pub(crate) use reader::{Row, Stage, time_in};
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::Snapshot;
@@ -75,7 +75,9 @@ fn a_larger_terminal_spaces_the_same_rows_further_apart() {
     let app = open_at("verify-then-retry", "late-commit", 92);
     let [small, large] = [SIZE, (200, 55)].map(|size| {
         let rows = Stage::of(&app, size).rows.into_iter().enumerate();
-        rows.filter(|(_, row)| row.time.contains(':')).map(|(index, row)| (index, row.time)).collect::<Vec<_>>()
+        rows.filter(|(_, row)| row.axis == "┃" && row.at().is_some())
+            .map(|(index, row)| (index, row.time))
+            .collect::<Vec<_>>()
     });
     assert!(small.iter().map(|(_, time)| time).eq(large.iter().map(|(_, time)| time)), "{small:?}\n{large:?}");
     let span = |rows: &[(usize, String)]| rows[rows.len() - 1].0 - rows[0].0;

@@ -57,7 +57,7 @@ fn why_verify_then_retry_charges_twice() {
     00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
     The job is one charge: acme $49.00. The first request will take 90 s. After a timeout, the agent looks for the charge before it retries.
     ");
-    assert_snapshot!(storyboard(&mut app, "] ] ] ] ] ] ] ] ]"), @r"
+    assert_snapshot!(storyboard(&mut app, "] ] ] ] ] ] ] ] ]"), @r#"
     ]       00:30 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
             Attempt 1 times out. With no response, the agent cannot know whether the charge was made.
     ]       00:31 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
@@ -69,13 +69,13 @@ fn why_verify_then_retry_charges_twice() {
     ]       00:37 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet 1 charge so far
             The service charges acme $49.00 for request 2: ch_1. Request 1 is still in flight.
     ]       00:39 ▮▮ paused, verify then retry × late-commit: Reported: completed 1 charge so far
-            The agent reports: completed. Request 1 is still in flight.
+            The agent reports "completed", but request 1 is still in flight. Press ] to jump to the next event.
     ]       01:30 ▮▮ paused, verify then retry × late-commit: Reported: completed meant 1, got 2 2 charges, $98.00
             The agent believes there is one charge, but the ledger holds 2 charges. The service charges acme $49.00 for request 1: ch_2.
     ]       --:-- ■ end, verify then retry × late-commit: Reported: completed meant 1, got 2 2 charges, $98.00
-            The lookup ran before request 1 arrived, so the agent retried. No key linked the requests, so request 1 made a second charge.
+            The lookup ran before request 1 arrived, so the agent retried. Without an idempotency key, request 1 made a second charge.
     ]       Summary of the 16 runs
-    ");
+    "#);
 }
 
 #[test]

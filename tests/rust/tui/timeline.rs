@@ -19,7 +19,7 @@ use crate::tui::lesson::{forward, lesson, present};
 use crate::tui::paint::{
     SIZE, at_end, find, open, open_at, open_file, paint, part_of_row, presets_and_cases, press, row, sampled, text,
 };
-use crate::tui::stage::{Stage, stops};
+use crate::tui::stage::{Row, Stage, stops};
 
 const LARGE: (u16, u16) = (120, 40);
 const SMALL: (u16, u16) = (60, 18);
@@ -277,7 +277,7 @@ fn a_question_gives_no_hint_and_keeps_its_stage_where_the_answer_has_it() {
         let asked = paint(&app, size);
         let before = Stage::on(&asked);
         assert!(["so far", "meant", "01:"].iter().all(|hint| !before.screen.contains(hint)), "{}", before.screen);
-        assert_eq!(before.rows.iter().filter_map(|row| row.at()).max(), Some(app.at()), "{}", before.screen);
+        assert_eq!(before.rows.iter().filter_map(Row::at).max(), Some(app.at()), "{}", before.screen);
         assert_eq!(colour_of_count(&asked), colour(StyleRole::Title));
 
         forward(&mut app);

@@ -39,8 +39,8 @@ pub(super) fn secrets(text: &str) -> Vec<&str> {
     let mut end = 0;
     while let Some(word) = scanner.next_word(end) {
         let secret = scanner.secret_at(word).and_then(credential);
-        let scanned = secret.unwrap_or(word);
-        end = offset(text, scanned) + scanned.len();
+        let consumed = secret.unwrap_or(word);
+        end = offset(text, consumed) + consumed.len();
         found.extend(secret);
     }
     found

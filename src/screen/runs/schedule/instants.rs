@@ -97,8 +97,9 @@ fn is_turning_point(event: &Event) -> bool {
     match event.what {
         EventKind::Sent(message) => message.arrives_at().is_none() || matches!(message.payload, Payload::Lookup { .. }),
         any_event!(Arrived | ArrivedToNobody | Ended | Paused | Read | Stood) => false,
-        attempt_event!() | any_event!(NothingToRead | Remembered | Resending | HarnessCrashed | HarnessResumed) => true,
-        any_event!(Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed) => {
+        attempt_event!()
+        | any_event!(NothingToRead | Remembered | Resending | HarnessCrashed | HarnessResumed)
+        | any_event!(Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed) => {
             true
         }
     }

@@ -56,7 +56,12 @@ impl Stage<'_> {
         let key_columns = self.with_chip(self.label(), Rank::Required, key).fit(u16::MAX).width() + ", ".len();
         let room = columns.checked_sub(extent(key_columns))?;
         let id_columns = extent(width(&self.scene.trace.effect_id(charge.id))) + 1;
-        if !self.identifies(&self.usual_values(charge), room.checked_sub(id_columns)?) {
+        let mut values = self.usual_values(charge);
+        if let Some(name) = name_in(&values) {
+            // A second line is better than a shortened name.
+            values[name].forms.truncate(1);
+        }
+        if !self.identifies(&values, room.checked_sub(id_columns)?) {
             return None;
         }
         let label = self.label().with(StyleRole::Good, [self.identity(charge, room) + ","]);

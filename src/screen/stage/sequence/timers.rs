@@ -11,7 +11,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 
 use super::Stage;
-use super::diagram::AgentEntry;
+use super::diagram::{AgentEntry, Row};
 use super::label::Label;
 use crate::model::text::width;
 use crate::model::{AgentId, Time};
@@ -124,7 +124,7 @@ impl Stage<'_> {
 
     /// Draws the timers that have no row of their own, and the deadlines. Both appear only during a wait.
     pub(super) fn draw_timers(&self, frame: &mut Frame<'_>) {
-        let Some(wait) = self.diagram.rows.get(self.present).and_then(|row| row.wait()) else { return };
+        let Some(wait) = self.diagram.rows.get(self.present).and_then(Row::wait) else { return };
         if !self.has_timers() {
             return;
         }
@@ -168,7 +168,7 @@ impl Stage<'_> {
     /// It ignores the run's later rows, which would give away whether the timeout fires.
     fn draw_way_to_deadline(&self, frame: &mut Frame<'_>, from: Time, deadline: Time, first_free: usize) -> usize {
         let appearance = self.scene.appearance;
-        let is_of_wait = |row: &&super::Row| row.wait().is_some_and(|wait| wait.from == from);
+        let is_of_wait = |row: &&Row| row.wait().is_some_and(|wait| wait.from == from);
         let first = self.present + 1 - self.diagram.rows[..=self.present].iter().rev().take_while(is_of_wait).count();
         let ahead: Vec<_> = self.diagram.spacing.wait(from, deadline).take(self.in_view().len()).collect();
         let last = (first + ahead.len()).min(self.in_view().end - 1).max(first_free);

@@ -72,7 +72,7 @@ fn a_clicker_pages_back_whatever_is_selected() {
 
 #[test]
 fn the_key_bar_says_whether_the_left_arrow_selects_or_leaves() {
-    let starts: [(fn() -> App, &str); 4] = [(lesson, "End"), (lesson, "→ s"), (opened, "s"), (opened, "End →")];
+    let starts = [(lesson as fn() -> App, "End"), (lesson, "→ s"), (opened, "s"), (opened, "End →")];
     for (start, opening) in starts {
         for keys in ["", "↓", "↓ →", "↓ → →", "↓ 1", "↓ 4"] {
             let mut app = start();

@@ -16,7 +16,7 @@ impl Write {
             return step.outcome(Output { is_whole: self.call.end.is_none(), ..result.output() });
         }
         let read = |text: &str, arguments: Option<&Value>| {
-            let call = Call { tool: Some(&self.operation), arguments, ..Call::default() };
+            let call = Call { tool: Some(&self.operation), arguments };
             reader::read(Input::Logged { text, is_error: result.is_error }, call)
         };
         match read(&result.text, None).kind {

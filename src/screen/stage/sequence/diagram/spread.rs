@@ -34,7 +34,7 @@ impl Diagram {
         // Cards would hide a lane.
         let has_cards = request.script.emphasis == Emphasis::LargeKeys && self.lanes.is_empty();
         for row in &self.rows {
-            spreader.add(*row);
+            spreader.add(row);
             let payload = self.message_in(row).map(|id| request.trace.message(id).payload);
             if has_cards && matches!(payload, Some(Payload::Request { key: Some(_), .. })) {
                 spreader.make_room_for_card();
@@ -58,7 +58,7 @@ impl Diagram {
 }
 
 impl Spreader {
-    fn add(&mut self, row: Row) {
+    fn add(&mut self, row: &Row) {
         let is_first = self.rows.len() == self.spacing.margin;
         if !self.add_wait(row.at, row.agents) && !is_first {
             let blank_rows = match row.gap {
@@ -94,7 +94,7 @@ impl Spreader {
             return false;
         }
         for row in self.spacing.wait(self.latest, until) {
-            self.append(Row { agents, ..row });
+            self.append(&Row { agents, ..row });
         }
         self.latest = until;
         true
@@ -105,7 +105,7 @@ impl Spreader {
     }
 
     /// Adds a row. It goes one further down if the second line of an entry above needs its place.
-    fn append(&mut self, row: Row) {
+    fn append(&mut self, row: &Row) {
         let has_agent_text = row.agent.is_some() || row.wait().is_some_and(|wait| wait.is_labelled);
         let is_taken = self.rows.last().is_some_and(|last| {
             (last.has_long_entry && row.ledger.is_some()) || (last.resent_arguments().is_some() && has_agent_text)
@@ -113,7 +113,7 @@ impl Spreader {
         if is_taken {
             self.add_filler(row.agents);
         }
-        self.rows.push(row);
+        self.rows.push(*row);
     }
 
     /// Moves the latest exchange down until no arrow crosses its card, and a sign fits between that and the card before.

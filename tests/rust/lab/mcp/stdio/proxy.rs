@@ -78,7 +78,7 @@ fn different_arguments_are_different_tasks() {
         let mut app = App::showing(trace, LessonState::built_in(), Appearance::default());
         app.update(Some(Action::End));
         let screen = Picture::of(&app, (100, 30)).text();
-        assert_eq!((screen.contains("2 executions"), screen.contains("DUPLICATE")), (true, repeated), "{screen}");
+        assert_eq!((screen.contains("2 executions"), screen.contains(" DUP")), (true, repeated), "{screen}");
     }
 }
 

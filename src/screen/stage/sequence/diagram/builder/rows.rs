@@ -57,7 +57,7 @@ impl<'a> Rows<'a> {
         arrivals.sort_unstable();
         for (at, id) in arrivals {
             let row = Row { wire: Some(Wire::Whole(id)), ..Row::empty(at.max(self.latest), RowKind::Event) };
-            self.push(row, Gap::BeforeEvent);
+            self.push(&row, Gap::BeforeEvent);
         }
         Diagram { end: (end, self.agents), ..self.diagram }
     }
@@ -87,13 +87,13 @@ impl<'a> Rows<'a> {
     }
 
     fn push_agent_below(&mut self, gap: Gap, cell: Cell<AgentEntry>) {
-        self.push(Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, gap);
+        self.push(&Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, gap);
     }
 
     /// Adds a row in which a person reads the ledger.
     pub(super) fn push_look(&mut self, cell: Cell<AgentEntry>, seen: LedgerEntry) {
         let ledger = Some(Cell { at: cell.at, agent: cell.agent, entry: seen });
-        self.push(Row { agent: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, Gap::BeforeEvent);
+        self.push(&Row { agent: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, Gap::BeforeEvent);
     }
 
     /// Adds an entry to the row in which `cause` has just arrived, or else to a new row.
@@ -105,7 +105,7 @@ impl<'a> Rows<'a> {
                 row.ledger = Some(cell);
                 self.extend_last_row(cell.at);
             }
-            _ => self.push(Row { ledger: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, Gap::None),
+            _ => self.push(&Row { ledger: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, Gap::None),
         }
     }
 
@@ -163,7 +163,7 @@ impl<'a> Rows<'a> {
             Some(_) => self.depart_from_new_row(message),
             None => {
                 let row = Row { wire: Some(Wire::Whole(message.id)), ..Row::empty(message.sent_at, RowKind::Event) };
-                self.push(row, Gap::BeforeEvent);
+                self.push(&row, Gap::BeforeEvent);
             }
         }
     }
@@ -194,7 +194,7 @@ impl<'a> Rows<'a> {
         self.approaching.remove(&message.id);
         let lane = self.open_lanes.get(&message.id).copied();
         let wire = lane.map_or(Wire::Whole(message.id), Wire::Landing);
-        self.push(Row { agent: received, wire: Some(wire), ..Row::empty(at, RowKind::Event) }, Gap::BeforeEvent);
+        self.push(&Row { agent: received, wire: Some(wire), ..Row::empty(at, RowKind::Event) }, Gap::BeforeEvent);
         if let Some(lane) = lane {
             self.open_lanes.remove(&message.id);
             self.diagram.lanes[lane].bottom = self.last_index();
@@ -203,7 +203,7 @@ impl<'a> Rows<'a> {
     }
 
     fn depart_from_new_row(&mut self, message: &Message) {
-        self.push(Row::empty(message.sent_at, RowKind::Event), Gap::BeforeEvent);
+        self.push(&Row::empty(message.sent_at, RowKind::Event), Gap::BeforeEvent);
         let lane = self.open_lane(message, self.last_index());
         if let Some(row) = self.diagram.rows.last_mut() {
             row.wire = Some(Wire::Departure(lane));
@@ -246,9 +246,9 @@ impl<'a> Rows<'a> {
         self.diagram.rows.len().checked_sub(1)
     }
 
-    fn push(&mut self, row: Row, gap: Gap) {
+    fn push(&mut self, row: &Row, gap: Gap) {
         self.divert_crossing();
-        self.diagram.rows.push(Row { gap, agents: self.agents, ..row });
+        self.diagram.rows.push(Row { gap, agents: self.agents, ..*row });
         self.latest = row.at;
     }
 
