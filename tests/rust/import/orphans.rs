@@ -90,8 +90,11 @@ fn no_reader_passes_a_log_that_has_lost_the_first_attempt() {
         assert!(analyze(&(header.clone() + &lines(&records))).has_duplicates(), "{}", records[0]);
 
         let output = retryscope(&["import", "-", "--check"], header + &lines(&records[1..]));
-        assert_eq!(output.status, 2, "{}\n{}", records[0], output.stdout);
-        assert_contains(&(output.stdout + &output.stderr), &["Found 1 result without a call (line ", "incomplete"]);
+        // In an event log, the timeout is still a call, which the retry may have repeated.
+        let (status, verdict) =
+            if records[0]["event"] == "sent" { (1, "possible duplicate") } else { (2, "incomplete") };
+        assert_eq!(output.status, status, "{}\n{}", records[0], output.stdout);
+        assert_contains(&(output.stdout + &output.stderr), &["Found 1 result without a call (line ", verdict]);
     }
 }
 

@@ -56,12 +56,8 @@ impl Stage<'_> {
         let key_columns = self.with_chip(self.label(), Rank::Required, key).fit(u16::MAX).width() + ", ".len();
         let room = columns.checked_sub(extent(key_columns))?;
         let id_columns = extent(width(&self.scene.trace.effect_id(charge.id))) + 1;
-        let mut values = self.usual_values(charge);
-        if let Some(name) = name_in(&values) {
-            // A second line is better than a shortened name.
-            values[name].forms.truncate(1);
-        }
-        if !self.identifies(&values, room.checked_sub(id_columns)?) {
+        // A second line is better than a shortened name.
+        if !self.identifies(&with_whole_name(self.usual_values(charge)), room.checked_sub(id_columns)?) {
             return None;
         }
         let label = self.label().with(StyleRole::Good, [self.identity(charge, room) + ","]);
@@ -136,8 +132,11 @@ impl Stage<'_> {
         let id = self.scene.trace.effect_id(charge.id);
         let room = columns.saturating_sub(extent(width(&id)) + 1);
         // The task's own call decides which values are shown, whatever a retry has changed.
-        let usual = self.usual_values(charge);
-        let mut own = self.own_values(charge);
+        let (mut usual, mut own) = (self.usual_values(charge), self.own_values(charge));
+        if [&usual, &own].into_iter().all(|values| self.identifies(&with_whole_name(values.clone()), room)) {
+            // The name says more than any further value.
+            (usual, own) = (with_whole_name(usual), with_whole_name(own));
+        }
         if !self.identifies(&usual, room) {
             own = self.with_short_name(own, room);
         } else if own.len() == usual.len() {
@@ -205,6 +204,7 @@ impl Stage<'_> {
 }
 
 /// A displayed argument of an effect.
+#[derive(Clone)]
 struct Value {
     rank: Rank,
     /// Longest first.
@@ -220,4 +220,12 @@ fn amount_in(values: &[Value]) -> Option<usize> {
 /// The value that says best for whom the effect is.
 fn name_in(values: &[Value]) -> Option<usize> {
     (0..values.len()).filter(|index| values[*index].rank > AMOUNT_RANK).min_by_key(|index| values[*index].rank)
+}
+
+/// The values without the shortened forms of their name.
+fn with_whole_name(mut values: Vec<Value>) -> Vec<Value> {
+    if let Some(name) = name_in(&values) {
+        values[name].forms.truncate(1);
+    }
+    values
 }
