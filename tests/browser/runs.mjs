@@ -167,7 +167,7 @@ async function fromRightToLeft() {
   })).file;
   const page = await open(make('arabic.html', 'export', '--scenario', file, '--format', 'html').address);
   await page.keyboard.press('End');
-  const [name, amount] = await page.$$eval('#picture text', (spans) => ['شركة', '$49.00'].map((text) => spans.find((span) => span.textContent.includes(text)).getBoundingClientRect().left));
+  const [name, amount] = await page.$$eval('#picture text', (spans) => ['شركة', '$49'].map((text) => spans.find((span) => span.textContent.includes(text)).getBoundingClientRect().left));
   check('the amount follows the name', name < amount, { name, amount });
   await page.keyboard.press('PageUp');
   const caption = await page.textContent('.caption');
