@@ -1,12 +1,14 @@
 // The voting page offers the lesson as a file, and 200 downloads do not disturb a vote.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { BYTES_MAX, DESKTOP, PHONE, audit, check, open, phone, same, stageText } from './browser.mjs';
 import { END, HOME, NEXT_PAGE, RIGHT, present, turnToQuestion, voter } from './presenter.mjs';
 
 const DOWNLOADS = 200;
 const VOTERS = 100;
+const RELEASED_AFTER_MS = 1500;
 
 export async function handout() {
   await quiz();
@@ -17,6 +19,9 @@ export async function handout() {
     await pages[0].waitForSelector('#options button');
     check('nothing is offered before the summary', !(await pages[0].isVisible('#lesson')));
     same('or served', await statusOfFile(talk.address), 404);
+    // Leaving an open question takes a second press, after the key has been released.
+    talk.press(END);
+    await sleep(RELEASED_AFTER_MS);
     talk.press(END);
     for (const page of pages) await openAndSave(page);
     talk.press(HOME);

@@ -22,7 +22,8 @@ async function animation() {
       }
       const text = visible('text').map((label) => label.textContent).join(' ');
       const corners = visible('.f').flatMap((path) => path.getAttribute('d').split('M')).map((data) => data.match(/-?\d+/g)?.map(Number));
-      const heads = corners.filter((numbers) => numbers?.length === 6).map(([baseX, baseY, x, y]) => ({ x, y, isDown: y - baseY === 16, isRight: x - baseX === 16 }));
+      // The sign for playing, at the left edge, is a triangle too.
+      const heads = corners.filter((numbers) => numbers?.length === 6 && numbers[0] > 100).map(([baseX, baseY, x, y]) => ({ x, y, isDown: y - baseY === 16, isRight: x - baseX === 16 }));
       const facts = ['In flight', 'nothing yet', 'ch_1', 'Reported: completed', '2 charges'].filter((part) => text.includes(part)).join();
       return { facts, down: heads.find(({ isDown }) => isDown)?.y, right: heads.find(({ isRight }) => isRight)?.x };
     });

@@ -86,13 +86,18 @@ fn assert_effect_bars(world: &Snapshot<'_>, stage: &Stage, present: usize) {
 }
 
 /// Checks the bar and the deadline of a single agent between two events.
-fn assert_wait_bar(world: &Snapshot<'_>, stage: &Stage, present: usize) {
+fn assert_wait_bar(app: &App, world: &Snapshot<'_>, stage: &Stage, present: usize) {
     let screen = &stage.screen;
     let doing = world.doing_of(AgentId::default());
     let row = &stage.rows[present];
     let is_waiting = matches!(doing, Activity::Attempting(_) | Activity::LookingUp(_));
     assert!(is_waiting || !row.has_wait_bar, "{screen}");
-    assert!(!is_waiting || row.has_wait_bar || !row.agent.is_empty() || row.in_flight.contains(['─', '━']), "{screen}");
+    // While an SDK backs off, the attempt goes on, but no response is awaited.
+    let has_sdk = app.trace().scenario().strategy.transport.is_some();
+    assert!(
+        !is_waiting || has_sdk || row.has_wait_bar || !row.agent.is_empty() || row.in_flight.contains(['─', '━', '◀']),
+        "{screen}"
+    );
 
     let deadline = stage.rows[present..].iter().find(|row| row.agent == "◷ timeout");
     if let Some(row) = deadline {
@@ -109,7 +114,7 @@ fn assert_agrees_with_the_trace(app: &App, size: (u16, u16)) {
     let Some(present) = assert_marks_the_present(app, &buffer, &stage) else { return };
     assert_effect_bars(&world, &stage, present);
     if app.trace().agents().len() == 1 && app.trace().events_at(app.at()).is_empty() {
-        assert_wait_bar(&world, &stage, present);
+        assert_wait_bar(app, &world, &stage, present);
     }
 }
 

@@ -118,7 +118,7 @@ impl Work {
         let duration = self.until.min(now).since(self.from);
         let exact = time_left(duration);
         if now < self.until {
-            vec![format!("working for {exact}"), format!("{exact} so far"), exact]
+            vec![format!("working for {exact}"), format!("{exact} so far"), exact, approximately(duration)]
         } else {
             vec![format!("works for {exact}"), format!("works {}", approximately(duration)), approximately(duration)]
         }

@@ -192,7 +192,11 @@ impl Stage<'_> {
         let label = self.label_of(agent);
         let countdown = |name: &str, until: Time| {
             let left = time_left(until.since(world.at));
-            vec![format!("{name}: {left} left"), format!("{name} {left}"), format!("{left} left"), left]
+            // In words, a time with hours may not fit.
+            let as_clock =
+                Some((Time::ZERO + until.since(world.at)).to_string()).filter(|clock| clock.len() < left.len());
+            let forms = [format!("{name}: {left} left"), format!("{name} {left}"), format!("{left} left"), left];
+            forms.into_iter().chain(as_clock).collect()
         };
         let stopwatch = |since: Time| {
             let waited = time_left(world.at.since(since));

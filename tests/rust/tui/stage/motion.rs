@@ -48,9 +48,9 @@ impl Step {
         let keeps = |old: &Row, new: &Row| {
             let entries = [(&old.agent, &new.agent), (&old.ledger, &new.ledger)];
             (old.at().is_none() || old.time == new.time)
-                && entries
-                    .iter()
-                    .all(|(old, new)| old.is_empty() || old == new || (has_counter(old) && !new.is_empty()))
+                && entries.iter().all(|(old, new)| {
+                    old.chars().all(|c| c == '┃') || old == new || (has_counter(old) && !new.is_empty())
+                })
         };
         let has_moved_by = |rows: usize| past[rows..].iter().zip(&after.rows).all(|(old, new)| keeps(old, new));
         let mut distances = if after.has_scrolled() { 0..=past.len() } else { 0..=0 };

@@ -88,10 +88,11 @@ fn assert_dated_truly(trace: &Trace, stage: &Stage) {
 /// Checks that no two requests or lookups arrive under one name.
 fn assert_names_unique(stage: &Stage) {
     let arrival = Regex::new(r" ([^─━│┃]*\d[^─━│┃]*) [─━]*▶$").expect("a pattern");
+    let key = Regex::new(r" +(no key|(key )?[0-9A-F]{4})$").expect("a pattern");
     let mut names = BTreeSet::new();
     for row in &stage.rows {
         let Some(found) = arrival.captures(&row.in_flight) else { continue };
-        let name = found[1].trim();
+        let name = key.replace(found[1].trim(), "");
         // An arrow that starts in its own row has its operation ID beside it, in the Agent column.
         let sender = row
             .agent
@@ -99,7 +100,7 @@ fn assert_names_unique(stage: &Stage) {
             .next()
             .filter(|word| word.starts_with("task-") && row.in_flight.starts_with(['─', '━']));
         // A column that has no room for the request's name shows only its agent.
-        assert!(!name.contains(' ') || names.insert((sender, name.to_owned())), "{name}\n{}", stage.screen);
+        assert!(!name.contains(' ') || names.insert((sender, name.to_string())), "{name}\n{}", stage.screen);
     }
 }
 
