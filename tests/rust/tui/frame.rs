@@ -64,7 +64,9 @@ fn every_page_of_the_talk_with_one_run_has_the_same_frame() {
 #[test]
 fn a_larger_terminal_never_has_fewer_rows_for_the_stage_and_its_status() {
     let pages = ["Naive retry", "Idempotency keys"].into_iter();
-    for app in pages.map(|title| page_where(|lesson| &*lesson.beat().title == title)).chain([opened()]) {
+    for app in
+        pages.map(|title| page_where(|lesson| &*lesson.beat().title == title)).chain(std::iter::once_with(opened))
+    {
         let rows = |size: (u16, u16)| {
             let buffer = paint(&app, size);
             let stage = Stage::on(&buffer);
