@@ -109,7 +109,6 @@ fn the_causes_of_a_wrong_response_are_told_apart() {
             (Quirks(&[Quirk::SharesEmptyKey, Quirk::IgnoresBody], other_data), "", "same empty key"),
             (Quirks(&[Quirk::KeyedByPayload], &[]), "", "deduplicated by payload"),
             (Quirks(&[Quirk::EmptyReplay], &[]), ALL_SLOW, "whole response"),
-            (Quirks(&[Quirk::ReplaysLatest, Quirk::OrderNumbers], &[]), "history", "state of another key"),
         ],
     );
 }

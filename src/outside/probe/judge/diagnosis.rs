@@ -264,8 +264,10 @@ fn has_two_results(trial: &Trial, comparison: &Comparison) -> bool {
 /// Whether every repeat got another result than the first request did. With several stores, some would reach the first.
 fn has_lost_first_result(trial: &Trial, comparison: &Comparison) -> bool {
     let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
+    // A replay may differ in a field that changes anyway, so an unclear difference is not enough.
     let is_other_result = |repeat: &Exchange| {
-        repeat.success().zip(first.success()).is_some_and(|(reply, original)| differ(comparison, reply, original))
+        let results = repeat.success().zip(first.success());
+        results.is_some_and(|(reply, original)| comparison.relation(reply, original) == Relation::Different)
     };
     // A copy may also be refused while another one runs.
     repeats.iter().all(|repeat| is_other_result(repeat) || (repeat.role == Role::Copy && repeat.is_temporary()))
