@@ -10,9 +10,11 @@
 //! - [`encoding`]: text files in UTF-16 or with a byte order mark.
 //! - [`ipc`]: connections between processes of the same user.
 //! - [`net`]: options for listening sockets.
+//! - [`interfaces`]: this machine's network addresses.
 
 pub mod encoding;
 pub mod input;
+pub mod interfaces;
 #[doc(hidden)]
 pub mod internal;
 #[cfg(unix)]

@@ -1,0 +1,40 @@
+//! The addresses of this machine's network interfaces.
+
+use std::net::IpAddr;
+
+#[cfg(target_os = "linux")]
+mod linux;
+
+/// An address of an interface that is up and connected.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InterfaceAddress {
+    /// The interface's name, such as `wlan0`.
+    pub name: String,
+    pub ip: IpAddr,
+    /// Whether the system reports the interface as a tunnel. Many VPNs look like Ethernet instead.
+    pub is_tunnel: bool,
+    /// Whether the interface belongs to a device.
+    pub is_physical: bool,
+    pub has_gateway: bool,
+}
+
+#[cfg(target_os = "linux")]
+pub use linux::addresses;
+
+/// The addresses, including those of the loopback interface.
+#[cfg(not(target_os = "linux"))]
+pub fn addresses() -> Vec<InterfaceAddress> {
+    use netdev::interface::types::InterfaceType::{Ppp, ProprietaryVirtual, Tunnel};
+
+    let mut found = Vec::new();
+    for interface in netdev::get_interfaces().iter().filter(|one| one.is_up() && one.is_running()) {
+        found.extend(interface.ip_addrs().into_iter().map(|ip| InterfaceAddress {
+            name: interface.name.clone(),
+            ip,
+            is_tunnel: interface.is_tun() || matches!(interface.if_type, Tunnel | Ppp | ProprietaryVirtual),
+            is_physical: interface.is_physical(),
+            has_gateway: interface.gateway.is_some(),
+        }));
+    }
+    found
+}
