@@ -77,6 +77,12 @@ fn the_causes_of_a_race_are_told_apart() {
             (Mutant(Mutation(Main, &[ReadBody, Step::Claim], &[ClaimBeforeBody])), "concurrent", "separate steps"),
             (Quirks(&[Quirk::NoLock], &[]), ALL_SLOW, "separate steps"),
             (Mutant(Mutation(Main, &[Store], &[Release, Work, Store])), "history", "neither locked nor stored"),
+            // The refusal is so slow that no copy can follow it while the first request runs.
+            (
+                Mutant(Mutation(KeyRunning, &[Step::Busy], &[Release, Work, Work, Work, Work, Step::Busy])),
+                "concurrent",
+                "could not tell which",
+            ),
         ],
     );
 }
@@ -109,6 +115,7 @@ fn the_causes_of_a_wrong_response_are_told_apart() {
             (Quirks(&[Quirk::SharesEmptyKey, Quirk::IgnoresBody], other_data), "", "same empty key"),
             (Quirks(&[Quirk::KeyedByPayload], &[]), "", "deduplicated by payload"),
             (Quirks(&[Quirk::EmptyReplay], &[]), ALL_SLOW, "whole response"),
+            (Quirks(&[Quirk::ReplaysLatest, Quirk::OrderNumbers], &[]), "history", "state of another key"),
         ],
     );
 }

@@ -38,7 +38,8 @@ impl<'a> Runner<'a> {
         let mut others = self.observations.trials.keys().filter(|other| **other != check);
         let is_known = others.any(|other| judge::check(*other, &self.observations).defect == Some(defect));
         let is_new_duplicate = defect == Defect::Duplicate && !is_known;
-        if is_new_duplicate && self.fails_in_turn().await {
+        let is_new_mix_up = matches!(defect, Defect::OtherResult | Defect::WrongReplay) && !is_known;
+        if (is_new_duplicate || is_new_mix_up) && self.fails_in_turn(defect).await {
             return;
         }
         let deadline = Instant::now() + if is_known { budget / 2 } else { budget };
@@ -94,9 +95,9 @@ impl<'a> Runner<'a> {
         fails
     }
 
-    /// Tests for evicted keys: completes the operations one after another, and retries the first. If that duplicates it,
-    /// this replaces the failing history.
-    async fn fails_in_turn(&mut self) -> bool {
+    /// Tests whether keys evict or overwrite one another: completes the operations one after another, and retries the
+    /// first. If that shows `defect` too, it replaces the failing history.
+    async fn fails_in_turn(&mut self, defect: Defect) -> bool {
         let check = Check::History;
         if !self.can_afford(OPERATIONS + RETRIES) {
             return false;
@@ -109,7 +110,7 @@ impl<'a> Runner<'a> {
         self.await_effects(OPERATIONS as u64).await;
         self.retry(&requests[0], |_| false).await;
         self.finish_trial(check, OPERATIONS as u64).await;
-        self.keep_failing_history(longer, Defect::Duplicate)
+        self.keep_failing_history(longer, defect)
     }
 
     fn plan(&self) -> Vec<Step> {
