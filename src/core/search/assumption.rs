@@ -116,7 +116,11 @@ impl Assumption {
 pub fn wrongly_assumed<'a>(failed: impl IntoIterator<Item = &'a Assumption>) -> Vec<String> {
     let clauses: Vec<&str> = failed.into_iter().map(|assumption| assumption.clause.as_str()).collect();
     let Some((first, others)) = clauses.split_first() else { return Vec::new() };
-    let others = (!others.is_empty()).then(|| format!("It also assumes that {}.", others.join("; and that ")));
+    // The clauses have commas of their own.
+    let others = others.split_last().map(|(last, earlier)| match earlier {
+        [] => format!("It also wrongly assumes that {last}."),
+        _ => format!("It also wrongly assumes that {}; and that {last}.", earlier.join("; that ")),
+    });
     std::iter::once(format!("It wrongly assumes that {first}.")).chain(others).collect()
 }
 
