@@ -78,6 +78,7 @@ pub(super) struct Place {
     view: View,
     pub(super) origin: Origin,
     pub(super) grid: Grid,
+    /// The time on the clock. Keys set it, and a playhead moves it.
     pub(super) at: Time,
     pub(super) playhead: Option<Playhead>,
     /// How far a page has played.

@@ -5,6 +5,15 @@ use super::workshop::EarlierQuiz;
 use crate::frame::input::ViewInput;
 use crate::model::{Text, Time};
 
+/// Where the run is, relative to the page's stop.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StopProgress {
+    /// The run has not reached a stop. The page may have none.
+    Ahead,
+    Waiting,
+    Passed,
+}
+
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(crate) struct PageInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
@@ -14,8 +23,7 @@ pub(crate) struct PageInput<'a> {
     pub(crate) is_kiosk: bool,
     /// Whether the clock is still moving to the answer of a question.
     pub(crate) is_playing_answer: bool,
-    /// Whether the run waits at the page's stop.
-    pub(crate) is_at_stop: bool,
+    pub(crate) stop: StopProgress,
     /// Whether the user has stepped the clock away from the page's moment.
     pub(crate) is_stepped: bool,
     /// The setup or the stop's sentence, which replaces the page's text until its run has ended.

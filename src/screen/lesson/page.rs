@@ -14,7 +14,7 @@ use super::slide;
 use super::state::{HandoutStatus, LessonState, Link, PageKind};
 use crate::frame::input::Medium;
 use crate::keys::{self, Context};
-use crate::lesson::input::PageInput;
+use crate::lesson::input::{PageInput, StopProgress};
 use crate::model::Text;
 use crate::stage::caption;
 use crate::stage::scene::Scene;
@@ -61,7 +61,11 @@ pub(crate) fn interim_text(
     let sentence = input.interim_sentence?;
     let mut text = TextBlock::default();
     text.is_tall = is_tall;
-    let add = if input.is_at_stop { headline::add } else { headline::add_quiet };
+    let add = match input.stop {
+        StopProgress::Ahead => headline::add_quiet,
+        StopProgress::Waiting => headline::add,
+        StopProgress::Passed => headline::add_past,
+    };
     add(&mut text, input.view.appearance, sentence, columns);
     text.add_space();
     add_stepped_caption(&mut text, input, scene, columns);

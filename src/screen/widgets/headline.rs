@@ -25,6 +25,11 @@ pub(crate) fn add_quiet(text: &mut TextBlock, appearance: Appearance, words: &st
     add_in_style(text, appearance, words, columns, appearance.style(StyleRole::Title));
 }
 
+/// Adds a sentence about an earlier moment in a headline's place. It is grey, like the rows that it describes.
+pub(crate) fn add_past(text: &mut TextBlock, appearance: Appearance, words: &str, columns: usize) {
+    add_in_style(text, appearance, words, columns, appearance.style(StyleRole::Dim));
+}
+
 fn add_in_style(text: &mut TextBlock, appearance: Appearance, words: &str, columns: usize, style: Style) {
     let style = style.add_modifier(double::MARK);
     let compact: Vec<_> = lines(appearance, words, columns).into_iter().map(|line| line.style(style)).collect();

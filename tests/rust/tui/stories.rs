@@ -195,14 +195,14 @@ fn it_plays_and_stops_at_the_end() {
     }
     assert_snapshot!(story, @r"
                 00:00 ▮▮ paused, asleep
-    space       00:00 ▶ 1x, wakes in 1.7s
-    1 s         00:00 ▶ 1x, wakes in 700ms
-    +           00:00 ▶ 2x, wakes in 350ms
-    1 s         00:06 ▶ 2x, wakes in 33ms
-    - - -       00:06 ▶ 0.25x, wakes in 33ms
-    1 s         00:09 ▶ 0.25x, wakes in 33ms
-    space       00:09 ▮▮ paused, asleep
-    1 s         00:09 ▮▮ paused, asleep
+    space       00:00 ▶ 1x, wakes in 33ms
+    1 s         00:03 ▶ 1x, wakes in 33ms
+    +           00:03 ▶ 2x, wakes in 33ms
+    1 s         00:28 ▶ 2x, wakes in 33ms
+    - - -       00:28 ▶ 0.25x, wakes in 33ms
+    1 s         00:30 ▶ 0.25x, wakes in 6.5984s
+    space       00:30 ▮▮ paused, asleep
+    1 s         00:30 ▮▮ paused, asleep
     End         --:-- ■ end, asleep
     space       00:00 ▶ 0.25x, wakes in 6.8s
     + + + + +   00:00 ▶ 8x, wakes in 212.5ms

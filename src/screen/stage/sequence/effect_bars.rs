@@ -12,7 +12,7 @@ use ratatui::layout::Rect;
 
 use super::Stage;
 use super::diagram::{LedgerEntry, Row};
-use crate::model::Time;
+use crate::model::{SimDuration, Time};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::trace::EventKind;
@@ -92,10 +92,15 @@ impl Stage<'_> {
                 let [bars, rest] = split(self.ledger_line(index), extent(running.len().min(WORK_BARS_MAX)) + 1);
                 let cells = appearance.stroke_of(Stroke::Heavy, UP | DOWN).repeat(running.len().min(WORK_BARS_MAX));
                 put(frame, (bars.x, bars.y), &cells, bars.width.into(), appearance.line_style(StyleRole::Late));
-                if let Some(work) = running.iter_mut().find(|work| !work.is_labelled).filter(|_| !rest.is_empty()) {
-                    work.is_labelled = true;
+                if let Some(work) = running.iter().find(|work| !work.is_labelled).filter(|_| !rest.is_empty()) {
                     let label = self.label().with(StyleRole::Late, work.words(now)).whole_or_nothing();
                     write(frame, rest, &label.fit(rest.width).line());
+
+                    // One label serves all requests that have taken equally long.
+                    let duration = work.duration(now);
+                    for other in &mut running {
+                        other.is_labelled |= other.duration(now) == duration;
+                    }
                 }
             }
 
@@ -114,8 +119,12 @@ struct Work {
 }
 
 impl Work {
+    fn duration(&self, now: Time) -> SimDuration {
+        self.until.min(now).since(self.from)
+    }
+
     fn words(&self, now: Time) -> Vec<String> {
-        let duration = self.until.min(now).since(self.from);
+        let duration = self.duration(now);
         let exact = time_left(duration);
         if now < self.until {
             vec![format!("working for {exact}"), format!("{exact} so far"), exact, approximately(duration)]

@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::{first_question, is_question, lesson, page, play_out, present, question};
 use crate::tui::paint::{
-    key, open_file, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen, words,
+    find, key, open_file, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen, text, words,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -81,6 +81,22 @@ fn a_page_does_no_work_at_its_stop_or_while_paused_and_steps_from_the_time_on_sc
     press(&mut app, "space");
     app.advance(MINUTE);
     assert_eq!((app.at(), app.wake()), (Time::from_ms(30_000), None));
+}
+
+#[test]
+fn the_sentence_of_a_stop_turns_grey_when_the_run_plays_on() {
+    let style = |app: &App, words: &str| {
+        let picture = paint(app, (80, 24));
+        picture[find(&text(&picture), words)].style()
+    };
+    let mut app = playing_page();
+    let setup = style(&app, "The setup.");
+    app.advance(MINUTE);
+    press(&mut app, "space");
+    app.advance(SECOND / 10);
+
+    assert_ne!(style(&app, "The stop."), setup);
+    assert_eq!(style(&app, "The stop."), style(&app, "attempt 1"));
 }
 
 #[test]

@@ -51,6 +51,15 @@ fn the_work_of_a_slow_service_is_a_bar_from_the_request_to_its_effect() {
 }
 
 #[test]
+fn requests_that_take_equally_long_share_one_label() {
+    let scenario = json!({"strategy": "naive-retry", "fault": "none", "contract": {"processing": "150s"}});
+    let entries = ledger(&scenario, (120, 50));
+    assert_eq!(entries.iter().filter(|entry| entry.contains("works for")).count(), 3, "{entries:?}");
+    let entries = ledger(&scenario, (80, 24));
+    assert_eq!(entries.iter().filter(|entry| entry.contains("works for")).count(), 1, "{entries:?}");
+}
+
+#[test]
 fn a_slow_service_is_not_shown_checking_the_key_when_it_commits() {
     for size in [SIZE, (120, 40)] {
         let entries = Stage::of(&at_end(&case("lock-ends-before-the-work")), size).ledger();

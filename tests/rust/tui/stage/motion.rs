@@ -166,8 +166,6 @@ fn arrows_grow_between_ticks_during_playback() {
         let mut app = open_at("naive-retry", "none", seconds);
         let tick = app.at();
         press(&mut app, "space");
-        // An event is held first, so that its caption can be read.
-        app.advance(app.wake().expect("playback"));
         let mut lengths = Vec::new();
         while app.at() == tick {
             let wait = app.wake().expect("playback");
@@ -180,6 +178,13 @@ fn arrows_grow_between_ticks_during_playback() {
         lengths.dedup();
         assert!(lengths.len() >= 4, "at {seconds} s: {lengths:?}");
     }
+}
+
+#[test]
+fn a_message_that_is_called_lost_has_no_arrowhead() {
+    let stage = Stage::of(&open_at("naive-retry", "lost-ack", 2), (120, 40));
+    let row = stage.rows.iter().find(|row| row.in_flight.contains("lost")).expect("the response");
+    assert!(row.in_flight.contains('×') && !row.in_flight.contains('◀'), "{}", stage.screen);
 }
 
 #[test]

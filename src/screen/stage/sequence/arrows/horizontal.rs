@@ -26,6 +26,8 @@ struct Segment {
     /// The symbols at its two ends.
     tail: &'static str,
     head: &'static str,
+    /// Whether the message is lost. Its label says so at once, and so does its head.
+    is_lost: bool,
     /// How much of it is drawn, in thousandths.
     progress: u64,
     role: StyleRole,
@@ -115,6 +117,7 @@ impl Stage<'_> {
             to: receiver_x(span, message),
             tail: appearance.tee(stroke, direction(message)),
             head: self.head(message),
+            is_lost: message.arrives_at().is_none(),
             progress: 1_000,
             role: self.message_role(message),
             stroke,
@@ -174,6 +177,7 @@ impl Stage<'_> {
             to: self.track_x(lane),
             tail: if is_copy { appearance.glyph(Glyph::More) } else { appearance.tee(stroke, direction(message)) },
             head: appearance.stroke_of(stroke, DOWN | if message.is_outbound() { LEFT } else { RIGHT }),
+            is_lost: false,
             progress: 1_000,
             role,
             stroke,
@@ -188,6 +192,7 @@ impl Stage<'_> {
             to: receiver_x(span, message),
             tail: self.scene.appearance.stroke_of(stroke, UP | direction(message)),
             head: self.head(message),
+            is_lost: false,
             progress: message
                 .arrives_at()
                 .map_or(0, |arrival| self.progress(turns_at(self.scene.trace, message), arrival)),
@@ -243,7 +248,8 @@ impl Stage<'_> {
         fill(frame, body, appearance.stroke_of(segment.stroke, LEFT | RIGHT), style);
         put(frame, (segment.from, y), segment.tail, 1, style);
         let moving = appearance.arrowhead(if segment.from < segment.to { RIGHT } else { LEFT });
-        put(frame, (tip, y), if segment.progress < 1_000 { moving } else { segment.head }, 1, style);
+        let is_under_way = segment.progress < 1_000 && !segment.is_lost;
+        put(frame, (tip, y), if is_under_way { moving } else { segment.head }, 1, style);
     }
 }
 
