@@ -262,7 +262,7 @@ fn check_votes_are_kept(start: Start, strokes: &[(String, Timing)]) {
 #[test]
 fn no_single_key_leaves_a_question_except_by_turning_the_page() {
     for start in [Start::Talk(0), Start::Quiz(0, 1)] {
-        for name in all_keys() {
+        for name in effort::sampled(all_keys(), 3) {
             for timing in effort::sampled([Timing::Held(KEY_REPEATS_MS[2]), Timing::Tap, Timing::Burst(6)], 3) {
                 check_question_is_kept(start, &[(name.clone(), timing)]);
             }

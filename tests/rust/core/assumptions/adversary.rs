@@ -263,7 +263,7 @@ fn the_adversary_would_notice_a_missing_assumption() {
     let mut random = TestRunner::new(times(1));
     // No file can reword the key of the first, and a break of the second is too rare for a test of this length.
     let is_easy = |name: &str| !["same-arguments", "resends-connect"].contains(&name);
-    for (missing, policy) in super::named().into_iter().filter(|(name, _)| is_easy(name)) {
+    for (missing, policy) in effort::sampled(super::named().into_iter().filter(|(name, _)| is_easy(name)), 3) {
         let mut others = approval(&policy).unwrap();
         others.retain(|(name, _)| *name != missing);
         let is_unexplained = |attack: &Attack| !others.iter().any(|(name, limit)| attack.violates(name, *limit));

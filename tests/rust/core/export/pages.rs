@@ -305,11 +305,12 @@ fn each_cell_of_the_summary_opens_every_tick_of_its_run_and_leads_back() {
 fn summaries_share_their_runs_unless_these_differ() {
     let task = json!({ "id": "t", "tool": "charge", "args": { "customer": "initech", "amountCents": 700 } });
     let summary = |strategy: Value| {
-        let run = json!({ "task": task, "strategy": strategy, "fault": "none" });
+        // The short horizon saves a minute of frames in each run with a late request.
+        let run = json!({ "task": task, "strategy": strategy, "fault": "none", "horizon": "1s" });
         json!({ "run": run, "at": "end", "screen": "summary", "say": ["All runs."] })
     };
     // The speaker's own strategy adds a column, even if it has the name of a preset.
-    let own = json!({ "name": "naive-retry", "key": "none", "maxAttempts": 1 });
+    let own = json!({ "name": "naive-retry", "key": "per-intent" });
     let page = Page::of_beats(&json!([summary(json!("naive-retry")), summary(own)]));
     let [standard, extended] = [0, 1].map(|index| page.runs_of(page.sections()[index]));
     assert_eq!(page.html.matches("class=\"cell-run\"").count(), 20);
