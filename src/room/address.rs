@@ -52,7 +52,10 @@ pub(crate) fn candidates(bound: SocketAddr) -> Vec<SocketAddr> {
 }
 
 fn ranked(mut addresses: Vec<InterfaceAddress>) -> Vec<IpAddr> {
-    addresses.retain(|address| fits_in_link(address.ip));
+    // The loopback interface can have further addresses, which no other device reaches.
+    let loopback = addresses.iter().find(|address| address.ip.is_loopback()).map(|address| address.name.clone());
+    addresses.retain(|address| fits_in_link(address.ip) && Some(&address.name) != loopback.as_ref());
+
     addresses.sort_by_key(|address| (drawbacks(address), address.ip));
     addresses.into_iter().map(|address| address.ip).collect()
 }
@@ -99,5 +102,12 @@ mod tests {
         addresses.reverse();
         addresses.extend([address("lo", "127.0.0.1"), address("wlan0", "fe80::1"), address("eth3", "0.0.0.0")]);
         assert_eq!(ranked(addresses), expected);
+    }
+
+    #[test]
+    fn a_private_address_of_the_loopback_interface_is_no_candidate() {
+        let public = address("wlan0", "198.51.100.4");
+        let addresses = vec![address("lo", "10.255.255.254"), address("lo", "127.0.0.1"), public.clone()];
+        assert_eq!(ranked(addresses), [public.ip]);
     }
 }
