@@ -28,11 +28,14 @@ const EIGHTH: &str = "fcd44bd1";
 const NINTH: &str = "62daf67d";
 const TENTH: &str = "53cc1689";
 const ELEVENTH: &str = "2d0c0110";
-const RELEASES: [&str; 11] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH];
+const TWELFTH: &str = "6a7b9910";
+const RELEASES: [&str; 12] =
+    [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH, TWELFTH];
 /// The releases that have the lab, challenges and saved progress.
-const SINCE_SECOND: [&str; 10] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH];
+const SINCE_SECOND: [&str; 11] =
+    [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH, TWELFTH];
 /// The releases that have the probe.
-const SINCE_THIRD: [&str; 9] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH];
+const SINCE_THIRD: [&str; 10] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH, ELEVENTH, TWELFTH];
 
 fn fixtures(release: &str) -> PathBuf {
     support::data("releases").join(release)

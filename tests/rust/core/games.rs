@@ -146,7 +146,7 @@ fn no_move_changes_the_past_under_any_strategy_or_contract() {
 
 #[test]
 fn every_earlier_file_can_be_played_to_its_best_mark() {
-    for release in ["fc4156b8", "fcd44bd1", "62daf67d", "53cc1689", "2d0c0110"] {
+    for release in ["fc4156b8", "fcd44bd1", "62daf67d", "53cc1689", "2d0c0110", "6a7b9910"] {
         for entry in std::fs::read_dir(support::data("releases").join(release).join("files/challenges")).unwrap() {
             let path = entry.unwrap().path();
             let challenge = ChallengeSpec::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap();
