@@ -5,7 +5,7 @@ use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
 use retryscope_core::internal::caveat;
-use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_outside::internal::{
     CheckOptions, Length, check_advice, check_file, summary_json, write_check_json, write_run_json,
 };
@@ -41,13 +41,9 @@ fn summary_runs(sets: &SetOptions, own: &RunSpec) -> Result<Vec<Trace>, String> 
         parts.plain.about = None;
         parts.plain.expect = None;
     });
-    // A plain scenario is compared with the plain presets, which have no record.
+    // Beside a plain scenario, `pinned-intent-key` has no record.
     let column = |strategy: &Strategy| {
-        if base.is_plain() {
-            base.with(|parts| parts.set_policy(Policy::of(strategy.clone())))
-        } else {
-            base.with_column(strategy)
-        }
+        if base.is_plain() { base.with_preset(strategy) } else { base.with_column(strategy) }
     };
     let mut columns: Vec<RunSpec> = sets.strategies().iter().map(column).collect();
     if !columns.iter().any(|column| column.policy() == base.policy()) {

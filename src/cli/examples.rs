@@ -16,7 +16,7 @@ file or an unreachable service, 128+n after signal n.";
 pub(super) const RUN: &str = "\
 Examples:
   retryscope run
-  retryscope run --strategy pinned-intent-key --fault lost-ack
+  retryscope run --strategy pinned-key --fault lost-ack
   retryscope run mine.json --format json";
 
 pub(super) const CHECK: &str = "\
@@ -89,7 +89,7 @@ Without a terminal the questions are printed.";
 
 pub(super) const EXPLORE: &str = "\
 Examples:
-  retryscope explore --strategy pinned-intent-key --contract stripe-v1
+  retryscope explore --strategy pinned-key --contract stripe-v1
   retryscope explore mine.json --forbid duplicate,false-success,false-failure
   retryscope explore mine.json --out worst.json
   retryscope explore payments.json refunds.json --format junit > explore.xml
@@ -132,4 +132,4 @@ Examples:
   retryscope summary --format markdown > runs.md
   retryscope summary --contract github-create-issue
   retryscope summary mine.json
-  retryscope summary --strategies guard,pinned-intent-key --faults all";
+  retryscope summary --strategies guard,pinned-key --faults all";

@@ -12,7 +12,7 @@ use retryscope_outside::internal::{Length, explore_text};
 use super::interrupt::INTERRUPTED;
 use super::out::Out;
 use super::output::{Failure, print, warn};
-use super::values::{CiFormat, named, policy};
+use super::values::{CiFormat, named, named_strategy, policy};
 use super::{input, interrupt, progress};
 use crate::model::fault::OutageResponse;
 use crate::model::{Contract, Fault, SimDuration, Strategy, Text};
@@ -34,7 +34,7 @@ pub(super) struct ExploreArgs {
     /// Retry strategy [default: verify-then-retry]
     ///
     /// The preset guard is a client that looks for a matching effect before it retries. It is not the guard command.
-    #[arg(long, value_name = "STRATEGY", value_parser = named::<Strategy>())]
+    #[arg(long, value_name = "STRATEGY", value_parser = named_strategy())]
     pub(super) strategy: Option<Strategy>,
     /// Service contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]

@@ -9,7 +9,7 @@ use retryscope_outside::internal::{odds_json, odds_policy, odds_text};
 
 use super::interrupt::INTERRUPTED;
 use super::output::{Failure, print};
-use super::values::{Format, named, policy};
+use super::values::{Format, named, named_strategy, policy};
 use super::{input, interrupt, progress};
 use crate::model::{Contract, Fault, Strategy};
 use crate::report;
@@ -23,7 +23,7 @@ pub(super) struct OddsArgs {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario"])]
     pub(super) file: Option<PathBuf>,
     /// Strategies to compare [default: the four main presets]
-    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named::<Strategy>())]
+    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named_strategy())]
     pub(super) strategy: Vec<Strategy>,
     /// Service contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]

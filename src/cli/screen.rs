@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_screen::internal::{app_of, with_watched_spec};
 
 use super::challenge::{self, ChallengeArgs};
@@ -104,9 +104,8 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
     let mut own = None;
     let mut app = if args.asks_for_a_run() {
         let run = which.run_on_screen()?;
-        // The printed summary of presets has no record.
-        let without_record = || run.spec().with(|parts| parts.set_policy(Policy::of(parts.plain.strategy.clone())));
-        own = Some(if file.is_some() { run.spec().clone() } else { without_record() });
+        // In the printed summary, `pinned-intent-key` has no record.
+        own = Some(if file.is_some() { run.spec().clone() } else { which.presets()? });
         App::showing(run, lesson, appearance(&args.display))
     } else {
         App::with_lesson(lesson, appearance(&args.display)).map_err(|error| error.to_string())?
@@ -129,7 +128,7 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
         if let Some((_, Kind::Record)) = file {
             return commands::run(which, Format::Text);
         }
-        let own = own.map_or_else(|| args.sets.around(None, None).map(RunSpec::of), Ok)?;
+        let own = own.map_or_else(|| args.sets.base_run(None), Ok)?;
         return print(&commands::summary_around(&args.sets, &own, SummaryFormat::Text)?).map(|()| 0);
     }
     let mut runtime = exporting(app);

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
-use retryscope_core::internal::spec::RunSpec;
 
 use super::input;
 use super::output::{Failure, print, with_lf};
@@ -166,7 +165,7 @@ impl Command {
             Self::Summary { sets, file, contract, scenario, format } => {
                 let base = match file.or(scenario) {
                     Some(file) => input::spec(&file)?,
-                    None => RunSpec::of(sets.around(contract, None)?),
+                    None => sets.base_run(contract)?,
                 };
                 printed(commands::summary_around(&sets, &base, format)?)
             }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::internal::spec::{Policy, RunSpec};
 
 use super::input::{self, Kind};
 use crate::model::by_name::Preset;
@@ -53,7 +53,7 @@ pub struct LookOptions {
 #[derive(Clone, Debug, Default, Args)]
 pub struct SetOptions {
     /// Strategies to compare, or all [default: the main four]
-    #[arg(long, value_name = "STRATEGY,...", value_delimiter = ',', value_parser = name_or_all::<Strategy>())]
+    #[arg(long, value_name = "STRATEGY,...", value_delimiter = ',', value_parser = name_or_all::<Policy>())]
     pub strategies: Vec<String>,
     /// Faults to compare, or all [default: the main four]
     #[arg(long, value_name = "FAULT,...", value_delimiter = ',', value_parser = name_or_all::<Fault>())]
@@ -66,7 +66,7 @@ pub struct Which {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "fault", "contract", "scenario", "open"])]
     pub file: Option<PathBuf>,
     /// Retry strategy [default: verify-then-retry]
-    #[arg(long, value_name = "STRATEGY", value_parser = named::<Strategy>())]
+    #[arg(long, value_name = "STRATEGY", value_parser = named_strategy())]
     pub strategy: Option<Strategy>,
     /// Fault to inject [default: late-commit]
     #[arg(long, value_name = "FAULT", value_parser = named::<Fault>())]
@@ -109,7 +109,7 @@ impl Which {
         presets.with_column(&presets.plain().strategy).simulate().map_err(|error| error.to_string())
     }
 
-    fn presets(&self) -> Result<RunSpec, String> {
+    pub(super) fn presets(&self) -> Result<RunSpec, String> {
         policy(self.strategy.clone(), self.fault.clone(), self.contract.as_ref())
     }
 }
@@ -124,13 +124,34 @@ pub(super) fn policy(
     let fault = fault.or_else(|| Fault::preset("late-commit")).expect("a preset");
     let scenario = Scenario { contract: contract.cloned().unwrap_or_default(), ..Scenario::new(strategy, fault) };
     scenario.check().map_err(|errors| errors.to_string())?;
-    Ok(RunSpec::of(scenario))
+    Ok(RunSpec::of_presets(scenario))
 }
 
 impl SetOptions {
     /// The selected strategies without duplicates, or the main four.
     pub fn strategies(&self) -> Vec<Strategy> {
-        if self.strategies.is_empty() { Strategy::presets().to_vec() } else { each_once(&self.strategies) }
+        if self.strategies.is_empty() {
+            return Strategy::presets().to_vec();
+        }
+
+        // `all` is a released list, which has neither `pinned-key` nor `hashed-key`.
+        let mut names = Vec::new();
+        for name in &self.strategies {
+            if name == ALL {
+                names.extend(Strategy::names().into_iter().map(str::to_owned));
+            } else {
+                names.push(name.clone());
+            }
+        }
+        each_once::<Policy>(&names).into_iter().map(|policy| policy.strategy).collect()
+    }
+
+    /// The base run of a summary without a file. It is plain if any selected strategy is, so that the order of
+    /// `--strategies` does not decide whether `pinned-intent-key` gets a record.
+    pub(super) fn base_run(&self, contract: Option<Contract>) -> Result<RunSpec, String> {
+        let first = RunSpec::of_presets(self.around(contract, None)?);
+        let plain = self.strategies().iter().map(|strategy| first.with_preset(strategy)).find(RunSpec::is_plain);
+        Ok(plain.unwrap_or(first))
     }
 
     /// The base scenario of a summary: the file's, or a preset under `contract`.
@@ -164,6 +185,11 @@ pub(super) fn each_once<T: Preset>(names: &[String]) -> Vec<T> {
         }
     }
     found
+}
+
+/// A parser for the names of all strategies. [`RunSpec::of_presets`] gives the result its key.
+pub(super) fn named_strategy() -> impl TypedValueParser<Value = Strategy> {
+    named::<Policy>().map(|policy| policy.strategy)
 }
 
 /// A parser for preset names.

@@ -143,7 +143,7 @@ fn check(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
 
     let is_already_so = match circumstance {
         Circumstance::Rewording(_) => {
-            let is_decided = |agent| spec.key_of(agent).decides_rewording(run.strategy_of(agent));
+            let is_decided = |agent| changed.key_of(agent).decides_rewording(run.strategy_of(agent));
             if !run.agents().all(is_decided) {
                 return Err(Obstacle::UndecidedKey);
             }

@@ -21,6 +21,7 @@ mod one_advice;
 mod ordinary_events;
 mod person;
 mod pinned;
+mod preset_names;
 mod properties;
 mod quiz;
 mod records;

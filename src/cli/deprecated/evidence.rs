@@ -9,7 +9,7 @@ pub use crate::cli::explore::FaultSelector;
 use crate::cli::explore::{self, ExploreArgs, outcomes_help};
 use crate::cli::odds::{self, OddsArgs};
 use crate::cli::output::Failure;
-use crate::cli::values::{CiFormat, Format, named};
+use crate::cli::values::{CiFormat, Format, named, named_strategy};
 use crate::model::{Contract, SimDuration, Strategy};
 use crate::search::{Bounds, Forbid};
 
@@ -24,7 +24,7 @@ pub struct Explore {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario", "table"])]
     pub files: Vec<PathBuf>,
     /// Retry strategy [default: verify-then-retry]
-    #[arg(long, value_name = "STRATEGY", value_parser = named::<Strategy>())]
+    #[arg(long, value_name = "STRATEGY", value_parser = named_strategy())]
     pub strategy: Option<Strategy>,
     /// Service contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]
@@ -108,7 +108,7 @@ pub struct OddsOf {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario"])]
     pub file: Option<PathBuf>,
     /// Strategies to compare [default: the four main presets]
-    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named::<Strategy>())]
+    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = named_strategy())]
     pub strategy: Vec<Strategy>,
     /// Service contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = named::<Contract>())]

@@ -17,6 +17,7 @@ mod describe;
 pub(crate) mod file;
 mod key;
 mod parts;
+mod presets;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
 
@@ -68,6 +69,7 @@ impl RunSpec {
 
     fn of_parts(mut parts: Parts) -> Self {
         parts.align_strategies();
+        parts.pin_older_recipe_if_reworded();
         if parts.is_plain() {
             return Self::of(parts.plain);
         }

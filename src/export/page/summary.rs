@@ -1,12 +1,12 @@
 //! The summaries of a lesson, and the runs that their cells open.
 
+use retryscope_core::internal::spec::Policy;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_screen::internal::states_common_report;
 
 use super::{outcomes, runs};
 use crate::export::film::Film;
 use crate::export::markup::{Element, element};
-use crate::lesson::MarkedRun;
 use crate::tui::app::App;
 use crate::tui::grid::{Cell, Grid};
 
@@ -55,8 +55,10 @@ impl Summaries {
 pub(super) fn table(app: &App, link: impl Fn(Cell) -> Option<String>) -> Element {
     let grid = app.grid();
     let is_marked = |Cell { strategy, fault }| {
-        let strategy = grid.strategies[strategy].name.clone();
-        app.lesson_state().beat().mark.contains(&MarkedRun { strategy, fault: grid.faults[fault].name.clone() })
+        let mut marks = app.lesson_state().beat().mark.iter();
+        marks.any(|run| {
+            Policy::names_column(&run.strategy, &grid.strategies[strategy]) && run.fault == grid.faults[fault].name
+        })
     };
     outcomes::table(grid, !states_common_report(app), is_marked, link)
 }

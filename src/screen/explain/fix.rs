@@ -34,11 +34,7 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let recorded = history.trace.scenario();
     let pinned = Policy::recipe().strategy.clone();
     let own = &recorded.strategy;
-    let same_numbers =
-        (own.max_attempts, own.timeout, own.backoff) == (pinned.max_attempts, pinned.timeout, pinned.backoff);
-    let name = if same_numbers { pinned.name.clone() } else { Text::new("pinned-key") };
-    let strategy =
-        Strategy { name, max_attempts: own.max_attempts, timeout: own.timeout, backoff: own.backoff, ..pinned };
+    let strategy = Strategy { max_attempts: own.max_attempts, timeout: own.timeout, backoff: own.backoff, ..pinned };
     let fix = fix::find(&RunSpec::of(Scenario { strategy, ..recorded.clone() }).with_record())?;
     let had_one_key = duplicate.is_some_and(|duplicate| {
         duplicate.key.is_some() && history.original_of(duplicate).is_some_and(|original| original.key == duplicate.key)

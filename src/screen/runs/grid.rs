@@ -173,7 +173,7 @@ impl Grid {
         let sets = &self.sets;
         let all = self.outcomes.len();
         let standard = sets.strategies.len() * sets.faults.len();
-        let strategies = self.strategies[sets.strategies.len()..].iter().map(names::of_strategy);
+        let strategies = self.strategies.iter().skip(sets.strategies.len()).map(names::of_strategy);
         let faults = self.faults[sets.faults.len()..].iter().map(|fault| fault.name.to_string());
         let custom_names: Vec<String> = strategies.chain(faults).filter(|name| !name.is_empty()).collect();
         if custom_names.is_empty() || sets.every_strategy || sets.every_fault {
@@ -189,7 +189,7 @@ impl Grid {
         let strategy = &self.strategies[self.choice.strategy];
         let fault = &self.faults[self.choice.fault];
         let choice = Cell {
-            strategy: grid.strategies.iter().position(|other| other == strategy).unwrap_or(grid.chosen.strategy),
+            strategy: grid.column_of(strategy).unwrap_or(grid.chosen.strategy),
             fault: grid.faults.iter().position(|other| other == fault).unwrap_or(grid.chosen.fault),
         };
         Self { choice, shows_seen: self.shows_seen, ..grid }
@@ -232,9 +232,27 @@ impl Grid {
 
     /// The cell of `other` with the current strategy and fault, as far as it has them.
     pub(crate) fn chosen_cell_in(&self, other: &Self) -> Cell {
-        let strategy = other.strategies.iter().position(|strategy| *strategy == self.strategies[self.chosen.strategy]);
+        let strategy = other.column_of(&self.strategies[self.chosen.strategy]);
         let fault = other.faults.iter().position(|fault| *fault == self.faults[self.chosen.fault]);
         Cell { strategy: strategy.unwrap_or(other.chosen.strategy), fault: fault.unwrap_or(other.chosen.fault) }
+    }
+
+    /// The column with this strategy, or else with the recipe under its other name.
+    fn column_of(&self, strategy: &Strategy) -> Option<usize> {
+        let exact = self.strategies.iter().position(|other| other == strategy);
+        exact.or_else(|| self.strategies.iter().position(|other| Policy::is_same_column(other, strategy)))
+    }
+
+    /// The column that a lesson means by this name.
+    pub(crate) fn column_named(&self, name: &str) -> Option<usize> {
+        self.strategies.iter().position(|strategy| Policy::names_column(name, strategy))
+    }
+
+    /// Whether the columns are the talk's four strategies.
+    pub(crate) fn has_standard_strategies(&self) -> bool {
+        let standard = Strategy::presets();
+        let mut pairs = self.strategies.iter().zip(&standard);
+        self.strategies.len() == standard.len() && pairs.all(|(own, preset)| Policy::is_same_column(own, preset))
     }
 
     const fn index(&self, cell: Cell) -> usize {

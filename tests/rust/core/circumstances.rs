@@ -209,13 +209,14 @@ fn only_a_plain_scenario_gets_a_drift_for_a_hash() {
 #[test]
 fn the_recipe_is_the_released_preset_with_a_record() {
     let Policy { strategy, key } = Policy::recipe();
-    assert_eq!(Some(strategy), Strategy::preset("pinned-intent-key").as_ref());
+    let released = Strategy::preset("pinned-intent-key").unwrap();
+    assert_eq!(*strategy, Strategy { name: retryscope::model::Text::new("pinned-key"), ..released });
     assert_eq!(key.pin().map(|pin| pin.key_lifetime), Some(SimDuration::hours(23)));
 }
 
 #[test]
 fn the_error_for_a_rewording_without_a_record_gives_a_strategy_that_works() {
-    let mut file = json!({ "strategy": "pinned-intent-key", "fault": "lost-ack", "whatIf": ["model-rewords"] });
+    let mut file = json!({ "strategy": "exponential-backoff", "fault": "lost-ack", "whatIf": ["model-rewords"] });
     let (status, error) = run_on_file("check", &file);
     assert_eq!(status, 2);
     let (_, rest) = error.split_once(r#"write "strategy": "#).expect(&error);

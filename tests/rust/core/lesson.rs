@@ -44,8 +44,8 @@ fn beat_texts(talk: &Talk) -> Vec<String> {
 #[test]
 fn every_standard_strategy_and_fault_appears() {
     let beats = beats();
-    for strategy in Strategy::presets() {
-        assert!(beats.iter().any(|(beat, _)| beat.scenario.strategy == strategy), "{}", strategy.name);
+    for name in ["naive-retry", "verify-then-retry", "new-key-per-attempt", "pinned-key"] {
+        assert!(beats.iter().any(|(beat, _)| *beat.scenario.strategy.name == *name), "{name}");
     }
     for fault in Fault::presets() {
         assert!(beats.iter().any(|(beat, _)| beat.scenario.fault == fault), "{}", fault.name);

@@ -138,7 +138,7 @@ fn a_wrong_value_is_reported_with_its_position() {
         (r#""strategy": {"key": "pinned"}, "whatIf": ["agent-restart"]"#, "whatIf[0]: "),
         (r#""strategy": {"key": "pinned"}, "whatIf": ["no-retry", "no-retry"]"#, "whatIf[1]: "),
         (r#""strategy": {"key": "pinned"}, "whatIf": [{"key-expires": {"after": "1s"}}]"#, "whatIf[0].key-expires"),
-        (r#""strategy": "pinned-intent-key", "whatIf": ["model-rewords"]"#, "hashed"),
+        (r#""strategy": "verify-by-key", "whatIf": ["model-rewords"]"#, "hashed"),
     ] {
         let text = format!("{{\"fault\": \"none\",\n{fields}}}");
         let error = RunSpec::from_json(&text).expect_err(&text).to_string();

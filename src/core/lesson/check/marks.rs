@@ -3,7 +3,9 @@
 use super::Resolver;
 use crate::lesson::form::ScreenName;
 use crate::lesson::{Finding, MarkedRun};
-use crate::model::{Fault, Strategy, Text, json};
+use crate::model::by_name::Preset as _;
+use crate::model::spec::Policy;
+use crate::model::{Fault, Scenario, Strategy, json};
 
 impl Resolver {
     /// The summary shows the four standard strategies and faults, and those of the beat's run.
@@ -16,29 +18,49 @@ impl Resolver {
             self.idle_marks.push(Finding::at_path(format!("{path}.mark"), message));
         }
         let own = self.runs[run].0.plain();
-        let strategies = with_own(&Strategy::presets().map(|strategy| strategy.name), &own.strategy.name);
-        let faults = with_own(&Fault::presets().map(|fault| fault.name), &own.fault.name);
-        for (n, MarkedRun { strategy, fault }) in marks.iter().enumerate() {
-            for (what, name, shown, is_preset) in [
-                ("strategy", strategy, &strategies, Strategy::preset(strategy).is_some()),
-                ("fault", fault, &faults, Fault::preset(fault).is_some()),
-            ] {
-                if shown.contains(name) {
-                    continue;
-                }
-                let allowed = json::one_of(&shown.iter().map(Text::as_str).collect::<Vec<_>>());
-                let message = format!("found \"{name}\", which the summary does not show, allowed: {allowed}");
-                let findings = if is_preset { &mut self.idle_marks } else { &mut self.errors };
-                findings.push(Finding::at_path(format!("{path}.mark[{n}].{what}"), message));
+        for (index, mark) in marks.iter().enumerate() {
+            let fields =
+                [("strategy", missing_strategy(&mark.strategy, own)), ("fault", missing_fault(&mark.fault, own))];
+            for (field, missing) in fields {
+                let Some(missing) = missing else { continue };
+                let findings = if missing.is_preset { &mut self.idle_marks } else { &mut self.errors };
+                findings.push(Finding::at_path(format!("{path}.mark[{index}].{field}"), missing.message));
             }
         }
     }
 }
 
-fn with_own(standard: &[Text], own: &Text) -> Vec<Text> {
-    let mut names = standard.to_vec();
-    if !names.contains(own) {
-        names.push(own.clone());
+/// A marked name that the summary does not show. A preset's name costs a warning, and any other is an error.
+struct MissingName {
+    message: String,
+    is_preset: bool,
+}
+
+fn missing_strategy(name: &str, own: &Scenario) -> Option<MissingName> {
+    let [naive, verifying, per_attempt, _] = Strategy::presets();
+    let shown = [&naive, &verifying, &per_attempt, &Policy::recipe().strategy, &own.strategy];
+    if shown.iter().any(|strategy| Policy::names_column(name, strategy)) {
+        return None;
     }
-    names
+    let message = not_shown(name, &shown.map(Strategy::name));
+    Some(MissingName { message, is_preset: Policy::named(name).is_some() })
+}
+
+fn missing_fault(name: &str, own: &Scenario) -> Option<MissingName> {
+    let presets = Fault::presets();
+    let shown: Vec<&str> = presets.iter().chain([&own.fault]).map(Fault::name).collect();
+    if shown.contains(&name) {
+        return None;
+    }
+    Some(MissingName { message: not_shown(name, &shown), is_preset: Fault::preset(name).is_some() })
+}
+
+fn not_shown(name: &str, shown: &[&str]) -> String {
+    let mut allowed = Vec::new();
+    for one in shown {
+        if !allowed.contains(one) {
+            allowed.push(*one);
+        }
+    }
+    format!("found \"{name}\", which the summary does not show, allowed: {}", json::one_of(&allowed))
 }

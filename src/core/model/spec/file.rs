@@ -60,6 +60,7 @@ struct AgentFile {
 #[derive(Clone, Debug)]
 struct PolicyFile {
     policy: Policy,
+    is_preset: bool,
     /// An option of a pinned key that was given with another key.
     misplaced: Option<&'static str>,
 }
@@ -147,14 +148,21 @@ impl From<StrategyFile> for PolicyFile {
             KeySource::Hashed => KeySource::Hashed,
             _ => KeySource::of(&strategy).clone(),
         };
-        Self { policy: Policy { strategy, key }, misplaced: misplaced.map(|(name, _)| name) }
+        Self { policy: Policy { strategy, key }, is_preset: false, misplaced: misplaced.map(|(name, _)| name) }
     }
 }
 
 impl<'de> Deserialize<'de> for PolicyFile {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let preset = |name: &str| Some(Self { policy: Policy::of(Strategy::named(name)?), misplaced: None });
-        json::preset_or::<D, Self, StrategyFile>(deserializer, &Strategy::names(), Strategy::OTHERWISE, preset)
+        let preset = |name: &str| Some(Self { policy: Policy::named(name)?, is_preset: true, misplaced: None });
+        json::preset_or::<D, Self, StrategyFile>(deserializer, &Policy::names(), Policy::OTHERWISE, preset)
+    }
+}
+
+impl PolicyFile {
+    /// A preset's material arguments depend on the run. A strategy that is written out states its own.
+    fn key_in(&self, parts: &Parts) -> KeySource {
+        if self.is_preset { parts.key_of_preset(&self.policy) } else { self.policy.key.clone() }
     }
 }
 
@@ -192,10 +200,10 @@ impl SpecFile {
         let entries = what_if.iter().take(if is_too_large { 0 } else { ENTRIES_MAX });
         let mut parts = Parts::of(plain);
         parts.circumstances = entries.map(|entry| entry.resolve(&parts.plain)).collect();
-        parts.set_key(strategy.policy.key);
-        for (agent, other) in (1..).zip(&self.others) {
+        parts.set_key(self.strategy.key_in(&parts));
+        for (agent, other) in (1..Scenario::AGENTS_MAX).zip(&self.others) {
             if let Some(own) = &other.strategy {
-                parts.set_key_of(agent, own.policy.key.clone());
+                parts.set_key_of(agent, own.key_in(&parts));
             }
         }
 
@@ -235,21 +243,36 @@ impl RunSpec {
         self.with_own_fields(self.plain().to_expanded_json())
     }
 
+    /// The spec as JSON in which every preset is a name. A saved file spells out a pinned or a hashed key instead.
+    pub fn to_json_with_names(&self) -> Value {
+        let mut document = json!(self);
+        let Some(parts) = self.parts() else { return document };
+        for agent in parts.owners() {
+            if let Some(name) = parts.preset_name_of(agent) {
+                *strategy_field(&mut document, agent) = json!(name);
+            }
+        }
+        document
+    }
+
     /// Adds what the JSON of the plain scenario lacks.
     fn with_own_fields(&self, mut document: Value) -> Value {
         let Some(parts) = self.parts() else { return document };
         for agent in parts.owners().into_iter().filter(|agent| !parts.key_of(*agent).is_plain()) {
-            let owner = match agent.checked_sub(1) {
-                Some(index) => &mut document["others"][index],
-                None => &mut document,
-            };
-            owner["strategy"] = strategy_json(parts.strategy_of(agent), parts.key_of(agent));
+            *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), parts.key_of(agent));
         }
         if !parts.circumstances.is_empty() {
             let entries = parts.circumstances.iter().map(|circumstance| WhatIfEntry::of(circumstance, &parts.plain));
             document["whatIf"] = json!(entries.collect::<Vec<_>>());
         }
         document
+    }
+}
+
+fn strategy_field(document: &mut Value, agent: usize) -> &mut Value {
+    match agent.checked_sub(1) {
+        Some(index) => &mut document["others"][index]["strategy"],
+        None => &mut document["strategy"],
     }
 }
 

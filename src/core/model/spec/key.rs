@@ -1,7 +1,6 @@
 //! How a harness makes its key.
 
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +8,7 @@ use super::{Parts, RunSpec};
 use crate::model::strategy::{Drift, KeyPolicy};
 use crate::model::task::Args;
 use crate::model::wording::{self, Wordings};
-use crate::model::{SimDuration, Strategy, Text};
+use crate::model::{SimDuration, Strategy};
 
 /// A strategy, and the source of its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,24 +56,6 @@ impl Policy {
     /// A strategy with the key that it states itself.
     pub fn of(strategy: Strategy) -> Self {
         Self { key: KeySource::of(&strategy).clone(), strategy }
-    }
-
-    /// The policy of the recipe "pin the key". Its material arguments depend on the run: see [`Pin::for_run`].
-    pub fn recipe() -> &'static Self {
-        static RECIPE: LazyLock<Policy> =
-            LazyLock::new(|| super::file::policy(include_str!("../../assets/presets/recipe.json")));
-        &RECIPE
-    }
-
-    /// The recipe, with a hash in place of its record.
-    pub fn hashed() -> Self {
-        let strategy = Strategy { name: Text::new("hashed-key"), ..Self::recipe().strategy.clone() };
-        Self { strategy, key: KeySource::Hashed }
-    }
-
-    /// Whether a strategy is the preset that a comparison shows as the recipe, with a record.
-    pub fn stands_for_recipe(strategy: &Strategy) -> bool {
-        *strategy == Self::recipe().strategy
     }
 }
 
@@ -169,7 +150,14 @@ impl Pin {
             let is_reworded = retry.is_some_and(|new| wording::is_rewording(name, &task.args.map()[name], new));
             is_drifting || name == usual || is_reworded
         };
-        let material = task.args.map().keys().filter(|name| !is_wording(name)).cloned().collect();
+        let mut material: BTreeSet<String> = task.args.map().keys().filter(|name| !is_wording(name)).cloned().collect();
+
+        // Another agent's task may have further arguments.
+        for other in parts.plain.others.iter().filter_map(|other| other.task.as_ref()) {
+            let further = other.args.map().keys().filter(|name| !task.args.map().contains_key(*name));
+            let free_text = Wordings::name_for(other);
+            material.extend(further.filter(|name| *name != free_text && *name != usual).cloned());
+        }
         Self { material: Some(material), ..Self::default() }
     }
 
@@ -197,12 +185,6 @@ impl RunSpec {
             return self.clone();
         }
         self.with(Parts::pin_key)
-    }
-
-    /// The same run with another column of a comparison. The recipe's strategy gets its record.
-    pub fn with_column(&self, strategy: &Strategy) -> Self {
-        let spec = self.with(|parts| parts.set_policy(Policy::of(strategy.clone())));
-        if Policy::stands_for_recipe(strategy) { spec.with_record() } else { spec }
     }
 }
 

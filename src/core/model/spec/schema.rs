@@ -3,7 +3,8 @@
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};
 
-use super::Pin;
+use super::{Pin, Policy};
+use crate::model::by_name::Preset as _;
 use crate::model::circumstance::WhatIfEntry;
 use crate::model::{Scenario, SimDuration};
 
@@ -17,6 +18,8 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
     let entry = generator.subschema_for::<WhatIfEntry>();
     let duration = generator.subschema_for::<SimDuration>();
     let mut root = generator.into_root_schema_for::<T>().to_value();
+
+    root["$defs"]["StrategyByName"]["anyOf"][0]["enum"] = json!(Policy::names());
 
     let keys = root["$defs"]["KeyPolicy"]["oneOf"].as_array_mut().expect("the keys are a list of words");
     keys.push(word("hashed", "A hash of the tool and the arguments of each call, without the operation ID."));

@@ -3,9 +3,9 @@
 use super::client::ClientChange;
 use super::service::ServiceChange;
 use crate::judgement::caveat;
+use crate::model::Text;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, Parts, Pin, Policy, RunSpec};
-use crate::model::{Strategy, Text};
 use crate::trace::OutcomeKind;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,18 +85,16 @@ fn rename_changed(parts: &mut Parts, before: &Parts) {
     let mut former = before.policies();
     parts.change_policies(|strategy, key| {
         if former.next() != Some((strategy, key)) {
-            strategy.name = name_of(strategy, key);
+            strategy.name = name_of(key);
         }
     });
 }
 
-/// The name of the summary's fourth column, if the policy has its settings.
-fn name_of(strategy: &Strategy, key: &KeySource) -> Text {
-    let column = Policy::recipe().strategy.clone();
+/// The recipe's name, unless its key has another lifetime.
+fn name_of(key: &KeySource) -> Text {
     match key.pin() {
         Some(pin) if pin.sends_once() => Text::new("send-once"),
         Some(pin) if pin.key_lifetime != Pin::KEY_LIFETIME => Text::new(&format!("pinned-for-{}", pin.key_lifetime)),
-        Some(_) if column == (Strategy { name: column.name.clone(), ..strategy.clone() }) => column.name,
-        _ => Text::new("pinned-key"),
+        _ => Policy::recipe().strategy.name.clone(),
     }
 }

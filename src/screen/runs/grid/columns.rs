@@ -21,8 +21,12 @@ impl Column {
     }
 
     fn of_preset(strategy: &Strategy) -> Self {
-        let Policy { strategy, key } = Policy::of(strategy.clone());
+        let Policy { strategy, key } = Policy::of_preset(strategy);
         Self { key: (!Policy::stands_for_recipe(&strategy)).then_some(key), strategy }
+    }
+
+    const fn is_recipe(&self) -> bool {
+        self.key.is_none()
     }
 
     fn is_hashed(&self) -> bool {
@@ -41,7 +45,11 @@ pub(super) fn list(sets: &Sets, own: &[Column], has_rewording: bool) -> Vec<Colu
     let more = if sets.every_strategy { Strategy::known() } else { &[] };
     let mut columns: Vec<Column> = Vec::new();
     for preset in sets.strategies.iter().chain(more) {
-        number::place(&mut columns, |column| column.strategy == *preset, || Column::of_preset(preset));
+        number::place(
+            &mut columns,
+            |column| Policy::is_same_column(&column.strategy, preset),
+            || Column::of_preset(preset),
+        );
     }
     if has_rewording {
         columns.retain(Column::decides_rewording);
@@ -53,9 +61,12 @@ pub(super) fn list(sets: &Sets, own: &[Column], has_rewording: bool) -> Vec<Colu
 
     let is_current = |column: &Column| Some(column) == own.last();
     for column in own.iter().filter(|column| !has_rewording || column.decides_rewording() || is_current(column)) {
-        // Nobody could tell two columns with the same strategy apart, so the user's own takes the other's place.
-        let index = number::place(&mut columns, |other| other.strategy == column.strategy, || column.clone());
-        columns[index] = column.clone();
+        // Nobody could tell two columns with one strategy apart, or the recipe's two names. The user's own stays.
+        let same_strategy = columns.iter().position(|other| other.strategy == column.strategy);
+        match same_strategy.or_else(|| columns.iter().position(|other| other.is_recipe() && column.is_recipe())) {
+            Some(index) => columns[index] = column.clone(),
+            None => columns.push(column.clone()),
+        }
     }
     columns
 }

@@ -7,13 +7,13 @@ mod steps;
 use std::collections::BTreeSet;
 
 use form::NUMBERED;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::internal::spec::{Policy, RunSpec};
 use serde_json::{Map, Value, json};
 
 use crate::keys::step::StepDirection;
 use crate::model::by_name::Preset as _;
 use crate::model::json::Errors;
-use crate::model::{Contract, Fault, FaultPlan, Scenario, Strategy};
+use crate::model::{Contract, Fault, FaultPlan, Scenario};
 
 pub use form::{Row, RowKind, ValueKind, rows, shown};
 
@@ -132,8 +132,8 @@ impl Edit {
             RowKind::Member(word) => return self.toggle(&row, word),
             _ => {}
         }
-        // The serialised form names presets, which is how they appear among the accepted values.
-        row.value = json!(self.spec()).pointer(&row.pointer).cloned().or(row.value);
+        // Presets appear by name among the accepted values.
+        row.value = self.spec().to_json_with_names().pointer(&row.pointer).cloned().or(row.value);
         steps::keep(&mut self.custom_values, &mut row);
         let tried = steps::ahead(&row, way).into_iter().map(|value| match value {
             Value::Null => self.without(&row.pointer),
@@ -266,7 +266,7 @@ impl Edit {
             let called = now["name"].as_str().unwrap_or_default();
             let called = called.strip_suffix(EDITED).unwrap_or(called).to_owned();
             let first = Some(&self.first[part]).filter(|first| first["name"] == called.as_str());
-            let first = first.cloned().unwrap_or_else(|| preset(part, &called));
+            let first = first.cloned().unwrap_or_else(|| preset(part, &called, self.spec()));
             if first.is_object() {
                 now["name"] = called.as_str().into();
                 if *now != first {
@@ -349,10 +349,13 @@ fn rows_of(document: &Value, part: &str) -> Vec<Row> {
     rows
 }
 
-/// A preset as JSON, or `null` if none has that name.
-fn preset(part: &str, name: &str) -> Value {
+/// The JSON that a preset has in this run, or `null` if none has that name.
+fn preset(part: &str, name: &str, run: &RunSpec) -> Value {
     match part {
-        "strategy" => json!(Strategy::named(name)),
+        "strategy" => match Policy::named(name) {
+            Some(preset) => run.with_preset(&preset.strategy).to_expanded_json()["strategy"].take(),
+            None => Value::Null,
+        },
         "fault" => json!(Fault::named(name)),
         _ => json!(Contract::named(name)),
     }

@@ -12,6 +12,7 @@ use retryscope::tui::app::App;
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::picture::Picture;
 use retryscope::tui::theme::{Appearance, Theme};
+use retryscope_core::internal::spec::RunSpec;
 use serde_json::Value;
 
 use super::{SIZE, run, scenario, screen};
@@ -117,7 +118,8 @@ fn different_keys() -> App {
 }
 
 fn what_if_list() -> App {
-    let mut app = Screen::Run.open(run(&scenario("pinned-intent-key", "lost-ack")), None, Appearance::default());
+    let pinned = RunSpec::from_json(r#"{"strategy": "pinned-key", "fault": "lost-ack"}"#).unwrap();
+    let mut app = Screen::Run.open(pinned.simulate().unwrap(), None, Appearance::default());
     for key in ['x', '2'] {
         app.key(KeyCode::Char(key).into());
     }

@@ -317,7 +317,7 @@ fn the_short_lesson_has_20_pages_and_shows_the_pinned_key_under_a_late_request()
     assert_eq!(app.lesson_state().progress().1, 20);
     super::turn_until(&mut app, |lesson| {
         let run = &lesson.beat().scenario;
-        (&*run.strategy.name, &*run.fault.name) == ("pinned-intent-key", "late-commit")
+        (&*run.strategy.name, &*run.fault.name) == ("pinned-key", "late-commit")
     });
     assert!(!app.lesson_state().is_advanced());
 }

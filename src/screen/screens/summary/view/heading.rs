@@ -5,7 +5,7 @@ use retryscope_core::internal::spec::Policy;
 
 use crate::lesson::input::PageInput;
 use crate::lesson::page;
-use crate::model::{Fault, Strategy, Text};
+use crate::model::{Fault, Text};
 use crate::runs::grid::{Cell, Grid};
 use crate::search::explore::Counts;
 use crate::stage::circumstances;
@@ -44,7 +44,7 @@ fn add_totals(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
 
 /// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
 pub(super) fn sole_survivor(grid: &Grid) -> Option<usize> {
-    if grid.has_circumstances() || grid.strategies != Strategy::presets() || grid.faults != Fault::presets() {
+    if grid.has_circumstances() || !grid.has_standard_strategies() || grid.faults != Fault::presets() {
         return None;
     }
     let is_right = |cell| {

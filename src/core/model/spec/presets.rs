@@ -1,0 +1,133 @@
+//! The names that `--strategy` and a file's `"strategy"` accept.
+//!
+//! Most are presets of [`Strategy`]. That type cannot state a record or a hash, so `pinned-key` and `hashed-key` are
+//! presets of [`Policy`] only, and lists such as `--strategies all` do not have them.
+//!
+//! `pinned-key` is *the recipe*. Its *older name* is `pinned-intent-key`, which sends the same key but has no record.
+//! That preset does not say what becomes of a reworded call, so under a rewording it means `pinned-key`.
+
+use std::sync::LazyLock;
+
+use super::{KeySource, Parts, Pin, Policy, RunSpec, file};
+use crate::model::by_name::Preset;
+use crate::model::{Scenario, Strategy};
+
+static PINNED_KEY: LazyLock<Policy> =
+    LazyLock::new(|| file::policy(include_str!("../../assets/presets/pinned-key.json")));
+
+static HASHED_KEY: LazyLock<Policy> =
+    LazyLock::new(|| file::policy(include_str!("../../assets/presets/hashed-key.json")));
+
+/// The index of the recipe among the summary's four strategies, which list it under its older name.
+const RECIPE_COLUMN: usize = 3;
+
+/// The talk's strategies come first, and the recipe before its older name.
+static ALL: LazyLock<Vec<Policy>> = LazyLock::new(|| {
+    let mut all: Vec<Policy> = Strategy::all().into_iter().map(Policy::of).collect();
+    all.insert(RECIPE_COLUMN, PINNED_KEY.clone());
+    all.insert(RECIPE_COLUMN + 1, HASHED_KEY.clone());
+    all
+});
+
+impl Preset for Policy {
+    const OTHERWISE: &'static str = Strategy::OTHERWISE;
+
+    fn known() -> &'static [Self] {
+        &ALL
+    }
+
+    fn name(&self) -> &str {
+        &self.strategy.name
+    }
+}
+
+impl Policy {
+    /// The preset `pinned-key`. Its material arguments depend on the run: see [`Pin::for_run`].
+    pub fn recipe() -> &'static Self {
+        &PINNED_KEY
+    }
+
+    /// The preset `hashed-key`: the recipe, with a hash in place of its record.
+    pub fn hashed() -> Self {
+        HASHED_KEY.clone()
+    }
+
+    /// The policy of a preset that a released type holds as a [`Strategy`]. Any other strategy states its own key.
+    pub fn of_preset(strategy: &Strategy) -> Self {
+        match ALL.iter().find(|preset| preset.strategy == *strategy) {
+            Some(preset) => preset.clone(),
+            None => Self::of(strategy.clone()),
+        }
+    }
+
+    /// Whether a strategy is that of the recipe, under either name. A comparison shows it with a record.
+    pub fn stands_for_recipe(strategy: &Strategy) -> bool {
+        *strategy == PINNED_KEY.strategy || strategy == older_recipe()
+    }
+
+    /// Whether a comparison has one column for both strategies.
+    pub fn is_same_column(one: &Strategy, other: &Strategy) -> bool {
+        one == other || (Self::stands_for_recipe(one) && Self::stands_for_recipe(other))
+    }
+
+    /// Whether a user means the column of `strategy` by this name.
+    pub fn names_column(name: &str, strategy: &Strategy) -> bool {
+        *name == *strategy.name
+            || Self::named(name).is_some_and(|named| Self::is_same_column(&named.strategy, strategy))
+    }
+}
+
+fn older_recipe() -> &'static Strategy {
+    &Strategy::known()[RECIPE_COLUMN]
+}
+
+impl RunSpec {
+    /// The run of a scenario whose strategy was chosen by name, as on the command line.
+    pub fn of_presets(scenario: Scenario) -> Self {
+        let strategy = scenario.strategy.clone();
+        Self::of(scenario).with_preset(&strategy)
+    }
+
+    /// The same run with another preset.
+    pub fn with_preset(&self, strategy: &Strategy) -> Self {
+        let preset = Policy::of_preset(strategy);
+        self.with(|parts| {
+            parts.plain.strategy = preset.strategy.clone();
+            parts.set_key(parts.key_of_preset(&preset));
+        })
+    }
+
+    /// The same run with another column of a comparison. The recipe has its record under either name.
+    pub fn with_column(&self, strategy: &Strategy) -> Self {
+        let spec = self.with_preset(strategy);
+        if Policy::stands_for_recipe(strategy) { spec.with_record() } else { spec }
+    }
+}
+
+impl Parts {
+    /// The key that a preset has in this run.
+    pub(super) fn key_of_preset(&self, preset: &Policy) -> KeySource {
+        match &preset.key {
+            KeySource::Pinned(_) => KeySource::Pinned(Pin::for_run(self)),
+            key => key.clone(),
+        }
+    }
+
+    /// The name of the preset that gives an agent exactly its strategy and its key.
+    pub(super) fn preset_name_of(&self, agent: usize) -> Option<&'static str> {
+        let preset = ALL.iter().find(|preset| preset.strategy == *self.strategy_of(agent))?;
+        if self.key_of_preset(preset) == *self.key_of(agent) { Some(preset.name()) } else { None }
+    }
+
+    /// Under a rewording, gives `pinned-intent-key` the record that it needs for an answer.
+    pub(super) fn pin_older_recipe_if_reworded(&mut self) {
+        if self.rewording().is_none() {
+            return;
+        }
+        for agent in self.owners() {
+            if *self.key_of(agent) == KeySource::PerIntent && self.strategy_of(agent) == older_recipe() {
+                self.set_key_of(agent, self.key_of_preset(&PINNED_KEY));
+            }
+        }
+    }
+}
