@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use retryscope::model::by_name::Preset as _;
-use retryscope::model::{Contract, Fault, Scenario, Strategy, gallery};
+use retryscope::model::{Contract, Fault, gallery};
 use retryscope_core::internal::spec::RunSpec;
 
 use crate::support;
@@ -43,15 +43,19 @@ fn assert_shows(name: &str, begin: &str, end: &str, right: &str) {
 
 #[test]
 fn the_readme_shows_the_sixteen_runs() {
-    let mut table = "\n| Strategy |".to_owned();
-    for fault in Fault::presets() {
-        write!(table, " {} |", fault.name).expect("a string");
-    }
-    table.push_str("\n|---|--:|--:|--:|--:|\n");
-    for strategy in Strategy::presets() {
-        write!(table, "| {} |", strategy.name.as_str().replace('-', " ")).expect("a string");
-        for fault in Fault::presets() {
-            let run = retryscope::sim::simulate(&Scenario::new(strategy.clone(), fault)).expect("a short run");
+    let strategies = ["naive-retry", "verify-then-retry", "new-key-per-attempt", "pinned-key"];
+    let explanations = [
+        "nothing fails",
+        "the charge is made, but its response is lost",
+        "the request takes 90 s, and a lookup misses it",
+        "the request arrives twice",
+    ];
+    let mut table = format!("\n| Fault | {} |\n|---|--:|--:|--:|--:|\n", strategies.join(" | ").replace('-', " "));
+    for (fault, explanation) in Fault::presets().iter().zip(explanations) {
+        write!(table, "| **{}**: {explanation} |", fault.name).expect("a string");
+        for strategy in strategies {
+            let file = serde_json::json!({"strategy": strategy, "fault": fault.name});
+            let run = RunSpec::from_json(&file.to_string()).expect("presets").simulate().expect("a short run");
             let charges = run.ledger().len();
             let emphasis = if charges == 1 { "" } else { "**" };
             write!(table, " {emphasis}{charges}{emphasis} |").expect("a string");

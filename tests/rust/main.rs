@@ -19,6 +19,7 @@ mod lab;
 mod parsers;
 mod probe;
 mod room;
+mod sixteen_runs;
 mod starter;
 #[cfg(target_os = "linux")]
 mod terminal;
