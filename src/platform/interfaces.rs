@@ -8,7 +8,7 @@ mod linux;
 /// An address of an interface that is up and connected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InterfaceAddress {
-    /// The interface's name, such as `wlan0`.
+    /// The interface's name, such as `wlan0`, or `Wi-Fi` on Windows.
     pub name: String,
     pub ip: IpAddr,
     /// Whether the system reports the interface as a tunnel. Many VPNs look like Ethernet instead.
@@ -28,8 +28,13 @@ pub fn addresses() -> Vec<InterfaceAddress> {
 
     let mut found = Vec::new();
     for interface in netdev::get_interfaces().iter().filter(|one| one.is_up() && one.is_running()) {
+        // On Windows, `name` is a GUID. On macOS, it is the one that shows the kind, such as `utun3`.
+        let name = match &interface.friendly_name {
+            Some(friendly_name) if cfg!(windows) => friendly_name,
+            _ => &interface.name,
+        };
         found.extend(interface.ip_addrs().into_iter().map(|ip| InterfaceAddress {
-            name: interface.name.clone(),
+            name: name.clone(),
             ip,
             is_tunnel: interface.is_tun() || matches!(interface.if_type, Tunnel | Ppp | ProprietaryVirtual),
             is_physical: interface.is_physical(),

@@ -7,36 +7,23 @@ use std::net::{IpAddr, SocketAddr};
 
 use retryscope_platform::interfaces::{self, InterfaceAddress};
 
-/// How the names of interfaces for VPNs, containers and virtual machines start, in lower case. The system reports many of
-/// those as plain Ethernet.
-const INNER_NETWORK_PREFIXES: &[&str] = &[
-    "br-",
-    "cni",
-    "docker",
-    "lxc",
-    "lxd",
-    "podman",
-    "tailscale",
-    "tap",
-    "tun",
-    "utun",
-    "vboxnet",
-    "veth",
-    "virbr",
-    "vmnet",
-    "wg",
-    "zt",
-];
+/// How a word in the name of a VPN's interface starts, in lower case. The system reports many VPNs as plain Ethernet.
+const TUNNEL_PREFIXES: &[&str] = &["tailscale", "tap", "tun", "utun", "wg", "wireguard", "zerotier", "zt"];
+/// The same for the networks of containers and virtual machines.
+const CONTAINER_PREFIXES: &[&str] =
+    &["br-", "cni", "docker", "lxc", "lxd", "podman", "vboxnet", "veth", "virbr", "virtualbox", "vmnet"];
 
 /// The reasons against an address, the weightiest first. The least value is the best address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[expect(clippy::struct_excessive_bools, reason = "the fields are independent, and their order is the ranking")]
 struct Drawbacks {
-    is_tunnel_or_container: bool,
+    is_tunnel: bool,
+    /// This outweighs the rest: a campus may hand out public addresses, and a bridge may carry the real network.
+    has_no_gateway: bool,
+    is_for_containers: bool,
     /// The machine chose it itself, because no network gave it one.
     is_link_local: bool,
     is_not_private: bool,
-    has_no_gateway: bool,
     is_virtual: bool,
 }
 
@@ -67,15 +54,20 @@ fn fits_in_link(ip: IpAddr) -> bool {
 
 fn drawbacks(address: &InterfaceAddress) -> Drawbacks {
     let name = address.name.to_lowercase();
-    let has_inner_name = INNER_NETWORK_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
 
     Drawbacks {
-        is_tunnel_or_container: address.is_tunnel || has_inner_name,
+        is_tunnel: address.is_tunnel || name.contains("vpn") || has_prefix(&name, TUNNEL_PREFIXES),
+        has_no_gateway: !address.has_gateway,
+        is_for_containers: has_prefix(&name, CONTAINER_PREFIXES),
         is_link_local: matches!(address.ip, IpAddr::V4(ip) if ip.is_link_local()),
         is_not_private: !matches!(address.ip, IpAddr::V4(ip) if ip.is_private()),
-        has_no_gateway: !address.has_gateway,
         is_virtual: !address.is_physical,
     }
+}
+
+/// A name on Windows has several words, such as `vmware network adapter vmnet8`.
+fn has_prefix(name: &str, prefixes: &[&str]) -> bool {
+    name.split_whitespace().any(|word| prefixes.iter().any(|prefix| word.starts_with(prefix)))
 }
 
 #[cfg(test)]
@@ -91,17 +83,33 @@ mod tests {
     fn the_local_network_comes_before_tunnels_and_containers() {
         let mut addresses = vec![
             InterfaceAddress { has_gateway: true, ..address("wlan0", "192.168.7.20") },
-            address("eth0", "10.0.0.2"),
             InterfaceAddress { has_gateway: true, ..address("eth1", "198.51.100.4") },
+            address("eth0", "192.168.0.2"),
             address("eth2", "169.254.3.4"),
-            InterfaceAddress { has_gateway: true, is_tunnel: true, ..address("office", "10.8.0.6") },
             address("docker0", "172.17.0.1"),
+            InterfaceAddress { has_gateway: true, is_tunnel: true, ..address("office", "10.8.0.6") },
         ];
         let expected: Vec<IpAddr> = addresses.iter().map(|address| address.ip).collect();
 
         addresses.reverse();
         addresses.extend([address("lo", "127.0.0.1"), address("wlan0", "fe80::1"), address("eth3", "0.0.0.0")]);
         assert_eq!(ranked(addresses), expected);
+    }
+
+    #[test]
+    fn a_gateway_wins_under_any_name_but_a_tunnels() {
+        for (name, is_tunnel) in [
+            ("Wi-Fi", false),
+            ("br-lan", false),
+            ("vEthernet (External)", false),
+            ("tap0", true),
+            ("OpenVPN Data Channel Offload", true),
+            ("ZeroTier One", true),
+        ] {
+            let routed = InterfaceAddress { has_gateway: true, ..address(name, "198.51.100.4") };
+            let best = ranked(vec![address("bridge100", "192.168.64.1"), routed.clone()])[0];
+            assert_eq!(best != routed.ip, is_tunnel, "{name}");
+        }
     }
 
     #[test]
