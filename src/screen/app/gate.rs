@@ -4,7 +4,8 @@
 //!
 //! | The command | Verdict |
 //! |---|---|
-//! | comes from a held key or a burst, and would rush past a question, a prompt or the end of a run | ignored |
+//! | would confirm a prompt, but may come from a held key | ignored, and the prompt says why |
+//! | comes from a held key or a burst, and would rush past a question or the end of a run | ignored |
 //! | is not for presenting, and the lesson is locked | disabled |
 //! | is unavailable (see `refusal`) | refused, with the reason |
 //! | risks an answer, votes or edits (see `risk`) | asks first, and runs if the next input is the same command |
@@ -31,6 +32,8 @@ const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
 /// A key that has been quiet for this long was released. The first repeat comes after 500 ms on macOS and GNOME, and
 /// after 660 ms on X11.
 const RELEASED_AFTER: Duration = Duration::from_millis(700);
+
+const TOO_SOON: &str = "That press came too soon, so wait a second.";
 
 /// How a command was given.
 #[derive(Clone, Copy, Debug)]
@@ -70,6 +73,8 @@ pub(super) enum Confirmation {
     NotHeld,
     /// Only a press after the key has been released for long enough to read the prompt.
     AfterPause,
+    /// The same, after a press that came too soon. The prompt has said so.
+    AfterReminder,
 }
 
 #[derive(Debug)]
@@ -77,6 +82,8 @@ pub(super) enum Verdict {
     Run,
     /// Nothing changes, not even the message on screen.
     Ignore,
+    /// The prompt stays, and says that this press came too soon to confirm it.
+    Remind,
     /// The input counts as an unbound key.
     Disable,
     Refuse(StatusMessage),
@@ -86,7 +93,7 @@ pub(super) enum Verdict {
 impl App {
     pub(super) fn verdict(&self, command: Command, source: Source) -> Verdict {
         if self.rushes(command, source) {
-            return Verdict::Ignore;
+            return if self.is_asking_about(command) { Verdict::Remind } else { Verdict::Ignore };
         }
         if self.is_locked() && !self.works_while_locked(command) {
             return Verdict::Disable;
@@ -110,6 +117,21 @@ impl App {
         self.prompt.is_some_and(|prompt| prompt.command == command)
     }
 
+    /// Adds the reason for an ignored press to the prompt, once.
+    pub(super) fn remind_to_pause(&mut self) {
+        let Some(prompt) = &mut self.prompt else { return };
+        if prompt.confirmation == Confirmation::AfterReminder {
+            return;
+        }
+        // The key may be held down, and then its later and quicker repeats are no double press.
+        prompt.confirmation = Confirmation::AfterReminder;
+
+        match &mut self.told {
+            Some(question) => *question = StatusMessage::Elsewhere(format!("{TOO_SOON} {}", question.text())),
+            None => self.told = Some(StatusMessage::Elsewhere(TOO_SOON.to_owned())),
+        }
+    }
+
     /// Whether the input repeats a key so soon that its owner cannot have seen what it would pass.
     fn rushes(&self, command: Command, source: Source) -> bool {
         if !source.repeats_within(RELEASED_AFTER) {
@@ -119,7 +141,7 @@ impl App {
             return match prompt.confirmation {
                 Confirmation::AnyPress => false,
                 Confirmation::NotHeld => !source.repeats_within(DOUBLE_PRESS_WITHIN),
-                Confirmation::AfterPause => true,
+                Confirmation::AfterPause | Confirmation::AfterReminder => true,
             };
         }
 

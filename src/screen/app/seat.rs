@@ -201,10 +201,8 @@ impl Seat {
         self.annotations = annotations;
 
         let mut announcement = std::mem::take(&mut self.annotations.announcement);
-        if let Some(StatusMessage::Problem(text) | StatusMessage::News(text) | StatusMessage::Elsewhere(text)) =
-            &self.app.told
-        {
-            announcement.prompt.clone_from(text);
+        if let Some(message) = &self.app.told {
+            message.text().clone_into(&mut announcement.prompt);
         }
         // A screen reader would repeat the progress of a search at every frame.
         if self.app.is_challenged() && !self.app.is_covered() && self.app.challenges().grading.runs().is_some() {

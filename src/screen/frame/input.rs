@@ -168,6 +168,11 @@ pub enum StatusMessage {
 }
 
 impl StatusMessage {
+    pub(crate) fn text(&self) -> &str {
+        let (Self::Problem(text) | Self::News(text) | Self::Elsewhere(text)) = self;
+        text
+    }
+
     /// The hint for a digit beyond the end of a list.
     pub(crate) fn unlisted(index: usize, count: usize) -> Self {
         Self::Elsewhere(format!("There is no {} here: the last is {count}.", index + 1))

@@ -372,6 +372,20 @@ fn a_confirmation_names_its_key_and_needs_a_pause() {
 }
 
 #[test]
+fn a_held_key_confirms_nothing_and_the_prompt_says_why_once() {
+    for name in ["q", "Esc", "Home"] {
+        let mut host = Start::Talk(0).open();
+        for (index, pause) in Timing::Held(KEY_REPEATS_MS[0]).pauses().into_iter().enumerate() {
+            assert_eq!(host.press(name, pause), ControlFlow::Continue);
+            let reasons = screen(&host.app, 60, 18).matches("came too soon").count();
+            assert_eq!(reasons, usize::from(index > 0), "press {index} of {name}");
+            assert!(host.is_asking() && host.is_on_question());
+        }
+        assert!(host.tap(name) != ControlFlow::Continue || !host.is_on_question(), "{name}");
+    }
+}
+
+#[test]
 fn the_results_of_a_quiz_ask_before_they_reopen_the_vote_or_show_an_answer() {
     let mut host = Start::Quiz(0, 5).open();
     host.tap("→");
