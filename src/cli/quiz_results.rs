@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use retryscope_platform::files::{create_private_dirs, state_dir};
 use retryscope_screen::internal::{
-    EarlierQuiz, QuestionScore, WorkshopQuiz, question_scores, quiz_results, unsaved_quizzes,
+    EarlierQuiz, QuestionScore, WorkshopQuiz, is_quiz_finished, question_scores, quiz_results, unsaved_quizzes,
 };
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +28,9 @@ const COMPARED_WITHIN: Duration = Duration::from_secs(12 * 3_600);
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct QuizResults {
     pub(super) title: Text,
+    /// Whether the quiz was saved before it reached its results.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) unfinished: bool,
     pub(super) items: Vec<QuestionResult>,
 }
 
@@ -45,7 +48,7 @@ impl QuizResults {
         let items = quiz.items().zip(quiz_results(quiz)).map(|((beat, ..), QuestionScore { right, of })| {
             QuestionResult { about: beat.title.clone(), answered: of, right }
         });
-        Self { title: quiz.lesson.title.clone(), items: items.collect() }
+        Self { title: quiz.lesson.title.clone(), unfinished: !is_quiz_finished(quiz), items: items.collect() }
     }
 
     /// The topics in alphabetical order. They identify the set of questions.
@@ -57,7 +60,8 @@ impl QuizResults {
 
     /// The score of each item.
     pub(super) fn scores(&self) -> Vec<QuestionScore> {
-        question_scores(self.items.iter().map(|item| QuestionScore { right: item.right, of: item.answered }))
+        let answers = self.items.iter().map(|item| QuestionScore { right: item.right, of: item.answered });
+        question_scores(answers, !self.unfinished)
     }
 }
 
@@ -70,7 +74,8 @@ pub(super) fn save(app: &App) -> Result<String, String> {
         return Ok(format!("There are no new answers, so {} is unchanged.", input::shown(path)));
     }
     write_atomically(path, &pretty(&results)).map_err(|error| save::problem(path, &error))?;
-    Ok(format!("Saved to {}.", input::shown(path)))
+    let remark = if results.unfinished { " The quiz is unfinished." } else { "" };
+    Ok(format!("Saved to {}.{remark}", input::shown(path)))
 }
 
 /// Writes each quiz that has unsaved answers to a new file. The message is empty if there is none.
@@ -81,8 +86,12 @@ fn save_workshop(app: &App) -> Result<String, String> {
             WorkshopQuiz::Before => FIRST_QUIZ_STEM,
             WorkshopQuiz::After => "quiz-after",
         };
-        let content = pretty(&QuizResults::of(quiz));
-        let file = write_new(stem, "json", &content).or_else(|reason| write_to_state_dir(stem, &content).ok_or(reason));
+        let results = QuizResults::of(quiz);
+        let stem = if results.unfinished { format!("{stem}-unfinished") } else { stem.to_owned() };
+
+        let content = pretty(&results);
+        let file =
+            write_new(&stem, "json", &content).or_else(|reason| write_to_state_dir(&stem, &content).ok_or(reason));
         files.push(file.map_err(|reason| format!("The results were not saved: {reason}."))?);
     }
 
@@ -116,7 +125,11 @@ pub(super) fn recent_first_quiz() -> Option<EarlierQuiz> {
     files.into_iter().rev().find_map(|(_, name)| {
         let results = read(Path::new(&name)).ok()?;
         let topics = results.items.iter().map(|item| item.about.to_string());
-        Some(EarlierQuiz { file_name: Text::new(&name).to_string(), scores: topics.zip(results.scores()).collect() })
+        Some(EarlierQuiz {
+            file_name: Text::new(&name).to_string(),
+            is_finished: !results.unfinished,
+            scores: topics.zip(results.scores()).collect(),
+        })
     })
 }
 

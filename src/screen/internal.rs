@@ -95,6 +95,11 @@ pub fn quiz_results(quiz: &LessonState) -> Vec<QuestionScore> {
     quiz.results()
 }
 
+/// Whether a quiz has reached its results.
+pub fn is_quiz_finished(quiz: &LessonState) -> bool {
+    quiz.is_quiz_finished()
+}
+
 /// The open page of a lesson, at the latest moment that it has reached.
 pub fn still(app: &App) -> Still {
     app.still()

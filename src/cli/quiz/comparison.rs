@@ -16,13 +16,23 @@ struct Row<'a> {
 }
 
 pub(super) fn text(before: &QuizResults, after: &QuizResults) -> String {
+    let mut text = String::new();
+    for (name, results) in [("first", before), ("second", after)] {
+        if results.unfinished {
+            let answered = results.items.iter().filter(|item| item.answered > 0).count();
+            let all = results.items.len();
+            _ = writeln!(text, "The {name} quiz is unfinished, with answers to {answered} of its {all} questions.\n");
+        }
+    }
+
     let is_same_quiz = before.topics() == after.topics();
     let [before, after] = [before, after].map(rows);
     let all_rows = || before.iter().chain(&after);
     let columns = all_rows().map(|row| width(row.topic)).max().unwrap_or(0).max(6);
 
-    let mut text =
+    let table =
         if is_same_quiz { side_by_side(&before, &after, columns) } else { separately(&before, &after, columns) };
+    text.push_str(&table);
     if all_rows().any(|row| row.answered < row.score.of) {
         text.push_str("In a quiz that one person took alone, an unanswered question counts as wrong.\n");
     }

@@ -2,7 +2,8 @@
 //!
 //! In a room, a question's score is the share of its votes that were right, so that people who arrive late do not lower
 //! it. The total is the mean of those shares, so that a question with more votes does not weigh more. For example, 5 of 10
-//! and then 30 of 30 make 75 %. One person who takes the quiz alone gets every unanswered question wrong.
+//! and then 30 of 30 make 75 %. One person who takes the quiz alone, and finishes it, gets every
+//! unanswered question wrong.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,10 +23,12 @@ impl QuestionScore {
 }
 
 /// The score of each question, given the answers to each. A quiz was taken alone if no question has two answers.
-pub fn question_scores(answers: impl IntoIterator<Item = QuestionScore>) -> Vec<QuestionScore> {
+///
+/// In an unfinished quiz, a question without answers may never have been asked, so it does not count.
+pub fn question_scores(answers: impl IntoIterator<Item = QuestionScore>, is_finished: bool) -> Vec<QuestionScore> {
     let mut scores: Vec<QuestionScore> = answers.into_iter().collect();
     let is_alone = scores.iter().map(|score| score.of).max() == Some(1);
-    if is_alone {
+    if is_alone && is_finished {
         for score in &mut scores {
             score.of = 1;
         }

@@ -196,10 +196,11 @@ pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
     asked.map(|(beat, _)| [0, 1].map(|round| round_number(lesson.workshop_quiz, beat, round))).collect()
 }
 
-/// The first-round vote that is right for each question of a quiz.
+/// The first-round vote that is right for each question of a quiz. An unfinished quiz has only those with answers.
 pub(crate) fn right_votes(quiz: &LessonState) -> Vec<RightVote> {
     let questions = quiz_rounds(quiz).into_iter().zip(quiz.items());
-    questions.map(|([round, _], (_, question, _))| RightVote { round, option: question.right }).collect()
+    let asked = questions.filter(|(_, (.., poll))| quiz.is_quiz_finished() || !poll.is_unanswered());
+    asked.map(|([round, _], (_, question, _))| RightVote { round, option: question.right }).collect()
 }
 
 fn round_number(quiz: Option<WorkshopQuiz>, beat: usize, round: usize) -> u32 {

@@ -65,6 +65,7 @@ pub(crate) enum Part {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EarlierQuiz {
     pub file_name: String,
+    pub is_finished: bool,
     /// Each topic with its score.
     pub scores: Vec<(String, QuestionScore)>,
 }

@@ -10,7 +10,7 @@
 use ratatui::text::Line;
 
 use crate::lesson::input::PageInput;
-use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores};
+use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent};
 use crate::lesson::state::LessonState;
 use crate::lesson::workshop::WorkshopQuiz;
 use crate::model::text::width;
@@ -29,6 +29,7 @@ pub(super) struct Comparison<'a> {
     scores: Vec<[QuestionScore; 2]>,
     /// The file with the first quiz, if that was not taken in this run.
     file_name: Option<&'a str>,
+    is_first_finished: bool,
 }
 
 impl<'a> Comparison<'a> {
@@ -39,21 +40,31 @@ impl<'a> Comparison<'a> {
             return None;
         }
         if let Some(before) = input.quiz_before.filter(|quiz| quiz.participants() > 0) {
-            return Self::of(&by_topic(before), after, None);
+            return Self::of(&by_topic(before), after, None, before.is_quiz_finished());
         }
 
         let earlier = input.earlier_quiz?;
         let before: Vec<_> = earlier.scores.iter().map(|(topic, score)| (topic.as_str(), *score)).collect();
-        Self::of(&before, after, Some(&earlier.file_name))
+        Self::of(&before, after, Some(&earlier.file_name), earlier.is_finished)
     }
 
-    fn of(before: &[(&str, QuestionScore)], after: &'a LessonState, file_name: Option<&'a str>) -> Option<Self> {
+    fn of(
+        before: &[(&str, QuestionScore)],
+        after: &'a LessonState,
+        file_name: Option<&'a str>,
+        is_first_finished: bool,
+    ) -> Option<Self> {
         let with_earlier_score = |(topic, score)| {
             let (_, earlier) = before.iter().find(|(other, _)| *other == topic)?;
             Some((topic, [*earlier, score]))
         };
         let (topics, scores): (Vec<_>, Vec<_>) = by_topic(after).into_iter().filter_map(with_earlier_score).unzip();
-        compared_totals(&scores).iter().all(Option::is_some).then_some(Self { topics, scores, file_name })
+        compared_totals(&scores).iter().all(Option::is_some).then_some(Self {
+            topics,
+            scores,
+            file_name,
+            is_first_finished,
+        })
     }
 
     pub(super) fn add_to(&self, text: &mut TextBlock, appearance: Appearance, columns: usize) {
@@ -86,6 +97,12 @@ impl<'a> Comparison<'a> {
             rows.push(row.line());
         }
         text.add_spaced(rows);
+        if !self.is_first_finished {
+            text.add(
+                Priority::Required,
+                wrapped(appearance, StyleRole::Late, "The first quiz is unfinished.", columns),
+            );
+        }
         if self.scores.iter().flatten().any(|score| score.of == 0) {
             let remark = "The totals count only topics with votes in both quizzes.";
             text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, remark, columns));
@@ -98,5 +115,5 @@ impl<'a> Comparison<'a> {
 }
 
 fn by_topic(quiz: &LessonState) -> Vec<(&str, QuestionScore)> {
-    quiz.items().map(|(beat, ..)| beat.title.as_str()).zip(question_scores(quiz.results())).collect()
+    quiz.items().map(|(beat, ..)| beat.title.as_str()).zip(quiz.quiz_scores()).collect()
 }

@@ -4,7 +4,7 @@ use ratatui::text::Line;
 
 use super::comparison::Comparison;
 use crate::lesson::input::PageInput;
-use crate::lesson::quiz_score::{QuestionScore, question_scores, total_share};
+use crate::lesson::quiz_score::{QuestionScore, total_share};
 use crate::lesson::state::{LessonState, Score};
 use crate::lesson::workshop::WorkshopQuiz;
 use crate::model::text::width;
@@ -58,7 +58,7 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
     headline::add(text, appearance, &quiz_score(lesson), columns);
     text.add(Priority::High, [Line::default()]);
     let topic_columns = lesson.items().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
-    let scores = question_scores(lesson.results());
+    let scores = lesson.quiz_scores();
     let votes_max = lesson.participants();
     let mut rows = Vec::new();
     for ((beat, question, poll), score) in lesson.items().zip(scores) {
@@ -84,7 +84,7 @@ fn quiz_score(lesson: &LessonState) -> String {
         let score = sentences(&lesson.score());
         return score.into_iter().next().unwrap_or_else(|| "No question was answered.".to_owned());
     }
-    match total_share(question_scores(lesson.results())) {
+    match total_share(lesson.quiz_scores()) {
         Some(share) => format!("The room got {:.0} % right.", share * 100.0),
         None => "Nobody voted.".to_owned(),
     }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{LessonState, PageKind};
-use crate::lesson::quiz_score::QuestionScore;
+use crate::lesson::quiz_score::{QuestionScore, question_scores};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -14,11 +14,24 @@ pub(super) struct SavedResults {
 }
 
 impl LessonState {
+    /// Whether a quiz has reached its results. It stays finished if the host turns back from them.
+    pub(crate) fn is_quiz_finished(&self) -> bool {
+        self.page().kind != PageKind::Question || self.polls.iter().all(|poll| poll.is_closed)
+    }
+
+    /// The score of each question of a quiz.
+    pub(crate) fn quiz_scores(&self) -> Vec<QuestionScore> {
+        question_scores(self.results(), self.is_quiz_finished())
+    }
+
+    fn results_to_save(&self) -> SavedResults {
+        SavedResults { scores: self.results(), is_partial: !self.is_quiz_finished() }
+    }
+
     /// Notes that a file now holds the results. It does nothing unless this is a quiz with answers.
     pub(crate) fn mark_saved(&mut self) {
         if self.has_results_page() && self.has_answers() {
-            self.saved =
-                Some(SavedResults { scores: self.results(), is_partial: self.page().kind == PageKind::Question });
+            self.saved = Some(self.results_to_save());
         }
     }
 
@@ -32,9 +45,9 @@ impl LessonState {
         self.saved.as_ref().is_some_and(|saved| !saved.is_partial)
     }
 
-    /// Whether there are answers that count, and that no file holds.
+    /// Whether there are answers that count, and that no file holds. A finished quiz needs a finished file.
     pub(crate) fn has_unsaved_results(&self) -> bool {
-        let results = self.results();
-        results.iter().any(|score| score.of > 0) && self.saved.as_ref().is_none_or(|saved| saved.scores != results)
+        let results = self.results_to_save();
+        results.scores.iter().any(|score| score.of > 0) && self.saved.as_ref() != Some(&results)
     }
 }
