@@ -107,17 +107,24 @@ function renderOffer({ lesson, question, room }) {
 }
 
 /** @type {(question: number, state: State) => void} */
-function renderQuestion(question, { ask = "", options = [] }) {
-  byId("missed").hidden = !isVoteLost;
+function renderQuestion(question, { ask = "", options = [], second, quiz }) {
+  // After a restart, a question of the lesson may have another number. Those of a quiz differ only in theirs.
+  const words = JSON.stringify([ask, options, second, quiz && question]);
+  if (uncountedTap?.words !== words) uncountedTap = null;
+  byId("missed").hidden = !isVoteLost || Boolean(uncountedTap);
   isVoteLost = false;
   byId("ask").textContent = ask;
   byId("options").replaceChildren(...options.map((text, n) => {
     const button = document.createElement("button");
     button.type = "button";
     button.textContent = text;
-    button.addEventListener("click", () => sendVote(question, n));
+    button.addEventListener("click", () => {
+      uncountedTap = { words, option: n };
+      sendVote(question, n);
+    });
     return button;
   }));
+  if (uncountedTap) sendVote(question, uncountedTap.option);
 }
 
 /** @param {Slide} slide A text or code page, from a room that sends no stills. */
@@ -150,6 +157,7 @@ function renderResult({ ask, options, right, mine, why }) {
   const verdict = mine === right ? "Correct!" : "Not quite.";
   const absence = isVoteLost ? "Your vote did not arrive in time." : "You did not vote.";
   setStatus(mine === null ? absence : verdict);
+  uncountedTap = null;
   isVoteLost = false;
 }
 

@@ -4,6 +4,8 @@
 let pendingVote = null;
 /** Whether the latest vote missed its question. */
 let isVoteLost = false;
+/** @type {?{words: string, option: number}} The latest tap, until it is counted, or another question or an answer appears. */
+let uncountedTap = null;
 /** The number of votes that were answered. A poll that began before one of them is out of date. */
 let answeredVotes = 0;
 /** @type {?number | undefined} It is undefined until the buttons have been marked. */
@@ -47,8 +49,9 @@ async function sendVote(question, option) {
     setPending(null);
     answeredVotes += 1;
     isVoteLost = !response.ok;
-    if (response.ok) markVote(option);
-    else setStatus(`Your vote was not counted: ${reply.said}.`);
+    if (!response.ok) return setStatus(`Your vote was not counted: ${reply.said}.`);
+    uncountedTap = null;
+    markVote(option);
   }
 }
 

@@ -11,7 +11,7 @@ use super::quiz_results;
 use super::terminal::on_a_terminal;
 use crate::model::text::cause;
 use crate::room::handout::offer_lesson;
-use crate::room::memory::{Memory, StateFile};
+use crate::room::memory::{Memory, StartOptions};
 use crate::room::quiz::number_questions;
 use crate::room::seats::SeatRoom;
 use crate::room::workshop::open_workshop;
@@ -49,27 +49,32 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
 }
 
 /// Like [`open`], for a lesson. It resumes a workshop that was interrupted, and saves this one until [`close_workshop`].
-pub(super) fn open_lasting_workshop(options: &RoomOptions, app: &mut App) -> Result<Option<Memory>, String> {
+pub(super) fn open_lasting_workshop(
+    options: &RoomOptions,
+    is_short: bool,
+    app: &mut App,
+) -> Result<Option<Memory>, String> {
     if !options.room {
         return Ok(None);
     }
     let (room, listener) = listen(options, Room::bind)?;
-    let file = StateFile::of(app.lesson_state(), room.address().port());
     prepare(&room, app)?;
 
     set_earlier_quiz(app, quiz_results::recent_first_quiz());
-    let memory = Memory::open(&room, app, file);
+    let memory = Memory::open(&room, app, StartOptions { is_short, bind: options.bind });
     room.serve(listener).map_err(|error| not_started(&error))?;
     Ok(memory)
 }
 
-/// Removes the workshop's state if the host has ended it, and otherwise keeps that for the next start.
+/// Removes the workshop's state if it is over, and otherwise keeps that for the next start.
 pub(super) fn close_workshop(memory: Memory, app: &App) {
-    if !has_ended_for_good(app) {
-        return memory.keep();
-    }
-    if let Err(error) = memory.discard() {
-        warn(&format!("the next start resumes this workshop, because its state cannot be removed: {}", cause(&error)));
+    let (result, failure) = if has_ended_for_good(app) {
+        (memory.discard(), "the next start resumes this workshop, because its state cannot be removed")
+    } else {
+        (memory.keep(), "the latest changes to this workshop are lost, because its state cannot be saved")
+    };
+    if let Err(error) = result {
+        warn(&format!("{failure}: {}", cause(&error)));
     }
 }
 

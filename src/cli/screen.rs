@@ -132,7 +132,7 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
         return print(&commands::summary_around(&args.sets, &own, SummaryFormat::Text)?).map(|()| 0);
     }
     let mut runtime = exporting(app);
-    let memory = room::open_lasting_workshop(&args.room, app_of(&mut runtime))?;
+    let memory = room::open_lasting_workshop(&args.room, args.short, app_of(&mut runtime))?;
     // The talk still works if the notes cannot be shared.
     let runtime = runtime.with_presenter(NotesFolder::of_this_user().and_then(Presenter::register).ok());
     let mut runtime = match file {

@@ -125,6 +125,14 @@ impl Ballot {
         self.handout.withdraw();
     }
 
+    /// Like [`Self::forget`], and nobody has joined or voted afterwards.
+    pub(super) fn forget_devices(&mut self) {
+        self.forget();
+        self.voters.clear();
+        self.new_voters.clear();
+        self.visitors.clear();
+    }
+
     pub(super) fn forget_rounds(&mut self, rounds: &Range<u32>) {
         self.rounds.retain(|number, _| !rounds.contains(number));
     }

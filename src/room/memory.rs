@@ -1,16 +1,21 @@
-//! What a workshop remembers, so that the same command resumes it after a closed terminal or a crash.
+//! What a workshop remembers, so that the same command resumes it, however the program has ended.
 //!
-//! A thread takes a [`Snapshot`] four times a second, and writes it to the [`StateFile`] if it has changed. The host's keys
-//! and the votes only wait while it is copied, never for the disk.
+//! A thread takes a [`Snapshot`] four times a second, and writes it to a `file` if it has changed. The host's keys and
+//! the votes only wait while it is copied, never for the disk. At the next start, `resume` decides what becomes of it.
 
 mod file;
+mod first_format;
+mod lesson;
+mod resume;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
+use std::io;
+use std::net::IpAddr;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::Duration;
 
-use retryscope_screen::internal::{Checkpoint, Standing, resume_workshop, set_join_notice};
+use retryscope_screen::internal::{Checkpoint, JoinNotice, Standing, set_join_notice};
 use serde::{Deserialize, Serialize};
 
 use super::Room;
@@ -18,12 +23,17 @@ use super::ballot::Votes;
 use super::gate::{Device, Signer};
 use crate::model::text::cause;
 use crate::tui::app::App;
-pub(crate) use file::StateFile;
-use file::Unusable;
+use file::{Folder, SavedWorkshop, StateFile};
+use lesson::LessonRecord;
 
 const SAVE_INTERVAL: Duration = Duration::from_millis(250);
 
-const RESUMED: &str = "The workshop has resumed. To start afresh, quit with q, and run the command again.";
+/// The options of the command that a workshop remembers.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StartOptions {
+    pub(crate) is_short: bool,
+    pub(crate) bind: Option<IpAddr>,
+}
 
 /// Everything that a workshop needs to resume. It holds no address of a device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,125 +43,154 @@ struct Snapshot {
     cookie_key: Signer,
     votes: Votes,
     players: BTreeMap<Device, Standing>,
+    /// The most devices that have had the page open.
+    #[serde(default)]
+    visitors: usize,
+    /// The latest `--bind` that the host has given.
+    bind: Option<IpAddr>,
 }
 
 impl Snapshot {
-    fn of(room: &Room) -> Self {
-        let ballot = room.ballot.lock();
-        let host = ballot.workshop.as_ref().map(|workshop| workshop.checkpoint.clone()).unwrap_or_default();
-        let mut snapshot =
-            Self { host, cookie_key: ballot.signer, votes: ballot.all_votes(), players: BTreeMap::new() };
-        let seats = ballot.seats();
-        drop(ballot);
-
-        if let Some(seats) = seats {
-            snapshot.players = seats.players();
-        }
-        snapshot
-    }
-
-    fn restore(self, room: &Room, app: &mut App) -> Result<(), Unusable> {
-        // The votes come first, because the quizzes count them as they reopen.
-        room.ballot.lock().restore_votes(&self.votes, Instant::now());
-        let fits = resume_workshop(app, &self.host);
-
-        let mut ballot = room.ballot.lock();
-        if !fits {
-            ballot.restore_votes(&Votes::new(), Instant::now());
-            return Err(Unusable::Damaged);
-        }
-        ballot.signer = self.cookie_key;
-        if let Some(seats) = ballot.seats() {
-            seats.expect_players(self.players);
-        }
-        Ok(())
+    /// The number of devices that have opened the page, voted or played.
+    fn joined(&self) -> usize {
+        let voters = self.votes.values().flatten().map(|(device, _)| device);
+        let devices: HashSet<&Device> = voters.chain(self.players.keys()).collect();
+        devices.len().max(self.visitors)
     }
 }
 
 /// The thread that saves a workshop.
 pub(crate) struct Memory {
-    /// Dropping it makes the thread save once more, and end.
+    /// Dropping it ends the thread.
     stop: Sender<()>,
-    thread: JoinHandle<StateFile>,
+    thread: JoinHandle<Saver>,
 }
 
 impl Memory {
-    /// Resumes the workshop in `file` if there is one, and saves it from now on. The room must not be serving yet.
+    /// Resumes the saved workshop if there is one, and saves it from now on. The room must not be serving yet.
     ///
     /// No problem stops the talk: the join screen says what happened, and the result is `None` if nothing can be saved.
-    pub(crate) fn open(room: &Room, app: &mut App, file: std::io::Result<StateFile>) -> Option<Self> {
-        let started = file.and_then(|file| {
-            let notice = resume(room, app, &file);
-            set_join_notice(app, notice);
+    pub(crate) fn open(room: &Room, app: &mut App, options: StartOptions) -> Option<Self> {
+        match Self::start(room, app, options) {
+            Ok(memory) => Some(memory),
+            Err(error) => {
+                set_join_notice(app, JoinNotice { has_resumed: false, sentences: vec![cannot_save(&error)] });
+                None
+            }
+        }
+    }
 
-            let (stop, stopped) = mpsc::channel();
-            let saver = Saver { room: room.clone(), saved: Snapshot::of(room), file, has_failed: false };
-            let thread = thread::Builder::new().name("memory".to_owned()).spawn(move || saver.run(&stopped))?;
-            Ok(Self { stop, thread })
-        });
-        started.inspect_err(|error| set_join_notice(app, Some(cannot_save(error)))).ok()
+    fn start(room: &Room, app: &mut App, options: StartOptions) -> io::Result<Self> {
+        let folder = Folder::open(room.address().port())?;
+        let lesson = LessonRecord::of(app.lesson_state(), options.is_short);
+        let beginning = room.ballot.lock().workshop.get_or_insert_default().checkpoint.clone();
+        let own_files = resume::from_folder(&folder, room, app, &lesson, options.bind);
+
+        let mut saver = Saver {
+            room: room.clone(),
+            file: folder.file_of(&lesson),
+            own_files,
+            lesson,
+            bind: options.bind,
+            beginning,
+            saved: None,
+        };
+        saver.saved = saver.snapshot();
+
+        let (stop, stopped) = mpsc::channel();
+        let thread = thread::Builder::new().name("memory".to_owned()).spawn(move || saver.run(&stopped))?;
+        Ok(Self { stop, thread })
     }
 
     /// Saves the latest changes, for the next start to resume.
-    pub(crate) fn keep(self) {
-        self.finish();
+    pub(crate) fn keep(self) -> io::Result<()> {
+        self.finish()?.save()
     }
 
     /// Ends the workshop, so that the next start is a fresh one.
-    pub(crate) fn discard(self) -> std::io::Result<()> {
-        self.finish().map_or(Ok(()), |file| file.remove())
+    pub(crate) fn discard(self) -> io::Result<()> {
+        self.finish()?.remove_files()
     }
 
-    fn finish(self) -> Option<StateFile> {
+    fn finish(self) -> io::Result<Saver> {
         drop(self.stop);
-        self.thread.join().ok()
+        self.thread.join().map_err(|_| io::Error::other("the thread that saves it has failed"))
     }
 }
 
-/// Returns the message for the join screen, if there was a file.
-fn resume(room: &Room, app: &mut App, file: &StateFile) -> Option<String> {
-    let snapshot = file.read(SystemTime::now())?;
-    let Err(reason) = snapshot.and_then(|snapshot| snapshot.restore(room, app)) else {
-        return Some(RESUMED.to_owned());
-    };
-    file.set_aside();
-    Some(format!("A saved workshop was set aside, because {reason}."))
-}
-
-fn cannot_save(error: &std::io::Error) -> String {
+fn cannot_save(error: &io::Error) -> String {
     format!("This workshop cannot resume after a restart, because its state cannot be saved: {}.", cause(error))
 }
 
 struct Saver {
     room: Room,
     file: StateFile,
-    /// A workshop in which nothing has happened needs no file, so this starts as its first state.
-    saved: Snapshot,
-    has_failed: bool,
+    /// The files from which this lesson could resume at the start. One may have the first format, and so another name.
+    own_files: Vec<StateFile>,
+    lesson: LessonRecord,
+    bind: Option<IpAddr>,
+    /// Where a fresh workshop is.
+    beginning: Checkpoint,
+    saved: Option<Snapshot>,
 }
 
 impl Saver {
-    fn run(mut self, stopped: &Receiver<()>) -> StateFile {
+    /// After a failure it keeps trying. It tells the host again if the cause changes, or a save has worked in between.
+    fn run(mut self, stopped: &Receiver<()>) -> Self {
+        let mut reported = None;
         while stopped.recv_timeout(SAVE_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            self.save();
-        }
-        self.save();
-        self.file
-    }
-
-    /// After a failure it keeps trying, but tells the host only once.
-    fn save(&mut self) {
-        let snapshot = Snapshot::of(&self.room);
-        if snapshot == self.saved {
-            return;
-        }
-        match self.file.write(&snapshot, SystemTime::now()) {
-            Ok(()) => self.saved = snapshot,
-            Err(_) if self.has_failed => {}
-            Err(error) => {
-                self.has_failed = true;
-                self.room.with_workshop(|workshop| workshop.problem = Some(cannot_save(&error)));
+            let problem = self.save().err().map(|error| cannot_save(&error));
+            if problem != reported {
+                self.room.with_workshop(|workshop| workshop.problem.clone_from(&problem));
+                reported = problem;
             }
         }
+        self
+    }
+
+    fn save(&mut self) -> io::Result<()> {
+        let snapshot = self.snapshot();
+        if snapshot == self.saved {
+            return Ok(());
+        }
+        match &snapshot {
+            Some(state) => self.file.write(&SavedWorkshop::new(self.lesson.clone(), state.clone()))?,
+            None => self.remove_files()?,
+        }
+        self.saved = snapshot;
+        Ok(())
+    }
+
+    /// `None` if there is nothing to resume, because nothing has happened yet or the host has started afresh.
+    fn snapshot(&self) -> Option<Snapshot> {
+        let ballot = self.room.ballot.lock();
+        let workshop = ballot.workshop.as_ref()?;
+        let votes = ballot.all_votes();
+        if workshop.checkpoint == self.beginning && votes.is_empty() && ballot.open_question.is_none() {
+            return None;
+        }
+
+        let mut snapshot = Snapshot {
+            host: workshop.checkpoint.clone(),
+            cookie_key: ballot.signer,
+            votes,
+            players: BTreeMap::new(),
+            visitors: ballot.visitors.len().max(workshop.earlier_joined),
+            bind: self.bind.or(workshop.earlier_bind),
+        };
+        let seats = ballot.seats();
+        drop(ballot);
+
+        if let Some(seats) = seats {
+            snapshot.players = seats.players();
+        }
+        Some(snapshot)
+    }
+
+    fn remove_files(&self) -> io::Result<()> {
+        for file in &self.own_files {
+            file.remove()?;
+        }
+        self.file.remove()
     }
 }

@@ -1,6 +1,7 @@
 //! What a workshop adds to voting: the projector's page, the seats and each person's score.
 
 use std::collections::HashMap;
+use std::net::IpAddr;
 use std::ops::Range;
 use std::sync::Arc;
 use std::{io, thread};
@@ -43,6 +44,10 @@ impl Room {
 pub(super) struct WorkshopState {
     pub(super) broadcast: Broadcast,
     pub(super) checkpoint: Checkpoint,
+    /// How many devices had joined before the workshop resumed.
+    pub(super) earlier_joined: usize,
+    /// The `--bind` that it had then.
+    pub(super) earlier_bind: Option<IpAddr>,
     /// A message that the host has not seen yet.
     pub(super) problem: Option<String>,
     pub(super) seats: Option<Arc<SeatSite>>,
@@ -108,6 +113,15 @@ impl WorkshopServer for Server {
 
     fn forget_rounds(&mut self, rounds: Range<u32>) {
         self.room.ballot.lock().forget_rounds(&rounds);
+    }
+
+    fn start_afresh(&mut self) {
+        self.room.ballot.lock().forget_devices();
+        self.room.with_workshop(|workshop| {
+            workshop.seats = None;
+            workshop.earlier_joined = 0;
+            workshop.earlier_bind = None;
+        });
     }
 
     fn open_seats(&mut self, challenges: &Challenges) -> Result<Audience, String> {

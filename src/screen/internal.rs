@@ -27,9 +27,10 @@ pub use crate::app::workshop::WorkshopServer;
 pub use crate::frame::annotations::Announcement;
 pub use crate::lesson::join_address::JoinAddress;
 pub use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores, total_share};
+pub use crate::lesson::state::QuestionBeats;
 pub use crate::lesson::voting::quiz_rounds;
 pub use crate::lesson::workshop::{
-    Activity, Broadcast, Checkpoint, EarlierQuiz, Moment, RightVote, Still, WorkshopQuiz,
+    Activity, Broadcast, Checkpoint, EarlierQuiz, JoinNotice, Moment, RightVote, Still, WorkshopQuiz,
 };
 pub use crate::runs::pace::Pace;
 pub use crate::runs::schedule::{FRAME, Position, Schedule, Span, Stop};
@@ -61,8 +62,13 @@ pub fn resume_workshop(app: &mut App, checkpoint: &Checkpoint) -> bool {
     app.resume_workshop(checkpoint).is_some()
 }
 
+/// Where a workshop is, such as `page 15 of the lesson`.
+pub fn workshop_position(app: &App) -> String {
+    app.workshop_position()
+}
+
 /// Makes the join screen of a workshop show a message until it is first closed.
-pub fn set_join_notice(app: &mut App, notice: Option<String>) {
+pub fn set_join_notice(app: &mut App, notice: JoinNotice) {
     app.set_join_notice(notice);
 }
 
@@ -71,7 +77,7 @@ pub fn set_earlier_quiz(app: &mut App, quiz: Option<EarlierQuiz>) {
     app.set_earlier_quiz(quiz);
 }
 
-/// Whether the user has quit, and every result was saved or knowingly discarded.
+/// Whether the host has quit after the second quiz, with all results saved.
 pub fn has_ended_for_good(app: &App) -> bool {
     app.has_ended_for_good()
 }

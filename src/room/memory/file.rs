@@ -1,35 +1,45 @@
-//! The file with the state of a workshop: `rooms/PORT.json` in the user's state folder.
+//! The files of saved workshops, in `rooms` in the user's state folder.
+//!
+//! Each lesson has its own, `PORT-ID.json`, so a start with other options overwrites nothing. The first format had one
+//! for each port, `PORT.json`.
 
 use std::fmt;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _, Write as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use retryscope_platform::files::{create_private, create_private_dirs, state_dir};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 
 use super::Snapshot;
-use crate::tui::lesson::LessonState;
+use super::lesson::{LessonRecord, SavedLesson};
 
-const FORMAT_VERSION: u32 = 1;
+const FORMAT_VERSION: u32 = 2;
 const RESUMES_WITHIN: Duration = Duration::from_secs(12 * 3_600);
+const DELETED_AFTER: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// A vote takes about 45 bytes, so this is enough for 2,000 devices in 350 rounds.
 const BYTES_MAX: u64 = 32 << 20;
 
-/// The fields beside the state, which say whether it can be used.
+/// The contents of a file.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Contents<State> {
-    version: u32,
+pub(super) struct SavedWorkshop {
+    pub(super) version: u32,
     /// Seconds since the Unix epoch.
-    saved_at: u64,
-    /// A hash of the lesson.
-    lesson: String,
-    state: State,
+    pub(super) saved_at: u64,
+    pub(super) lesson: SavedLesson,
+    pub(super) state: Snapshot,
+}
+
+impl SavedWorkshop {
+    pub(super) fn new(lesson: LessonRecord, state: Snapshot) -> Self {
+        Self { version: FORMAT_VERSION, saved_at: unix_seconds(), lesson: SavedLesson::Record(lesson), state }
+    }
+
+    pub(super) fn age(&self) -> Duration {
+        Duration::from_secs(unix_seconds().saturating_sub(self.saved_at))
+    }
 }
 
 /// Why a saved workshop cannot be resumed.
@@ -37,7 +47,6 @@ struct Contents<State> {
 pub(super) enum Unusable {
     Damaged,
     OtherVersion,
-    OtherLesson,
     TooOld,
 }
 
@@ -46,67 +55,83 @@ impl fmt::Display for Unusable {
         f.write_str(match self {
             Self::Damaged => "its file is damaged",
             Self::OtherVersion => "another version of retryscope saved it",
-            Self::OtherLesson => "it has another lesson",
             Self::TooOld => "it is more than 12 hours old",
         })
     }
 }
 
-#[derive(Debug)]
-pub(crate) struct StateFile {
+/// The saved workshops of one port. Only one room can listen on a port, so two rooms do not share a file.
+pub(super) struct Folder {
     path: PathBuf,
-    lesson_hash: String,
+    port: u16,
+}
+
+impl Folder {
+    /// Creates the folder, and deletes the files of any port that are more than a week old.
+    pub(super) fn open(port: u16) -> io::Result<Self> {
+        let path = state_dir().ok_or_else(|| io::Error::other("there is no home folder"))?.join("rooms");
+        create_private_dirs(&path)?;
+
+        for entry in fs::read_dir(&path)?.flatten() {
+            let Ok(modified) = entry.metadata().and_then(|metadata| metadata.modified()) else { continue };
+            if modified.elapsed().is_ok_and(|age| age > DELETED_AFTER) {
+                _ = fs::remove_file(entry.path());
+            }
+        }
+        Ok(Self { path, port })
+    }
+
+    pub(super) fn file_of(&self, lesson: &LessonRecord) -> StateFile {
+        StateFile { path: self.path.join(format!("{}-{}.json", self.port, lesson.id)) }
+    }
+
+    /// The files that exist, without those that were set aside.
+    pub(super) fn files(&self) -> Vec<StateFile> {
+        let Ok(entries) = fs::read_dir(&self.path) else { return Vec::new() };
+        let paths = entries.flatten().map(|entry| entry.path());
+        paths.filter(|path| port_of(path) == Some(self.port)).map(|path| StateFile { path }).collect()
+    }
+}
+
+/// `None` unless the file's name is `PORT.json` or `PORT-ID.json`.
+fn port_of(file: &Path) -> Option<u16> {
+    let (stem, "json") = file.file_name()?.to_str()?.split_once('.')? else { return None };
+    stem.split('-').next()?.parse().ok()
+}
+
+pub(super) struct StateFile {
+    path: PathBuf,
 }
 
 impl StateFile {
-    /// Creates the folder, but not the file. `lesson` must be as it was loaded, on its first page.
-    ///
-    /// Only one room can listen on a port, so two rooms do not share a file.
-    pub(crate) fn of(lesson: &LessonState, port: u16) -> io::Result<Self> {
-        let folder = state_dir().ok_or_else(|| io::Error::other("there is no home folder"))?.join("rooms");
-        create_private_dirs(&folder)?;
-
-        // A lesson has no serialised form. This one covers its words, its questions and its presentation.
-        let lesson_hash = STANDARD.encode(Sha256::digest(format!("{lesson:?}")));
-        Ok(Self { path: folder.join(format!("{port}.json")), lesson_hash })
-    }
-
-    /// `None` if there is no file.
-    pub(super) fn read(&self, now: SystemTime) -> Option<Result<Snapshot, Unusable>> {
-        // Opening a pipe would wait for ever.
-        if !fs::metadata(&self.path).ok()?.is_file() {
-            return Some(Err(Unusable::Damaged));
-        }
-        let mut text = String::new();
-        let read = File::open(&self.path).and_then(|file| file.take(BYTES_MAX).read_to_string(&mut text));
-        Some(read.map_err(|_| Unusable::Damaged).and_then(|_| self.parse(&text, now)))
-    }
-
-    fn parse(&self, text: &str, now: SystemTime) -> Result<Snapshot, Unusable> {
+    pub(super) fn read(&self) -> Result<SavedWorkshop, Unusable> {
         #[derive(Deserialize)]
         struct Versioned {
             version: u32,
         }
 
-        let Versioned { version } = serde_json::from_str(text).map_err(|_| Unusable::Damaged)?;
-        if version != FORMAT_VERSION {
+        // Opening a pipe would wait for ever.
+        if !self.path.is_file() {
+            return Err(Unusable::Damaged);
+        }
+        let mut text = String::new();
+        let file = File::open(&self.path).map_err(|_| Unusable::Damaged)?;
+        file.take(BYTES_MAX).read_to_string(&mut text).map_err(|_| Unusable::Damaged)?;
+
+        let Versioned { version } = serde_json::from_str(&text).map_err(|_| Unusable::Damaged)?;
+        if !(1..=FORMAT_VERSION).contains(&version) {
             return Err(Unusable::OtherVersion);
         }
-        let contents: Contents<Snapshot> = serde_json::from_str(text).map_err(|_| Unusable::Damaged)?;
-        if unix_seconds(now).saturating_sub(contents.saved_at) > RESUMES_WITHIN.as_secs() {
+        let saved: SavedWorkshop = serde_json::from_str(&text).map_err(|_| Unusable::Damaged)?;
+        if saved.age() > RESUMES_WITHIN {
             return Err(Unusable::TooOld);
         }
-        if contents.lesson != self.lesson_hash {
-            return Err(Unusable::OtherLesson);
-        }
-        Ok(contents.state)
+        Ok(saved)
     }
 
     /// Replaces the file atomically, so that a crash leaves either the old state or the new one.
-    pub(super) fn write(&self, state: &Snapshot, now: SystemTime) -> io::Result<()> {
-        let lesson = self.lesson_hash.clone();
-        let json =
-            serde_json::to_vec(&Contents { version: FORMAT_VERSION, saved_at: unix_seconds(now), lesson, state })?;
+    pub(super) fn write(&self, saved: &SavedWorkshop) -> io::Result<()> {
+        let json = serde_json::to_vec(saved)?;
 
         // A crash may have left the temporary file behind.
         let temporary = self.temporary();
@@ -118,7 +143,7 @@ impl StateFile {
         fs::rename(&temporary, &self.path)
     }
 
-    /// Renames the file to `PORT.set-aside.json`. If that fails, the next write replaces it.
+    /// Renames the file to `NAME.set-aside.json`. If that fails, the next write replaces it.
     pub(super) fn set_aside(&self) {
         _ = fs::rename(&self.path, self.path.with_extension("set-aside.json"));
     }
@@ -136,6 +161,6 @@ impl StateFile {
     }
 }
 
-fn unix_seconds(time: SystemTime) -> u64 {
-    time.duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
+fn unix_seconds() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
 }

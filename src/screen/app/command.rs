@@ -27,6 +27,8 @@ pub(super) enum Command {
     BackToPage,
     /// Clears the answers of the open lesson or quiz.
     Restart,
+    /// Discards a workshop that has just resumed.
+    StartAfresh,
     /// Saves the quizzes of a workshop.
     SaveResults,
     Seek(Time),
@@ -64,6 +66,7 @@ impl App {
                 Command::Act(action)
             }
             Layer::Join if action == Action::Join && self.has_address_choice() => Command::Act(action),
+            Layer::Join if action == Action::Replay && self.has_just_resumed() => Command::StartAfresh,
             Layer::Blank | Layer::Join => Command::Nothing,
             Layer::Place(_) => self.resolve_in_place(self.action_on_page(action)),
             cover => self.resolve_in_cover(cover, action),

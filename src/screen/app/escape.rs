@@ -51,6 +51,7 @@ impl App {
         // A message about a list or a jump goes with that list or jump.
         let is_about_list_or_jump = self.is_covered() || self.talk.before_jump.is_some();
         self.is_asking_about(Command::Act(Action::Quit))
+            || self.is_asking_about(Command::StartAfresh)
             || (!is_about_list_or_jump && (self.told.is_some() || shows_notes))
     }
 

@@ -1,6 +1,7 @@
 //! How the user ended the program.
 
 use super::App;
+use crate::lesson::workshop::WorkshopQuiz;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Exit {
@@ -12,13 +13,10 @@ pub(super) enum Exit {
 }
 
 impl App {
-    /// Whether the user has quit, and every result was saved or knowingly discarded. A signal is not quitting.
+    /// Whether the host has quit after the second quiz, with all results saved. A signal is not quitting.
     pub(crate) fn has_ended_for_good(&self) -> bool {
-        match self.exit {
-            Some(Exit::Quit) => true,
-            Some(Exit::Interrupt { .. }) => self.unsaved_quizzes().is_empty(),
-            None => false,
-        }
+        let Some(quiz) = self.workshop_quiz(WorkshopQuiz::After) else { return false };
+        self.exit.is_some() && quiz.is_quiz_finished() && quiz.is_saved_in_full() && self.unsaved_quizzes().is_empty()
     }
 
     /// The confirmation or the error of the save that Ctrl-C has caused. No screen has shown it.

@@ -175,6 +175,7 @@ impl App {
             | Command::DismissNotice
             | Command::Choose(_)
             | Command::BackToPage
+            | Command::StartAfresh
             | Command::SaveResults
             | Command::Seek(_) => true,
         }

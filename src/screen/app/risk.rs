@@ -19,6 +19,7 @@ pub(super) enum Risk {
     /// It closes a quiz that only its place holds.
     DiscardsQuiz,
     DiscardsEdits,
+    DiscardsWorkshop,
     ClearsAnswers,
     /// Autoplay restarts the lesson after its last page.
     Loops,
@@ -35,6 +36,7 @@ impl Risk {
             Self::ReopensVote => format!("The room has seen its score. {again} to reopen the vote."),
             Self::DiscardsQuiz => format!("{again} to leave the quiz and discard its answers."),
             Self::DiscardsEdits => format!("{again} to leave and discard your edits."),
+            Self::DiscardsWorkshop => format!("{again} to discard all votes and solved levels. Esc keeps them."),
             Self::ClearsAnswers => format!("{again} to clear all answers."),
             Self::Loops => format!("Autoplay clears the votes at the end. {again} to start it."),
             Self::Quits(warning) => warning.to_owned(),
@@ -47,6 +49,7 @@ impl App {
         match command {
             Command::Act(Action::Quit) => return self.quit_warning().map(Risk::Quits),
             Command::Restart => return Some(Risk::ClearsAnswers),
+            Command::StartAfresh => return Some(Risk::DiscardsWorkshop),
             _ => {}
         }
 

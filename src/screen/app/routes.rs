@@ -230,8 +230,8 @@ impl App {
             Layer::Join => {
                 let room = JoinInput {
                     phones: self.analysis.phones.as_ref()?,
-                    is_workshop: self.workshop.is_some(),
-                    notice: self.workshop.as_ref().and_then(|workshop| workshop.notice.as_deref()),
+                    workshop: self.workshop.as_ref().map(|workshop| &workshop.notice),
+                    prompt: if self.prompt.is_some() { self.told.as_ref() } else { None },
                 };
                 join::view::draw(frame, area, room, view.appearance);
             }

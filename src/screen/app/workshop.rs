@@ -15,7 +15,7 @@ use crate::keys::menu::WORKSHOP_ENTRIES;
 use crate::keys::{self, Action, Context};
 use crate::lesson::state::{LessonState, PageKind};
 use crate::lesson::voting::{quiz_rounds, right_votes};
-use crate::lesson::workshop::{Activity, Broadcast, Checkpoint, EarlierQuiz, Moment, Still, WorkshopQuiz};
+use crate::lesson::workshop::{Activity, Broadcast, Checkpoint, EarlierQuiz, JoinNotice, Moment, Still, WorkshopQuiz};
 use crate::screens::challenges::audience::Audience;
 use crate::screens::challenges::state::Challenges;
 use crate::screens::reply::SaveRequest;
@@ -35,7 +35,10 @@ pub trait WorkshopServer: Debug {
     /// Clears the votes of these rounds.
     fn forget_rounds(&mut self, rounds: Range<u32>);
 
-    /// Starts to give out seats, or returns an error message. It is not called again after a success.
+    /// Forgets every device with its votes, and closes the seats.
+    fn start_afresh(&mut self) {}
+
+    /// Starts to give out seats, or returns an error message. It is not called while the seats are open.
     fn open_seats(&mut self, challenges: &Challenges) -> Result<Audience, String>;
 }
 
@@ -49,7 +52,7 @@ pub(super) struct Workshop {
     /// The second quiz is compared with it if this run has no first quiz.
     pub(super) earlier_quiz: Option<EarlierQuiz>,
     /// What the join screen says about resuming, until it is first closed.
-    pub(super) notice: Option<String>,
+    pub(super) notice: JoinNotice,
 }
 
 fn new_quiz(which: WorkshopQuiz) -> LessonState {
@@ -72,7 +75,7 @@ impl App {
             published: Broadcast::default(),
             remembered: Checkpoint::default(),
             earlier_quiz: None,
-            notice: None,
+            notice: JoinNotice::default(),
         }));
         self.sync_phones();
     }
@@ -83,10 +86,11 @@ impl App {
         }
     }
 
-    pub(crate) fn set_join_notice(&mut self, notice: Option<String>) {
+    pub(crate) fn set_join_notice(&mut self, notice: JoinNotice) {
         if let Some(workshop) = &mut self.workshop {
             workshop.notice = notice;
         }
+        self.sync_phones();
     }
 
     /// Opens a quiz where the host left it.
@@ -171,7 +175,7 @@ impl App {
             workshop.server.remember(checkpoint);
         }
         if can_tell {
-            workshop.notice = None;
+            workshop.notice = JoinNotice::default();
             self.told = workshop.server.take_problem().map(StatusMessage::Elsewhere);
         }
     }

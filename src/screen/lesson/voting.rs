@@ -203,6 +203,11 @@ pub(crate) fn right_votes(quiz: &LessonState) -> Vec<RightVote> {
     asked.map(|([round, _], (_, question, _))| RightVote { round, option: question.right }).collect()
 }
 
-fn round_number(quiz: Option<WorkshopQuiz>, beat: usize, round: usize) -> u32 {
+/// The inverse of [`round_number`] for the lesson. `None` for a round of a quiz.
+pub(super) fn beat_of_round(number: u32) -> Option<(usize, usize)> {
+    rounds_of(None).contains(&number).then_some((number as usize / 2, number as usize % 2))
+}
+
+pub(super) fn round_number(quiz: Option<WorkshopQuiz>, beat: usize, round: usize) -> u32 {
     rounds_of(quiz).start.saturating_add(u32::try_from(beat * 2 + round).unwrap_or(u32::MAX))
 }

@@ -8,7 +8,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::quiz_score::QuestionScore;
-use super::state::LessonCheckpoint;
+use super::state::{LessonCheckpoint, LessonState, QuestionBeats};
 
 /// The two quizzes of a workshop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,6 +50,31 @@ pub struct Checkpoint {
     /// Whether the levels have been opened.
     pub(crate) has_seats: bool,
     pub(crate) talked_s: u32,
+}
+
+impl Checkpoint {
+    /// Whether the lesson has as many questions, each with as many options.
+    pub fn has_polls_of(&self, lesson: &LessonState) -> bool {
+        self.lesson.has_polls_of(lesson)
+    }
+
+    /// Whether these are all the questions that the lesson had reached.
+    pub fn has_reached_exactly(&self, questions: &QuestionBeats) -> bool {
+        self.lesson.has_reached_exactly(questions)
+    }
+
+    /// Finds the page in a lesson that has been edited. Its questions were at the beats `saved`.
+    pub fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
+        self.lesson.follow_moved_pages(saved, lesson);
+    }
+}
+
+/// What the first screen says about saved workshops.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct JoinNotice {
+    /// Whether one has resumed. The screen then offers to start afresh.
+    pub has_resumed: bool,
+    pub sentences: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -46,7 +46,8 @@ impl App {
     /// Publishes the current question to the room and collects its votes.
     pub(in crate::app) fn collect_votes(&mut self) {
         let in_lesson = self.lesson().is_some();
-        let is_covered = self.overlay == Some(Overlay::Join);
+        // A vote that a restart has interrupted goes on at once, because phones are still sending their answers.
+        let is_covered = self.overlay == Some(Overlay::Join) && !self.has_just_resumed();
         let has_appeared = self.has_page_ended() || self.interim_sentence().is_none();
         if let Some(phones) = &mut self.analysis.phones {
             // Voting opens once the question has been on screen. A later overlay does not close it.

@@ -11,6 +11,7 @@ use crate::lesson::workshop::WorkshopQuiz;
 use crate::screens::reply::SaveRequest;
 
 const SAVED: &str = "The results are saved. Press q again to quit.";
+const CLOSES_ROOM: &str = "Press q again to quit and close the room.";
 
 impl App {
     /// Keeps the outcome for the results page. An empty confirmation means that there is no file to save to.
@@ -86,9 +87,14 @@ impl App {
         let is_asking = lesson.is_quiz() && lesson.page().kind == PageKind::Question;
         let answers_matter = lesson.room || is_asking || self.analysis.quiz_out.is_some();
         let talk = self.main_lesson();
-        if (answers_matter && lesson.has_answers()) || (talk.room && talk.has_answers()) {
+        let has_answers = (answers_matter && lesson.has_answers()) || (talk.room && talk.has_answers());
+        // A workshop keeps its answers and its page for the next start.
+        if self.workshop.is_some() && (has_answers || self.is_mid_talk()) {
+            return Some(CLOSES_ROOM);
+        }
+        if has_answers {
             return Some("Press q again to quit and discard all answers.");
         }
-        is_room_in_use.then_some("Press q again to quit and close the room.")
+        is_room_in_use.then_some(CLOSES_ROOM)
     }
 }

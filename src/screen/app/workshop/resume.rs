@@ -1,11 +1,11 @@
-//! Describes a workshop in a checkpoint, and resumes it from one.
+//! Describes a workshop in a checkpoint, resumes it from one, and starts it afresh.
 
 use std::time::Duration;
 
 use super::new_quiz;
-use crate::app::{App, Origin, View};
-use crate::lesson::state::LessonState;
-use crate::lesson::workshop::{Activity, Checkpoint, Part, WorkshopQuiz};
+use crate::app::{App, Origin, Role, View};
+use crate::lesson::state::{LessonState, PageKind};
+use crate::lesson::workshop::{Activity, Checkpoint, JoinNotice, Part, WorkshopQuiz};
 
 /// The talk timer is stored in these steps, so that it does not change the checkpoint every second.
 const TIMER_STEP_S: u64 = 10;
@@ -65,5 +65,48 @@ impl App {
             self.sync_phones();
         }
         Some(())
+    }
+
+    /// Where the workshop is, such as `page 15 of the lesson`.
+    pub(crate) fn workshop_position(&self) -> String {
+        let lesson = &self.talk.lesson;
+        let (page, _) = lesson.progress();
+        let quiz = match self.checkpoint().part {
+            Part::Lesson => return format!("page {page} of the lesson"),
+            Part::Levels => return "the levels".to_owned(),
+            Part::Quiz(WorkshopQuiz::Before) => "the first quiz",
+            Part::Quiz(WorkshopQuiz::After) => "the second quiz",
+        };
+        match lesson.page().kind {
+            PageKind::Question => format!("question {page} of {quiz}"),
+            PageKind::Answer => format!("the answers of {quiz}"),
+            PageKind::Results | PageKind::Text => format!("the results of {quiz}"),
+        }
+    }
+
+    /// Whether a workshop has resumed, and the host has not gone on from its first screen.
+    pub(in crate::app) fn has_just_resumed(&self) -> bool {
+        self.workshop.as_ref().is_some_and(|workshop| workshop.notice.has_resumed)
+    }
+
+    /// Discards the workshop that has resumed. The join screen stays open.
+    pub(in crate::app) fn start_afresh(&mut self) {
+        self.unwind_to(0);
+        self.role = Role::Alone;
+        self.talk.lesson.restart();
+        self.talk.lesson.locked = false;
+        self.talk.time = Duration::ZERO;
+        self.show_page();
+        if let Some(phones) = &mut self.analysis.phones {
+            // The open question closes first, so that no vote arrives after the others have been cleared.
+            phones.sync(&mut self.talk.lesson, false);
+        }
+
+        let Some(workshop) = &mut self.workshop else { return };
+        workshop.server.start_afresh();
+        workshop.closed_quizzes = [None, None];
+        workshop.earlier_quiz = None;
+        workshop.notice =
+            JoinNotice { has_resumed: false, sentences: vec!["The workshop has started afresh.".to_owned()] };
     }
 }

@@ -29,6 +29,18 @@ struct PollCheckpoint {
     hands: Vec<[u16; 2]>,
 }
 
+impl LessonCheckpoint {
+    /// Whether the lesson has as many questions, each with as many options.
+    pub(crate) fn has_polls_of(&self, lesson: &LessonState) -> bool {
+        self.polls.iter().map(|poll| poll.hands.len()).eq(lesson.items().map(|(.., poll)| poll.hands.len()))
+    }
+
+    /// The number of questions before the first one whose answer has not been shown.
+    pub(super) fn revealed_questions(&self) -> usize {
+        self.polls.iter().take_while(|poll| poll.is_closed).count()
+    }
+}
+
 impl LessonState {
     pub(crate) fn checkpoint(&self) -> LessonCheckpoint {
         let of_poll = |poll: &Poll| PollCheckpoint {
@@ -52,7 +64,7 @@ impl LessonState {
         if checkpoint.shows_answers && self.is_quiz() {
             self.lay_out_quiz(PageKind::Answer);
         }
-        if checkpoint.page >= self.pages.len() || checkpoint.polls.len() != self.items().count() {
+        if checkpoint.page >= self.pages.len() || !checkpoint.has_polls_of(&self) {
             return None;
         }
         self.open = checkpoint.page;
@@ -62,7 +74,7 @@ impl LessonState {
 
         let asked = self.lesson.beats.iter().zip(&mut self.polls).filter(|(beat, _)| beat.question.is_some());
         for ((_, poll), stored) in asked.zip(&checkpoint.polls) {
-            if stored.hands.len() != poll.hands.len() || stored.hands.iter().flatten().any(|hands| *hands > HANDS_MAX) {
+            if stored.hands.iter().flatten().any(|hands| *hands > HANDS_MAX) {
                 return None;
             }
             poll.is_closed = stored.is_closed;

@@ -5,8 +5,10 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Text};
 
 use crate::frame::chrome;
+use crate::frame::input::StatusMessage;
 use crate::lesson::join_address::AddressChoice;
 use crate::lesson::voting::Phones;
+use crate::lesson::workshop::JoinNotice;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{extent, lower, wrapped};
 use crate::widgets::qr_code;
@@ -14,16 +16,17 @@ use crate::widgets::qr_code;
 #[derive(Clone, Copy)]
 pub(crate) struct JoinInput<'a> {
     pub(crate) phones: &'a Phones,
-    pub(crate) is_workshop: bool,
-    /// What became of a workshop that was interrupted.
-    pub(crate) notice: Option<&'a str>,
+    /// `None` if the room only has a quiz.
+    pub(crate) workshop: Option<&'a JoinNotice>,
+    /// The request to confirm a fresh start.
+    pub(crate) prompt: Option<&'a StatusMessage>,
 }
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appearance: Appearance) {
     let phones = input.phones;
     let joined = format!("{} joined", phones.ballot.joined());
     let [top, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
-    let title = if input.is_workshop { "Join with your phone" } else { "Vote with your phone" };
+    let title = if input.workshop.is_some() { "Join with your phone" } else { "Vote with your phone" };
     chrome::bar(frame, top, appearance, title, &joined);
     let text_below = instructions(appearance, input, body.width);
     // Use the largest code that fits, with the text below it or, on a short screen, beside it.
@@ -34,8 +37,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
         }
         if width.saturating_add(extent(phones.address.len())) <= body.width && extent(code.len()) <= body.height {
             let [left, right] = Layout::horizontal([Constraint::Length(width), Constraint::Fill(1)]).areas(body);
-            draw_centered(frame, left, code);
-            return draw_centered(frame, right, instructions(appearance, input, right.width));
+            let text_beside = instructions(appearance, input, right.width);
+            if extent(text_beside.len()) <= body.height {
+                draw_centered(frame, left, code);
+                return draw_centered(frame, right, text_beside);
+            }
         }
     }
     let hint = wrapped(appearance, StyleRole::Dim, "Enlarge the window to show a QR code.", body.width.into());
@@ -44,21 +50,31 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
 
 /// The address is plain text on one line, so that it can be copied or clicked.
 fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> Vec<Line<'static>> {
-    let JoinInput { phones, is_workshop, notice } = input;
-    let keys = if is_workshop {
-        "Press any key to continue, or m for the quizzes and levels."
-    } else {
-        "Press any key to continue."
-    };
-    let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::Key))];
+    let JoinInput { phones, workshop, prompt } = input;
     let columns = usize::from(columns.saturating_sub(2));
+    let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::Key))];
     lines.extend(wrapped(appearance, StyleRole::Text, phones.reach, columns));
-    lines.extend(notice.into_iter().flat_map(|notice| wrapped(appearance, StyleRole::Late, notice, columns)));
     if let Some(next) = phones.address_choice.as_ref().and_then(AddressChoice::next) {
         let offer = format!("If phones cannot connect, k tries {}", next.url);
         lines.extend(wrapped(appearance, StyleRole::Dim, &offer, columns));
     }
-    lines.extend(wrapped(appearance, StyleRole::Dim, keys, columns));
+
+    if let Some(notice) = workshop
+        && !notice.sentences.is_empty()
+    {
+        lines.push(Line::default());
+        lines.extend(wrapped(appearance, StyleRole::Late, &notice.sentences.join(" "), columns));
+    }
+
+    let (role, keys) = match (prompt, workshop) {
+        (Some(prompt), _) => (StyleRole::Bad, prompt.text().to_owned()),
+        (None, Some(JoinNotice { has_resumed: true, .. })) => {
+            (StyleRole::Title, format!("Press {} to continue there, or r to start afresh.", appearance.right_arrow()))
+        }
+        (None, Some(_)) => (StyleRole::Dim, "Press any key to continue, or m for the quizzes and levels.".to_owned()),
+        (None, None) => (StyleRole::Dim, "Press any key to continue.".to_owned()),
+    };
+    lines.extend(wrapped(appearance, role, &keys, columns));
     lines
 }
 

@@ -1,0 +1,46 @@
+//! How a saved workshop names its lesson.
+
+use retryscope_screen::internal::QuestionBeats;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+
+use crate::tui::lesson::LessonState;
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(super) enum SavedLesson {
+    Record(LessonRecord),
+    /// The first format has only a hash, which no later version can compute.
+    FirstFormat(String),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct LessonRecord {
+    /// A hash of the questions, their options and `--short`. So a host can correct any other text, and resume.
+    pub(super) id: String,
+    pub(super) is_short: bool,
+    /// The number of beats. If it or `question_beats` changes, pages have moved.
+    beats: usize,
+    pub(super) question_beats: QuestionBeats,
+}
+
+impl LessonRecord {
+    pub(super) fn of(lesson: &LessonState, is_short: bool) -> Self {
+        let mut questions = Vec::new();
+        for (_, question, _) in lesson.items() {
+            let options: Vec<&str> = question.options.iter().map(|option| option.text.as_str()).collect();
+            questions.push((question.ask.as_str(), options));
+        }
+        let digest = Sha256::digest(json!([is_short, questions]).to_string());
+        let id = digest.iter().take(8).fold(0, |id, byte| id << 8 | u64::from(*byte));
+
+        Self {
+            id: format!("{id:016x}"),
+            is_short,
+            beats: lesson.lesson.beats.len(),
+            question_beats: QuestionBeats::of(lesson),
+        }
+    }
+}
