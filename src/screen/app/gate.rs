@@ -183,8 +183,9 @@ impl App {
 
     fn prompt_for(&self, command: Command, risk: Risk, source: Source) -> Verdict {
         let key = match source {
-            Source::Key { key, .. } => keys::display_name(&key, self.appearance().ascii),
-            Source::Click | Source::Program => None,
+            // A seat's buttons send keys, whose names a phone does not show.
+            Source::Key { key, .. } if !self.is_seat() => keys::display_name(&key, self.appearance().ascii),
+            Source::Key { .. } | Source::Click | Source::Program => None,
         };
         let again = key.map_or_else(|| "Do it again".to_owned(), |key| format!("Press {key} again"));
         let prompt = Prompt { command, confirmation: self.confirmation_for(risk) };

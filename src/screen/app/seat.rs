@@ -206,7 +206,7 @@ impl Seat {
         }
         // A screen reader would repeat the progress of a search at every frame.
         if self.app.is_challenged() && !self.app.is_covered() && self.app.challenges().grading.runs().is_some() {
-            "Grading. Esc stops.".clone_into(&mut announcement.prompt);
+            "Grading.".clone_into(&mut announcement.prompt);
         }
         let items = self.annotations.targets.iter().filter(|(_, click)| matches!(click, Click::Action(_)));
         let targets = items.map(|(area, _)| *area).collect();

@@ -60,6 +60,11 @@ impl<'a> ViewInput<'a> {
         matches!(self.device, Device::Seat)
     }
 
+    /// How a sentence names a control. A phone has no keys, so a seat quotes the label of its button.
+    pub(crate) fn control(&self, key: &str, button: &str) -> String {
+        if self.is_seat() { format!("\"{button}\"") } else { key.to_owned() }
+    }
+
     /// Lets the user click or tap an area.
     pub(crate) fn add_target(&self, area: Rect, click: impl Into<Click>) {
         self.add_targets([(area, click.into())]);

@@ -43,8 +43,8 @@ pub(crate) fn draw_text(
     text.add_space();
     // The key bar may have no room for the jump over a long wait.
     let hinted = sentences.iter().map(|sentence| format!("{sentence} {JUMP_HINT}")).chain([JUMP_HINT.to_owned()]);
-    let sentences =
-        if input.clock.idle.is_some() && input.clock.at > Time::ZERO { hinted.collect() } else { sentences.to_vec() };
+    let offers_jump = input.clock.idle.is_some() && input.clock.at > Time::ZERO && !input.is_seat();
+    let sentences = if offers_jump { hinted.collect() } else { sentences.to_vec() };
     text.add(Priority::Required, two_rows(input.appearance, headline, &sentences, columns));
     text.add(Priority::Required, circumstances::line(input, "In each run,", columns));
     text.add(Priority::Required, remark);

@@ -6,6 +6,8 @@ use std::time::Duration;
 use insta::assert_snapshot;
 use parking_lot::Mutex;
 use proptest::prelude::*;
+use proptest::test_runner::{RngAlgorithm, TestRng};
+use regex_lite::Regex;
 use retryscope::challenge::Challenge;
 use retryscope::tui::ControlFlow;
 use retryscope::tui::app::{App, Overlay, Screen};
@@ -209,7 +211,7 @@ fn long_advice_goes_on_over_several_pages_of_a_phone() {
     let text = phone.seat.advice_text().unwrap();
 
     let mut pages = Vec::new();
-    while phone.text().contains("Enter shows") {
+    while phone.text().contains("\"next page\" shows") {
         pages.push(words(&phone.text()));
         assert!(pages.len() < 8, "{pages:#?}");
         phone.press("Enter");
@@ -360,7 +362,7 @@ fn work_on_one_level_is_never_graded_as_another_and_survives_other_screens() {
 fn a_screen_reader_hears_of_grading_once_and_only_in_its_challenge() {
     let mut phone = Phone::upright();
     phone.keys("Esc 4 Enter Enter");
-    assert_eq!(phone.frame().announcement.prompt, "Grading. Esc stops.");
+    assert_eq!(phone.frame().announcement.prompt, "Grading.");
     phone.keys("s Enter");
     assert!(phone.frame().announcement.prompt.starts_with("The job is"), "{:?}", phone.frame().announcement);
 }
@@ -376,6 +378,40 @@ fn a_seat_keeps_30_steps_of_undo() {
         undone += 1;
     }
     assert_eq!(undone - 1, 30);
+}
+
+/// Opens every level, the summary and Advice, and presses their buttons in a seeded order.
+#[test]
+fn buttons_lead_to_no_sentence_that_names_a_key_or_a_missing_button() {
+    let key = Regex::new(concat!(
+        r"\b(Enter|Esc|Tab|Space|Ctrl|PgUp|PgDn|F5)\b|[Pp]ress \S[ .]",
+        r"| [b-z=!?\[\]←→] (shows|opens|adds|skips|plays|returns)",
+    ))
+    .unwrap();
+    let button = Regex::new(r#"[Pp]ress "([a-z ]+)"|"([a-z ]+)" (?:shows|tests|selects)"#).unwrap();
+    let template = SeatTemplate::new(&Challenges::default());
+    let mut random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
+
+    let levels = (0..SOLUTIONS.len()).map(|level| format!("Esc {}Enter", "↓ ".repeat(level)));
+    let screens = ["Esc s", "Esc s Enter End", "Esc s Enter x", "Esc s Enter c", "Esc y =", "Esc y → → ="];
+    for start in levels.chain(screens.map(str::to_owned)) {
+        let mut phone = Phone::new(&template, PHONES[2]);
+        phone.keys(&start);
+        phone.search();
+        for _ in 0..if effort::is_thorough() { 100 } else { 2 } {
+            let frame = phone.frame();
+            let shown = words(&format!("{} {}", frame.picture.text(), frame.announcement.prompt));
+            assert_eq!(key.find(&shown).map(|found| found.as_str()), None, "{}", frame.picture.text());
+            for named in button.captures_iter(&shown) {
+                let label = named.get(1).or(named.get(2)).unwrap().as_str();
+                assert!(frame.buttons.iter().any(|button| button.label == label), "{label}: {shown}");
+            }
+
+            phone.search();
+            let enabled: Vec<_> = frame.buttons.iter().filter(|button| button.is_enabled).collect();
+            phone.seat.input(&enabled[random.random_range(0..enabled.len())].input);
+        }
+    }
 }
 
 fn any_input() -> impl Strategy<Value = SeatInput> {

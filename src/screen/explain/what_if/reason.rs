@@ -166,7 +166,7 @@ fn slow_service(run: Facts<'_>) -> Option<String> {
 }
 
 fn rewording(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
-    const TO_COMPARE: &str = "New words break a hashed key: press Enter and then c.";
+    const TO_COMPARE: &str = "New words break a hashed key: open the run, and compare.";
     let task = &run.0.scenario().task;
     if !run.has_changed_call() {
         return Some("The model writes no retry in this run, so it has nothing to reword.".to_owned());

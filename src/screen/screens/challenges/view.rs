@@ -210,9 +210,10 @@ fn announce_status(input: &ChallengeInput<'_>, open: &OpenChallenge, status: &st
 }
 
 /// The progress of a submission that is being graded.
-fn grading(challenges: &Challenges) -> Option<(StyleRole, String)> {
-    let runs = thousands(challenges.grading.runs()?);
-    Some((StyleRole::Late, format!("Trying every combination: {runs} simulations so far. Esc stops.")))
+fn grading(input: &ChallengeInput<'_>) -> Option<(StyleRole, String)> {
+    let runs = thousands(input.challenges.grading.runs()?);
+    let stop = if input.view.is_seat() { "" } else { " Esc stops." };
+    Some((StyleRole::Late, format!("Trying every combination: {runs} simulations so far.{stop}")))
 }
 
 /// The hint that the player has asked for, if any.
@@ -222,22 +223,28 @@ fn hint(challenge: &Challenge, open: &OpenChallenge) -> Option<(StyleRole, Strin
 }
 
 /// The feedback on a solution, the current hint, or the keys that help.
-fn task(challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, String) {
+fn task(input: &ChallengeInput<'_>, challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, String) {
     match (&open.judged, hint(challenge, open)) {
         (Some(grade), _) if grade.score.is_some() => {
             // A `read` challenge shows its target in place of the status line.
             let status = if challenge.kind == Kind::Read { "Solved! " } else { "" };
-            (StyleRole::Good, format!("{status}{} Esc returns to the list.", grade.told))
+            let back = if input.view.is_seat() { "" } else { " Esc returns to the list." };
+            (StyleRole::Good, format!("{status}{}{back}", grade.told))
         }
         (Some(grade), _) => (StyleRole::Late, grade.told.clone()),
         (None, Some(hint)) => hint,
         (None, None) => {
+            let check = input.view.control("=", "submit");
             let submit = match challenge.kind {
-                Kind::Break => " Press = if you think it is impossible.",
-                Kind::Mend => " Press = to submit your fix.",
-                Kind::Read => "",
+                Kind::Break => format!(" Press {check} if you think it is impossible."),
+                Kind::Mend => format!(" Press {check} to submit your fix."),
+                Kind::Read => String::new(),
             };
-            let hint = if challenge.hints.is_empty() { "" } else { " Press ! for a hint." };
+            let hint = if challenge.hints.is_empty() {
+                String::new()
+            } else {
+                format!(" Press {} for a hint.", input.view.control("!", "hint"))
+            };
             (StyleRole::Text, format!("{submit}{hint}").trim_start().to_owned())
         }
     }

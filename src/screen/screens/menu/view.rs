@@ -124,8 +124,9 @@ fn entry_row(input: &MenuInput<'_>, entry: &Entry, is_selected: bool, columns: u
     let description = if is_available { entry.description } else { "not available for this run" };
     // The key of Search and Map opens the first of them.
     let action = if entry.action == Action::ExploreTab(Tab::Search) { Action::Explore } else { entry.action };
+    let key = if input.view.is_seat() { None } else { keys::key_of(action) };
     LineBuilder::list_row(input.view.appearance, is_selected)
-        .text(role(StyleRole::Key), format!(" {}", keys::key_of(action).unwrap_or_default()))
+        .text(role(StyleRole::Key), format!(" {}", key.unwrap_or_default()))
         .pad_to(NAME_COLUMN)
         .text(role(StyleRole::Title), entry.name)
         .text_if_fits(role(StyleRole::Text), format!(": {description}"), columns)

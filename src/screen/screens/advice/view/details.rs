@@ -37,17 +37,18 @@ pub(super) fn draw(
 ) {
     let sentences = sentences(advice);
     let shown = on_screen(advising, &sentences, area);
+    let control = input.control("Enter", "next page");
     let next = if shown.end < sentences.len() {
-        "Enter shows more."
+        format!("{control} shows more.")
     } else if input.is_seat() {
-        "Enter shows the recipe."
+        format!("{control} shows the recipe.")
     } else {
-        "Enter shows the recipe. Ctrl-S saves a checklist."
+        format!("{control} shows the recipe. Ctrl-S saves a checklist.")
     };
 
     let text: Vec<Line<'_>> = shown.flat_map(|index| rows(input.appearance, &sentences, index, area)).collect();
     input.announce_lines(Topic::Result, &text);
-    let rest = prompt(frame, area, input.appearance, next);
+    let rest = prompt(frame, area, input.appearance, &next);
     paragraph(frame, rest, &text);
 }
 

@@ -121,9 +121,10 @@ fn verdict(input: &ViewInput<'_>, advising: &AdviceState, columns: usize) -> Vec
         return wrapped(StyleRole::Late, problem);
     }
     if advising.asks_for_retention() {
+        let control = input.control("Enter", "next question");
         return wrapped(
             StyleRole::Late,
-            "A key only protects you until it expires. Choose an answer, then press Enter.",
+            &format!("A key only protects you until it expires. Choose an answer, then press {control}."),
         );
     }
     if !advising.knows_client() {

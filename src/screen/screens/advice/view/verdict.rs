@@ -56,9 +56,10 @@ pub(super) fn draw(
     let rest = paragraph(frame, rest, &reasons);
     let fits = |count: &usize| PICTURE_ROWS + actions(*count).len() < rest.height.into();
     let count = (1..=ACTIONS_MAX).rev().find(fits).unwrap_or(1);
+    let control = input.control("Enter", "next page");
     let next = match changes.iter().filter(|line| is_step(line)).count().saturating_sub(count) {
-        0 => "Enter shows the details.".to_owned(),
-        more => format!("Enter shows {}.", counted(more, "more change")),
+        0 => format!("{control} shows the details."),
+        more => format!("{control} shows {}.", counted(more, "more change")),
     };
     let rest = prompt(frame, rest, appearance, &next);
 

@@ -130,7 +130,7 @@ fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole
     let problem = input.edit.refused.clone().or_else(|| Some(result::rejection(input, open.judged.as_ref()?)));
     problem
         .map(|problem| (StyleRole::Lost, problem))
-        .or_else(|| challenges::grading(input.challenges))
+        .or_else(|| challenges::grading(input))
         .or_else(|| challenges::hint(input.challenges.chosen(), open))
 }
 
@@ -143,12 +143,18 @@ fn explanation(input: &ChallengeInput<'_>) -> String {
 
 /// Names the run. One right run is not yet a solution, so the heading also says how to submit, if there is room.
 fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) {
-    const SUBMIT: &str = "Enter tests your fix";
     /// The rule and the spaces around the two texts.
     const RULE_COLUMNS: usize = 7;
     let title = format!("This run: {}", events(input));
-    let has_room = width(&title) + SUBMIT.len() + RULE_COLUMNS <= row.width.into();
-    chrome::bar(frame, row, input.view.appearance, &title, if has_room && open.judged.is_none() { SUBMIT } else { "" });
+    let submit = format!("{} tests your fix", input.view.control("Enter", "submit"));
+    let has_room = width(&title) + submit.len() + RULE_COLUMNS <= row.width.into();
+    chrome::bar(
+        frame,
+        row,
+        input.view.appearance,
+        &title,
+        if has_room && open.judged.is_none() { &submit } else { "" },
+    );
 }
 
 /// The faults of the run on screen, after the circumstances in which a submitted fix failed.

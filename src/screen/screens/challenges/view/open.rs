@@ -43,7 +43,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
             par: challenges.grading.par,
             grade: open.judged.as_ref(),
             target: given(challenges.chosen_spec()),
-            notice: grading(challenges).or_else(|| hint(challenge, open)),
+            notice: grading(input).or_else(|| hint(challenge, open)),
         };
         return game::draw(frame, area, &input);
     }
@@ -101,7 +101,7 @@ fn draw_panel(
     }
 
     let columns = columns_in(area);
-    let (role, task) = grading(input.challenges).unwrap_or_else(|| task(challenge, open));
+    let (role, task) = grading(input).unwrap_or_else(|| task(input, challenge, open));
     announce_status(input, open, &task);
     let lines = match given(input.challenges.chosen_spec()) {
         Some(target) => {

@@ -33,7 +33,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, wha
     let Some(runs) = &what_if.runs else { return };
     let is_idle = !what_if.alternatives.iter().flatten().any(|option| changes_outcome(input.trace(), option));
     let sentence = if is_idle && what_if.messages.len() > 1 {
-        "Tab selects another message.".to_owned()
+        format!("{} selects another message.", input.control("Tab", "messages"))
     } else {
         comparison::identical(input, runs)
     };
