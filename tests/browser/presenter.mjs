@@ -1,7 +1,9 @@
 // The program with `--room`, in a pseudo-terminal of its own.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS } from './browser.mjs';
 
@@ -12,6 +14,9 @@ export const DOWN = '\u001b[B';
 export const LEFT = '\u001b[D';
 export const HOME = '\u001b[H';
 export const END = '\u001b[F';
+
+/** The state folder of each port. A port that is free again gets a new one, so that no earlier workshop resumes. */
+const stateFolders = new Map();
 
 /** @type {() => Promise<number>} */
 export const freePort = () => new Promise((resolve) => {
@@ -26,10 +31,11 @@ export const freePort = () => new Promise((resolve) => {
  * @type {(what?: string, givenPort?: string) => Promise<{address: string, press: (keys: string) => void, end: () => Promise<unknown>}>}
  */
 export async function present(what = '', givenPort = '') {
-  const port = givenPort || await freePort();
+  const port = givenPort || String(await freePort());
+  if (!givenPort) stateFolders.set(port, mkdtempSync(join(process.env.ROOM, 'state-')));
   const command = `stty rows 34 cols 100; exec "${process.env.PROGRAM}" ${what} --room --port ${port}`;
   const terminal = spawn('script', ['-qfec', command, '/dev/null'], {
-    stdio: ['pipe', 'ignore', 'inherit'], cwd: process.env.ROOM, env: { ...process.env, XDG_STATE_HOME: process.env.ROOM },
+    stdio: ['pipe', 'ignore', 'inherit'], cwd: process.env.ROOM, env: { ...process.env, XDG_STATE_HOME: stateFolders.get(port) },
   });
   const address = `http://127.0.0.1:${port}/`;
   for (let tries = 0; tries < TIMEOUT_MS / 100; tries += 1) {

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS, audit, check, phone, run, same, stageText } from './browser.mjs';
 import { DOWN, END, HOME, LEFT, NEXT_PAGE, RIGHT, present, turnToQuestion, voter } from './presenter.mjs';
 import { says, settled, tap, winLevels } from './seats.mjs';
+import { twoSummaries } from './talk.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
 /** @typedef {{host: Awaited<ReturnType<typeof present>>, player: Page, listener: Page, agenda: string}} Room */
@@ -212,6 +213,40 @@ export async function workshop() {
   } finally {
     for (const page of [room.player, room.listener]) await page.context().close();
     site.close();
+    await host.end();
+  }
+}
+
+/** A tap while the program is down counts, even if the host first restarts it with another option. */
+export async function restart() {
+  const lesson = `--lesson "${twoSummaries()}"`;
+  let host = await present(lesson);
+  const { port } = new URL(host.address);
+  const page = await phone(host.address, { losesHost: true });
+  const tapWhileDown = async (option) => {
+    await host.end();
+    await page.locator('#options button').nth(option).tap();
+    await page.waitForSelector('#slow');
+  };
+  const resumeWith = async (option) => {
+    host = await present(lesson, port);
+    await page.waitForSelector(`#options button:nth-child(${option + 1})[aria-pressed="true"]`);
+    same('the room has the vote', await page.evaluate(async () => (await (await fetch('/question')).json()).mine), option);
+  };
+  try {
+    host.press(menu('quiz before'));
+    await vote(page, 0);
+    await tapWhileDown(1);
+    await resumeWith(1);
+
+    await tapWhileDown(2);
+    host = await present(`${lesson} --short`, port);
+    await page.getByText('You have joined').waitFor();
+    await host.end();
+    await resumeWith(2);
+    check('the phone does not call that vote missed', !(await page.isVisible('#missed')));
+  } finally {
+    await page.context().close();
     await host.end();
   }
 }

@@ -1,5 +1,8 @@
 //! The real program is ended in the middle of a workshop, and started again with the same command.
 
+mod sequences;
+mod upgrades;
+
 use std::collections::HashMap;
 use std::fs::{self, File};
 use std::net::SocketAddr;
@@ -24,6 +27,7 @@ const QUIZ_AFTER: &str = "m\x1b[H\x1b[B\x1b[B\x1b[B\r";
 /// Each turns the page, and then presses an unbound key, so that the next turn does not count as a held key.
 const FORWARD: &str = "\x1b[C\x1b[3~";
 const BACK: &str = "\x1b[D\x1b[3~";
+const OWN_LESSON: &[&str] = &["--lesson", "../lesson.json"];
 
 /// The program with its own current folder and state folder. Its lesson is short, because a room exports it at the start.
 struct Host {
@@ -40,10 +44,10 @@ impl Host {
     fn prepared(name: &str, prepare: impl FnOnce(&PathBuf)) -> Self {
         let home = std::env::temp_dir().join(format!("retryscope-room-{}-{name}", std::process::id()));
         fs::create_dir_all(home.join("work")).unwrap();
-        write_lesson(&home, "Second page");
+        write_lesson(&home);
         prepare(&home);
 
-        let session = start(&home, 0);
+        let session = start(&home, 0, OWN_LESSON);
         let screen = session.screen();
         let address = screen.split("http://").nth(1).and_then(|rest| rest.split_whitespace().next()).unwrap();
         Self { address: address.parse().unwrap(), session, home }
@@ -55,7 +59,11 @@ impl Host {
     }
 
     fn start_again(&mut self) {
-        self.session = start(&self.home, self.address.port());
+        self.start_with(OWN_LESSON);
+    }
+
+    fn start_with(&mut self, options: &[&str]) {
+        self.session = start(&self.home, self.address.port(), options);
     }
 
     fn press(&mut self, keys: &str) {
@@ -94,8 +102,9 @@ impl Host {
         self.wait_for("The room got");
     }
 
+    /// The ID is that of a lesson without questions. If it changes, the workshops of earlier releases do not resume.
     fn state_file(&self) -> PathBuf {
-        self.home.join(format!("retryscope/rooms/{}.json", self.address.port()))
+        self.home.join(format!("retryscope/rooms/{}-fe4c07f571f9e056.json", self.address.port()))
     }
 
     fn wait_until_saved(&self, is_complete: impl Fn(&str) -> bool) {
@@ -110,18 +119,18 @@ impl Drop for Host {
     }
 }
 
-fn write_lesson(home: &std::path::Path, second_title: &str) {
-    let beats = ["First page", second_title, "Last page"].map(|title| json!({ "screen": "text", "title": title }));
+fn write_lesson(home: &std::path::Path) {
+    let beats = ["First page", "Second page", "Last page"].map(|title| json!({ "screen": "text", "title": title }));
     let lesson = json!({ "title": "Mine", "about": "A test.", "chapters": [{ "title": "One", "beats": beats }] });
     fs::write(home.join("lesson.json"), lesson.to_string()).unwrap();
 }
 
-fn start(home: &std::path::Path, port: u16) -> Session {
+fn start(home: &std::path::Path, port: u16, options: &[&str]) -> Session {
     let home = home.to_str().unwrap();
     let session = Session::new().prelude(&format!("cd '{home}/work';"));
     let session = session.env("XDG_STATE_HOME", home).env("XDG_RUNTIME_DIR", home);
-    let arguments = ["--lesson", &format!("{home}/lesson.json"), "--room", "--port", &port.to_string()];
-    arguments.into_iter().fold(session, Session::arg).start()
+    let arguments = ["--room", "--port", &port.to_string()];
+    arguments.iter().chain(options).copied().fold(session, Session::arg).start()
 }
 
 fn state(phone: &mut Phone) -> Value {
@@ -212,7 +221,7 @@ fn the_page_the_scores_and_the_solved_levels_outlast_a_closed_terminal_and_a_shu
     assert!(!saved.contains("127.0.0.1"), "{saved}");
     assert_eq!(fs::metadata(host.state_file()).unwrap().permissions().mode() & 0o777, 0o600);
     host.start_again();
-    host.wait_for("To start afresh, quit with q,");
+    host.wait_for("at the levels, and 1 had joined.");
     assert_eq!(player.keys(""), 200, "its page has not been reloaded");
     assert!(player.spoken("goal").starts_with("2 Break the lookup"));
     host.press(FORWARD);
@@ -251,16 +260,14 @@ fn state_that_cannot_be_used_is_set_aside_with_its_reason() {
     };
     let long_ago = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() - 12 * 3_600 - 60;
 
-    for (text, second_title, reason) in [
-        (saved[..saved.len() / 2].to_owned(), "Second page", "damaged."),
-        (changed("/state/host/lesson/page", json!(3)), "Second page", "damaged."),
-        (changed("/state/host/quizzes/0/polls/0/hands", json!([])), "Second page", "damaged."),
-        (changed("/version", json!(2)), "Second page", "another version"),
-        (changed("/savedAt", json!(long_ago)), "Second page", "12 hours old."),
-        (saved.clone(), "Another page", "another lesson."),
+    for (text, reason) in [
+        (saved[..saved.len() / 2].to_owned(), "damaged."),
+        (changed("/state/host/lesson/page", json!(3)), "damaged."),
+        (changed("/state/host/quizzes/0/polls/0/hands", json!([])), "damaged."),
+        (changed("/version", json!(3)), "another version"),
+        (changed("/savedAt", json!(long_ago)), "12 hours old."),
     ] {
         fs::write(host.state_file(), &text).unwrap();
-        write_lesson(&host.home, second_title);
         host.start_again();
         host.wait_for(&format!("set aside, {reason}"));
         host.press(FORWARD);
@@ -271,7 +278,7 @@ fn state_that_cannot_be_used_is_set_aside_with_its_reason() {
 }
 
 #[test]
-fn a_state_that_cannot_be_written_is_reported_once_and_the_workshop_goes_on() {
+fn a_state_that_cannot_be_written_is_reported_once_for_each_failure_and_the_workshop_goes_on() {
     let without_folder = Host::prepared("no-folder", |home| fs::write(home.join("retryscope"), "").unwrap());
     without_folder.wait_for("cannot resume");
 
@@ -286,6 +293,13 @@ fn a_state_that_cannot_be_written_is_reported_once_and_the_workshop_goes_on() {
 
     fs::remove_dir(&obstacle).unwrap();
     host.wait_until_saved(|text| text.contains("\"page\":1"));
+
+    fs::create_dir(&obstacle).unwrap();
+    host.turn_to(FORWARD, 3);
+    host.wait_for("cannot resume");
+    host.session.send(CTRL_C);
+    host.session.assert_exit(130);
+    host.wait_for("the latest changes to this workshop are lost,");
 }
 
 #[test]
@@ -303,7 +317,7 @@ fn ctrl_c_names_its_file_and_falls_back_on_the_state_folder() {
         let printed = host.session.screen().replace('\n', "");
         let folder = host.home.join(file).parent().unwrap().display().to_string();
         assert!(["Saved ", "quiz-before.json", &folder].iter().all(|part| printed.contains(part)), "{printed}");
-        assert!(host.home.join(file).exists() && !host.state_file().exists());
+        assert!(host.home.join(file).exists() && host.state_file().exists());
     }
 }
 
@@ -329,4 +343,96 @@ fn without_a_first_quiz_the_second_is_compared_with_the_newest_recent_file() {
     let mut host = Host::prepared("old", |home| write_results(home, "quiz-before.json", 1, 13));
     host.take_quiz(QUIZ_AFTER, &mut Phone::joined(host.address));
     assert!(!host.session.screen().contains("before"), "{}", host.session.screen());
+}
+
+#[test]
+fn a_host_notices_a_rehearsal_and_gets_a_clean_room_from_the_first_screen() {
+    let mut host = Host::new("rehearsal");
+    let mut phone = Phone::joined(host.address);
+    host.press(LEVELS);
+    host.wait_for("Playing");
+    host.turn_to(QUIZ_BEFORE, 1);
+    let round = round_of(&state(&mut phone));
+    assert_eq!(phone.vote(round, 2), 200);
+    host.session.send(CTRL_C);
+    host.session.assert_exit(130);
+    fs::write(host.state_file(), saved_ago(&fs::read_to_string(host.state_file()).unwrap(), 3_600)).unwrap();
+
+    host.start_again();
+    host.wait_for("from 1 hour ago has resumed. It was at question 1 of the first quiz, and 1 had joined.");
+    host.press("r");
+    host.wait_for("Press r again to discard");
+    host.press("\x1b");
+    host.wait_for("r to start afresh.");
+    assert_eq!(state(&mut phone)["mine"], 2);
+
+    host.press("rr");
+    host.wait_for("has started afresh.");
+    assert_eq!(state(&mut phone)["room"]["hasSeats"], false);
+    assert_eq!(phone.vote(round, 2), 409);
+    crate::terminal::session::wait_for("the removal of the file", || !host.state_file().exists());
+    host.turn_to(QUIZ_BEFORE, 1);
+    assert!(state(&mut phone)["mine"].is_null());
+    host.press(LEVELS);
+    host.wait_for("Playing");
+}
+
+/// The text of a saved workshop, with another age.
+fn saved_ago(saved: &str, seconds: u64) -> String {
+    let time = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() - seconds;
+    regex_lite::Regex::new(r#""savedAt":\d+"#).unwrap().replace(saved, format!("\"savedAt\":{time}")).into_owned()
+}
+
+#[test]
+fn the_first_screen_names_a_forgotten_option() {
+    let mut host = Host::new("options");
+    host.end_by(Signal::KILL);
+    host.start_with(&[OWN_LESSON, &["--short", "--bind", "127.0.0.1"]].concat());
+    host.turn_to(QUIZ_BEFORE, 1);
+    host.session.send(CTRL_C);
+    host.session.assert_exit(130);
+
+    host.start_again();
+    host.wait_for("A workshop with --short is still saved,");
+    host.end_by(Signal::KILL);
+    host.start_with(&[OWN_LESSON, &["--short"]].concat());
+    host.wait_for("has resumed. It ran with --bind 127.0.0.1.");
+}
+
+#[test]
+fn states_are_deleted_after_a_week() {
+    let file = |home: &PathBuf, days: u64| home.join(format!("retryscope/rooms/{days}.json"));
+    let host = Host::prepared("week", |home| {
+        fs::create_dir_all(home.join("retryscope/rooms")).unwrap();
+        for days in [6, 8] {
+            let modified = SystemTime::now() - Duration::from_secs(days * 24 * 3_600);
+            File::create(file(home, days)).unwrap().set_modified(modified).unwrap();
+        }
+    });
+    assert_eq!([6, 8].map(|days| file(&host.home, days).exists()), [true, false]);
+}
+
+#[test]
+fn an_unfinished_quiz_says_so_everywhere_and_counts_only_what_was_asked() {
+    let mut host = Host::new("unfinished");
+    let mut phone = Phone::joined(host.address);
+    let quiz = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).unwrap();
+    host.turn_to(QUIZ_BEFORE, 1);
+    let round = round_of(&state(&mut phone));
+    assert_eq!(phone.vote(round, quiz.beats[0].question.as_ref().unwrap().right), 200);
+
+    host.press("m\x1b[H\x1b[B\r");
+    host.wait_for("1/3");
+    host.take_quiz(QUIZ_AFTER, &mut phone);
+    host.wait_for("100 % right before, The first quiz is unfinished.");
+    assert_eq!(state(&mut phone)["scores"]["before"], json!({ "right": 1, "answered": 1, "of": 1 }));
+    host.session.send(CTRL_C);
+    host.session.assert_exit(130);
+
+    let mut compare = std::process::Command::new(env!("CARGO_BIN_EXE_retryscope"));
+    compare.args(["quiz", "compare", "quiz-before-unfinished.json", "quiz-after.json"]);
+    let output = compare.current_dir(host.home.join("work")).output().unwrap();
+    let printed = crate::tui::paint::words(&String::from_utf8(output.stdout).unwrap());
+    assert!(printed.starts_with("The first quiz is unfinished, with answers to 1 of its 6 questions."), "{printed}");
+    assert!(printed.contains("Total 100 %") && !printed.contains("counts as wrong"), "{printed}");
 }

@@ -1,0 +1,125 @@
+//! A workshop resumes although the program or the lesson's file has changed.
+//!
+//! In both workshops that 6a7b9910 saved, three phones have voted on the first question of the first quiz, and on every
+//! question of the lesson up to the open one.
+
+use std::fs;
+
+use rustix::process::Signal;
+use serde_json::{Value, json};
+
+use super::{BACK, FORWARD, Host, OWN_LESSON, Phone, QUIZ_BEFORE, round_of, saved_ago, state};
+use crate::support::repository;
+use crate::terminal::session::CTRL_C;
+
+fn fixture(name: &str) -> String {
+    fs::read_to_string(repository(&format!("tests/data/rooms/{name}.json"))).unwrap()
+}
+
+/// A host whose program has ended and left this workshop, and a phone that always chose the second option in it.
+fn upgraded(test: &str, workshop: &str) -> (Host, Phone) {
+    let host = Host::new(test);
+    host.end_by(Signal::KILL);
+    let port = host.address.port();
+    let saved = saved_ago(&fixture(workshop), 60);
+    fs::write(host.home.join(format!("retryscope/rooms/{port}.json")), &saved).unwrap();
+
+    let saved: Value = serde_json::from_str(&saved).unwrap();
+    let votes = saved["state"]["votes"]["1000000"].as_object().unwrap();
+    let device: u128 = votes.iter().find(|(_, option)| **option == 1).unwrap().0.parse().unwrap();
+    let phone = Phone { address: host.address, cookie: format!("Cookie: device-{port}={device:032x}\r\n") };
+    (host, phone)
+}
+
+fn write_edited_lesson(host: &Host, edit: impl FnOnce(&mut Vec<Value>)) {
+    let mut lesson: Value = serde_json::from_str(&fixture("lesson")).unwrap();
+    edit(lesson["chapters"][0]["beats"].as_array_mut().unwrap());
+    fs::write(host.home.join("lesson.json"), lesson.to_string()).unwrap();
+}
+
+fn interrupt(host: &mut Host) {
+    host.session.send(CTRL_C);
+    host.session.assert_exit(130);
+}
+
+#[test]
+fn the_open_vote_on_the_old_page_15_resumes_at_its_question() {
+    let (mut host, mut phone) = upgraded("page-15", "6a7b9910-page-15");
+    host.start_with(OWN_LESSON);
+    host.wait_for("with another lesson is still saved,");
+    interrupt(&mut host);
+
+    host.start_with(&[]);
+    host.wait_for("has resumed. 3 had joined. An earlier version saved it.");
+    let asked = state(&mut phone);
+    assert_eq!(asked["ask"], "The model rewords its retry. What does the service do?");
+    assert!(asked["mine"] == 1 && asked["result"].is_null(), "{asked}");
+    host.press(FORWARD);
+    host.wait_for("3 voted;");
+    host.turn_to(QUIZ_BEFORE, 1);
+    assert_eq!(state(&mut phone)["mine"], 1);
+}
+
+#[test]
+fn an_old_workshop_with_a_lesson_file_resumes_until_the_host_starts_afresh() {
+    for deleted_pages in [0, 1] {
+        let (mut host, mut phone) = upgraded(&format!("old-file-{deleted_pages}"), "6a7b9910-lesson-file");
+        write_edited_lesson(&host, |beats| _ = beats.drain(..deleted_pages));
+        host.start_again();
+        host.wait_for(&format!("at page {} of the lesson, An earlier version", 5 - deleted_pages));
+        assert_eq!(state(&mut phone)["mine"], 1);
+        host.press(&format!("{FORWARD}{}", BACK.repeat(3)));
+        host.wait_for("3 voted; How many charges");
+        interrupt(&mut host);
+
+        host.start_again();
+        host.wait_for(&format!("at page {} of the lesson,", 2 - deleted_pages));
+        host.press("rr");
+        host.wait_for("has started afresh.");
+        interrupt(&mut host);
+        assert_eq!(fs::read_dir(host.home.join("retryscope/rooms")).unwrap().count(), 0);
+    }
+}
+
+#[test]
+fn the_page_and_the_votes_follow_their_question_through_edits() {
+    type Edit = fn(&mut Vec<Value>);
+    let edits: [(Edit, usize); 4] = [
+        (|_| {}, 5),
+        (|beats| beats[3]["say"] = json!(["Other words."]), 5),
+        (|beats| _ = beats.remove(2), 4),
+        (|beats| beats.insert(0, beats[0].clone()), 6),
+    ];
+    let (mut host, mut phone) = upgraded("edits", "6a7b9910-lesson-file");
+    let mut option = 1;
+    for (edit, page) in edits {
+        write_edited_lesson(&host, edit);
+        host.start_again();
+        host.wait_for(&format!("at page {page} of the lesson,"));
+        let asked = state(&mut phone);
+        assert!(asked["ask"] == "What does the agent report?" && asked["mine"] == option, "{asked}");
+        option = (option + 1) % 3;
+        assert_eq!(phone.vote(round_of(&asked), option), 200);
+        interrupt(&mut host);
+    }
+}
+
+#[test]
+fn moved_pages_never_lead_past_a_hidden_answer_and_other_options_make_another_lesson() {
+    let mut host = Host::new("hidden");
+    host.end_by(Signal::KILL);
+    write_edited_lesson(&host, |beats| *beats = [&beats[..1], &beats[..1], &beats[..]].concat());
+    host.start_again();
+    host.press(&FORWARD.repeat(3));
+    host.wait_for("3/9");
+    interrupt(&mut host);
+
+    write_edited_lesson(&host, |beats| beats[1]["question"]["options"][1]["text"] = json!("Three"));
+    host.start_again();
+    host.wait_for("with another lesson is still saved,");
+    interrupt(&mut host);
+
+    write_edited_lesson(&host, |_| {});
+    host.start_again();
+    host.wait_for("at page 2 of the lesson,");
+}
