@@ -107,12 +107,13 @@ export const isPlaying = async (page) => (await page.getAttribute('#play', 'aria
  * Opens a page with its own cookies, by default on an emulated phone. Same-origin requests are allowed.
  * @type {(address: string, options?: object) => Promise<import('playwright-core').Page>}
  */
-export async function phone(address, { width = PHONE.width, height = PHONE.height, theme = 'dark', losesHost = false, start = address } = {}) {
+export async function phone(address, { width = PHONE.width, height = PHONE.height, theme = 'dark', losesHost = false, missesVote = false, start = address } = {}) {
   const own = await context.browser().newContext({ viewport: { width, height }, hasTouch: true, isMobile: width < DESKTOP.width, colorScheme: theme });
   own.setDefaultTimeout(TIMEOUT_MS);
   const page = await own.newPage();
   // The browser logs 429 responses and lost connections, which the page handles.
   const isWait = (message) => /status of 429|ERR_INTERNET_DISCONNECTED/.test(message.text())
+    || (missesVote && /status of 409/.test(message.text()))
     || (losesHost && /status of 4(0[34]|10)|net::ERR_/.test(message.text()));
   page.on('console', (message) => { if (['error', 'warning'].includes(message.type()) && !isWait(message)) results.fail('console', message.text()); });
   page.on('pageerror', (error) => results.fail('script', error.message));

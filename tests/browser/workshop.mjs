@@ -222,7 +222,7 @@ export async function restart() {
   const lesson = `--lesson "${twoSummaries()}"`;
   let host = await present(lesson);
   const { port } = new URL(host.address);
-  const page = await phone(host.address, { losesHost: true });
+  const page = await phone(host.address, { losesHost: true, missesVote: true });
   const tapWhileDown = async (option) => {
     await host.end();
     await page.locator('#options button').nth(option).tap();
