@@ -295,6 +295,24 @@ fn a_version_4_journal_opens_unchanged() {
     guard.completes("send", &mail("hidden"), &success("sent"));
 }
 
+/// Release 6a7b9910 wrote the fixture in the directory `/` with only the variable `PATH`. The result of its one call
+/// has a field that the tool's output schema forbids. Never regenerate it.
+#[test]
+fn a_disputed_call_in_a_released_journal_withholds_its_repeat_once() {
+    let setup = with_fixture("journal-6a7b9910.db");
+    let postpone = "UPDATE calls SET held_until = 1 << 62, relevant_until = 1 << 62, replay_until = 1 << 62";
+    assert_eq!(Connection::open(setup.journal()).unwrap().execute(postpone, []), Ok(1));
+    assert!(setup.unresolved().is_empty());
+    assert_eq!(query(&setup, "SELECT state FROM calls"), ["disputed"]);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
+
+    let mut program = setup.program();
+    program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
+    let mut guard = Guard::spawn(program, &[], "server").listed();
+    assert_error(&guard.intercepted("file", &mail("disputed")), &["succeeded", "may have seen an error", "filed"]);
+    assert!(guard.forwards("file", &mail("disputed")));
+}
+
 /// The fixture was written by the first release of the guard. Never regenerate it.
 #[test]
 fn a_version_1_journal_still_guards_its_calls() {
