@@ -429,7 +429,7 @@ fn an_unfinished_quiz_says_so_everywhere_and_counts_only_what_was_asked() {
     host.session.send(CTRL_C);
     host.session.assert_exit(130);
 
-    let mut compare = std::process::Command::new(env!("CARGO_BIN_EXE_retryscope"));
+    let mut compare = crate::support::program();
     compare.args(["quiz", "compare", "quiz-before-unfinished.json", "quiz-after.json"]);
     let output = compare.current_dir(host.home.join("work")).output().unwrap();
     let printed = crate::tui::paint::words(&String::from_utf8(output.stdout).unwrap());

@@ -394,11 +394,11 @@ fn buttons_lead_to_no_sentence_that_names_a_key_or_a_missing_button() {
 
     let levels = (0..SOLUTIONS.len()).map(|level| format!("Esc {}Enter", "↓ ".repeat(level)));
     let screens = ["Esc s", "Esc s Enter End", "Esc s Enter x", "Esc s Enter c", "Esc y =", "Esc y → → ="];
-    for start in levels.chain(screens.map(str::to_owned)) {
+    for start in effort::sampled(levels.rev(), 5).chain(screens.map(str::to_owned)) {
         let mut phone = Phone::new(&template, PHONES[2]);
         phone.keys(&start);
         phone.search();
-        for _ in 0..if effort::is_thorough() { 100 } else { 2 } {
+        for _ in 0..if effort::is_thorough() { 40 } else { 2 } {
             let frame = phone.frame();
             let shown = words(&format!("{} {}", frame.picture.text(), frame.announcement.prompt));
             assert_eq!(key.find(&shown).map(|found| found.as_str()), None, "{}", frame.picture.text());

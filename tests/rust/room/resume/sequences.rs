@@ -7,7 +7,7 @@ use proptest::test_runner::{RngAlgorithm, TestRng};
 use rustix::process::Signal;
 
 use super::{Host, Phone, QUIZ_BEFORE, round_of, state};
-use crate::support::{effort, repository};
+use crate::support::{data, effort};
 use crate::terminal::session::{CTRL_C, assert_exits, wait_for};
 
 /// Each of these has its own workshop.
@@ -24,7 +24,7 @@ fn every_command_finds_its_votes_until_the_host_starts_afresh() {
     for seed in 0..seeds {
         let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
         let mut host = Host::new(&format!("sequence-{seed}"));
-        fs::copy(repository("tests/data/rooms/lesson.json"), host.home.join("other.json")).unwrap();
+        fs::copy(data("rooms/lesson.json"), host.home.join("other.json")).unwrap();
         let mut phones = [(); PHONES].map(|()| Phone::joined(host.address));
         let mut expected: [Option<Votes>; 3] = [None; 3];
         let mut command = 0;

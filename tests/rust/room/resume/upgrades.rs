@@ -9,11 +9,11 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::{BACK, FORWARD, Host, OWN_LESSON, Phone, QUIZ_BEFORE, round_of, saved_ago, state};
-use crate::support::repository;
+use crate::support::data;
 use crate::terminal::session::CTRL_C;
 
 fn fixture(name: &str) -> String {
-    fs::read_to_string(repository(&format!("tests/data/rooms/{name}.json"))).unwrap()
+    fs::read_to_string(data(format!("rooms/{name}.json"))).unwrap()
 }
 
 /// A host whose program has ended and left this workshop, and a phone that always chose the second option in it.

@@ -12,9 +12,9 @@ use crate::lesson::state::LessonState;
 use crate::model::Fault;
 use crate::model::contract::StoredOutcomes;
 use crate::model::strategy::KeyPolicy;
-use crate::runs::grid::{Cell, Grid};
+use crate::runs::grid::Cell;
 use crate::sim::details::{key_reuse, sources};
-use crate::theme::{Appearance, StyleRole};
+use crate::theme::StyleRole;
 use crate::trace::OutcomeKind;
 use crate::widgets::lines::{best_fit, cut, flow, styled, wrap_to_rows, wrapped};
 use crate::widgets::outcome::outcome_label;
@@ -51,7 +51,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     }
     if !grid.has_own_contract() {
         let rows = if screen_rows < TALL { 4 } else { 8 };
-        text.add(Priority::Required, contract(appearance, grid, columns, rows));
+        text.add(Priority::Required, contract(input, columns, rows));
         if !input.view.is_lesson_page() {
             let reuse = grid.base.task.effect().reword(&key_reuse(&grid.base.contract));
             text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, &reuse, columns));
@@ -106,7 +106,9 @@ fn add_stored_errors(text: &mut TextBlock, input: &PageInput<'_>, columns: usize
 }
 
 /// The guarantees of a service that the user switched to, and their source.
-fn contract(appearance: Appearance, grid: &Grid, columns: usize, rows: usize) -> Vec<Line<'static>> {
+fn contract(input: &PageInput<'_>, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let appearance = input.view.appearance;
+    let grid = input.view.grid;
     let contract = &grid.base.contract;
     let text = format!(
         "Service {} of {}: {}. {}",
@@ -123,7 +125,9 @@ fn contract(appearance: Appearance, grid: &Grid, columns: usize, rows: usize) ->
         .collect();
     let guarantees = wrap_to_rows(appearance, &text, columns, rows - sources.len().min(1));
     if guarantees.len() + sources.len() > rows {
-        sources = wrapped(appearance, StyleRole::Dim, "d shows the source and the assumptions.", columns);
+        let details = if input.view.is_seat() { "Details" } else { "d" };
+        sources =
+            wrapped(appearance, StyleRole::Dim, &format!("{details} shows the source and the assumptions."), columns);
     }
     styled(appearance, StyleRole::Text, guarantees).chain(sources).collect()
 }
