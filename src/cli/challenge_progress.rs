@@ -4,9 +4,10 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use retryscope_outside::internal::files;
+
 use super::input;
 use super::out::write_atomically;
-use crate::lab::save;
 use crate::model::json;
 use crate::model::text::cause;
 use crate::report::json::pretty;
@@ -42,7 +43,7 @@ pub(super) fn save(progress: &Progress) -> Result<(), String> {
     path.parent()
         .map_or(Ok(()), fs::create_dir_all)
         .and_then(|()| write_atomically(&path, &pretty(&merged)))
-        .map_err(|error| not_saved(save::problem(&path, &error)))
+        .map_err(|error| not_saved(files::problem(&path, &error)))
 }
 
 pub(super) fn delete(path: Option<&Path>) -> Result<(), String> {

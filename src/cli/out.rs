@@ -5,7 +5,7 @@ use std::fs::{self, File, OpenOptions, remove_file};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
-use crate::lab::save::{new_file, problem};
+use retryscope_outside::internal::files::{new_file, problem};
 
 /// Replaces a file atomically through a temporary file beside it. Symlinks and permissions are preserved.
 pub(super) fn write_atomically(path: &Path, text: &str) -> io::Result<()> {

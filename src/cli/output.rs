@@ -3,9 +3,8 @@
 use std::fmt::Write as _;
 use std::io::{self, ErrorKind, Write};
 
+use retryscope_outside::internal::files;
 use retryscope_platform::terminal::may_recode_output;
-
-use crate::lab::save;
 
 /// The reason that a command did not finish.
 #[derive(Debug)]
@@ -41,7 +40,7 @@ impl Failure {
                 2
             }
             Self::Output(error) => {
-                print_error(&format!("the output cannot be written: {}", save::reason(&error)));
+                print_error(&format!("the output cannot be written: {}", files::reason(&error)));
                 1
             }
             Self::Screen(problem) => {

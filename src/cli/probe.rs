@@ -8,11 +8,11 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use retryscope_outside::internal::files::reason;
 
 use super::out::Out;
 use super::output::{Failure, print, warn};
 use super::{input, interrupt};
-use crate::lab::save;
 use crate::probe::{Check, Error, Format, Options, Probe, Progress, Report};
 use crate::report::json;
 use crate::trace::record;
@@ -143,7 +143,7 @@ fn record_path(dir: &Path, check: Check) -> PathBuf {
 
 fn open_records(dir: &Path, probe: &Probe, force: bool) -> Result<BTreeMap<Check, Out>, String> {
     fs::create_dir_all(dir)
-        .map_err(|error| format!("{}: cannot create the directory: {}", input::shown(dir), save::reason(&error)))?;
+        .map_err(|error| format!("{}: cannot create the directory: {}", input::shown(dir), reason(&error)))?;
     probe.checks().map(|check| Ok((check, Out::open(&record_path(dir, check), force)?))).collect()
 }
 

@@ -5,11 +5,10 @@ use std::path::{Path, PathBuf};
 
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_outside::internal::advice_report;
+use retryscope_outside::internal::{advice_report, files};
 
 use super::input;
 use crate::export::{file_stem, page};
-use crate::lab::save;
 use crate::report;
 use crate::trace::Trace;
 
@@ -43,12 +42,12 @@ pub(super) fn advice(advice: &SpecAdvice) -> Result<String, String> {
 /// Writes a file under the first unused name, and returns that name.
 pub(super) fn write_new(stem: &str, extension: &str, content: &str) -> Result<PathBuf, String> {
     let name = format!("{stem}.{extension}");
-    match save::numbered(Path::new(&name), 1..=NAMES_MAX, content) {
+    match files::numbered(Path::new(&name), 1..=NAMES_MAX, content) {
         Ok((path, _)) => Ok(path),
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
             Err(format!("{NAMES_MAX} files named {stem} already exist"))
         }
-        Err(error) => Err(format!("{name} cannot be written: {}", save::reason(&error))),
+        Err(error) => Err(format!("{name} cannot be written: {}", files::reason(&error))),
     }
 }
 

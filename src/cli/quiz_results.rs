@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use retryscope_outside::internal::files;
 use retryscope_platform::files::{create_private_dirs, state_dir};
 use retryscope_screen::internal::{
     EarlierQuiz, QuestionScore, WorkshopQuiz, is_quiz_finished, question_scores, quiz_results, unsaved_quizzes,
@@ -14,7 +15,6 @@ use serde::{Deserialize, Serialize};
 use super::input;
 use super::out::write_atomically;
 use super::quick_save::{NAMES_MAX, with_directory, write_new};
-use crate::lab::save;
 use crate::model::{Text, json};
 use crate::report::json::pretty;
 use crate::tui::app::App;
@@ -73,7 +73,7 @@ pub(super) fn save(app: &App) -> Result<String, String> {
     if results.items.iter().all(|item| item.answered == 0) && path.exists() {
         return Ok(format!("There are no new answers, so {} is unchanged.", input::shown(path)));
     }
-    write_atomically(path, &pretty(&results)).map_err(|error| save::problem(path, &error))?;
+    write_atomically(path, &pretty(&results)).map_err(|error| files::problem(path, &error))?;
     let remark = if results.unfinished { " The quiz is unfinished." } else { "" };
     Ok(format!("Saved to {}.{remark}", input::shown(path)))
 }
@@ -107,7 +107,7 @@ fn save_workshop(app: &App) -> Result<String, String> {
 fn write_to_state_dir(stem: &str, content: &str) -> Option<PathBuf> {
     let folder = state_dir()?;
     create_private_dirs(&folder).ok()?;
-    let (path, _) = save::numbered(&folder.join(format!("{stem}.json")), 1..=NAMES_MAX, content).ok()?;
+    let (path, _) = files::numbered(&folder.join(format!("{stem}.json")), 1..=NAMES_MAX, content).ok()?;
     Some(path)
 }
 

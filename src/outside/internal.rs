@@ -81,3 +81,8 @@ pub fn numbered_story(run: &crate::trace::Trace) -> String {
 pub mod advice_report {
     pub use crate::report::advise::spec::{json, markdown, text};
 }
+
+/// Creates files without overwriting any.
+pub mod files {
+    pub use crate::files::{new_file, numbered, problem, reason};
+}

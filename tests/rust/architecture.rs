@@ -36,7 +36,13 @@ const CORE: Layers = Layers {
 const OUTSIDE: Layers = Layers {
     crate_root: "src/outside",
     parent: "",
-    order: &[&["evidence", "process", "report"], &["http"], &["mcp"], &["count"], &["lab", "probe", "import", "guard"]],
+    order: &[
+        &["evidence", "files", "process", "report"],
+        &["http"],
+        &["mcp"],
+        &["count"],
+        &["lab", "probe", "import", "guard"],
+    ],
 };
 
 const LAB: Layers = Layers {

@@ -1,0 +1,47 @@
+//! Creates files without overwriting any, and words the errors.
+
+use std::fs::{File, OpenOptions, remove_file};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use crate::model::{Text, text};
+
+/// Creates the first free name among `run.json` (number 1), `run-2.json`, `run-3.json` and so on.
+pub fn numbered(path: &Path, numbers: impl IntoIterator<Item = u32>, text: &str) -> io::Result<(PathBuf, File)> {
+    let extension = path.extension().map_or_else(String::new, |extension| format!(".{}", extension.to_string_lossy()));
+    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
+    for n in numbers {
+        let path = if n == 1 { path.to_owned() } else { path.with_file_name(format!("{stem}-{n}{extension}")) };
+        match new_file(&path, text) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            done => return done.map(|file| (path, file)),
+        }
+    }
+    Err(io::ErrorKind::AlreadyExists.into())
+}
+
+/// Creates a file with this text, and removes it again if the write fails.
+pub fn new_file(path: &Path, text: &str) -> io::Result<File> {
+    // `-` means standard input elsewhere, so it is unlikely to be meant as a file name.
+    if path.as_os_str() == "-" {
+        return Err(io::ErrorKind::InvalidInput.into());
+    }
+    let mut file = OpenOptions::new().write(true).create_new(true).open(path)?;
+    file.write_all(text.as_bytes()).inspect_err(|_| _ = remove_file(path))?;
+    Ok(file)
+}
+
+/// The message for a failure to create a file.
+pub fn problem(path: &Path, error: &io::Error) -> String {
+    let reason = match error.kind() {
+        io::ErrorKind::AlreadyExists => "the file already exists; choose another name".to_owned(),
+        io::ErrorKind::InvalidInput => "not a valid file name; for a file named -, write ./-".to_owned(),
+        _ => format!("it cannot be written: {}", self::reason(error)),
+    };
+    format!("{}: {reason}", Text::new(&path.to_string_lossy()))
+}
+
+/// The cause of a write error, without the OS error number.
+pub fn reason(error: &io::Error) -> String {
+    text::reason(error, "folder", "write there")
+}
