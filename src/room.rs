@@ -23,8 +23,8 @@ use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use retryscope_outside::internal::http::listen;
 
-use crate::lab::server::listen;
 use crate::tui::ballot::{self as tui, Question, Reveal, Slide};
 
 pub use address::address_here;

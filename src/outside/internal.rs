@@ -86,3 +86,9 @@ pub mod advice_report {
 pub mod files {
     pub use crate::files::{new_file, numbered, problem, reason};
 }
+
+/// The parts of an HTTP server that the room shares with the tools.
+pub mod http {
+    pub use crate::http::listener::{HEAD_TIMEOUT, accept, defer_eof, listen};
+    pub use crate::http::{BufferedResponse, json, read_body, set_header};
+}

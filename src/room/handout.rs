@@ -9,13 +9,13 @@ use std::{io, thread};
 
 use hyper::body::Bytes;
 use hyper::{Response, StatusCode};
+use retryscope_outside::internal::http::{BufferedResponse, set_header};
 use retryscope_screen::internal::{announce_handout, summary_signal};
 use serde::Serialize;
 
 use super::Room;
 use super::server::Rejection;
 use crate::export::page;
-use crate::lab::api::{BufferedResponse, set_header};
 use crate::tui::ballot::Phones;
 use crate::tui::lesson::LessonState;
 

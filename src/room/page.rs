@@ -4,9 +4,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hyper::Response;
 use hyper::body::Bytes;
+use retryscope_outside::internal::http::{BufferedResponse, set_header};
 use sha2::{Digest, Sha256};
-
-use crate::lab::api::{BufferedResponse, set_header};
 
 /// Moves a phone between the voting page and its seat. Both pages start with it.
 pub(super) const FOLLOW_SCRIPT: &str = include_str!("../../assets/room/follow.js");

@@ -8,6 +8,7 @@ use hyper::body::Incoming as Body;
 use hyper::header::HeaderMap;
 use hyper::{Method, Request, StatusCode};
 use parking_lot::Mutex;
+use retryscope_outside::internal::http::{self, BufferedResponse, read_body};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -19,7 +20,6 @@ use super::server::{
     NOT_FOUND, Rejection, SEAT_PAGE, Site, UNKNOWN, is_json, json_response, message_response, method_not_allowed,
 };
 use crate::export::page::{STAGE_SCRIPT, section_style};
-use crate::lab::api::{BufferedResponse, read_body};
 use crate::tui::ballot::{Reveal, Slide};
 
 /// The size limit for a request body.
@@ -59,7 +59,7 @@ impl Site for Mutex<Ballot> {
             (&Method::GET | &Method::HEAD, handout::PATH) => {
                 self.lock().handout.response().unwrap_or_else(message_response)
             }
-            (&Method::GET | &Method::HEAD, "/room") => crate::lab::api::json(StatusCode::OK, &directions(&self.lock())),
+            (&Method::GET | &Method::HEAD, "/room") => http::json(StatusCode::OK, &directions(&self.lock())),
             (&Method::GET | &Method::HEAD, "/page") => {
                 page_response(&self.lock(), device).unwrap_or_else(message_response)
             }
@@ -91,7 +91,7 @@ fn question_response(ballot: &mut Ballot, device: Option<Device>, from: IpAddr) 
         state["page"] = json!(workshop.still().map(|(still, _)| still.to_string()));
         state["scores"] = json!(workshop.scores(|round| ballot.vote_of(round, device)));
     }
-    crate::lab::api::json(StatusCode::OK, &state)
+    http::json(StatusCode::OK, &state)
 }
 
 /// The facts by which a phone chooses between the talk and its seat.

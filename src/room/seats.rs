@@ -20,6 +20,7 @@ use hyper::body::Incoming as Body;
 use hyper::{Method, Request};
 use parking_lot::Mutex;
 use rayon::ThreadPoolBuilder;
+use retryscope_outside::internal::http::{BufferedResponse, listen, read_body};
 use retryscope_screen::internal::{Activity, Audience, SeatTemplate, Standing};
 use serde_json::json;
 
@@ -29,8 +30,6 @@ use super::server::{
     self, NOT_FOUND, Rejection, Site, UNKNOWN, is_json, json_response, message_response, method_not_allowed,
 };
 use crate::export::live;
-use crate::lab::api::{BufferedResponse, read_body};
-use crate::lab::server::listen;
 use crate::tui::challenges::Challenges;
 use protocol::{INVALID, TURN_BYTES_MAX, Turn};
 use registry::Registry;

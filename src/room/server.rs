@@ -13,14 +13,13 @@ use hyper::service::service_fn;
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioTimer;
 use parking_lot::Mutex;
+use retryscope_outside::internal::http::{self, BufferedResponse, HEAD_TIMEOUT, accept, defer_eof, set_header};
 use serde_json::json;
 use tokio::net::TcpStream;
 use tokio::runtime::Builder;
 
 use super::gate::{AddressLimiter, Device, REQUEST_RATE, Signer};
 use super::page::Page;
-use crate::lab::api::{BufferedResponse, set_header};
-use crate::lab::server::{HEAD_TIMEOUT, accept, defer_eof};
 
 /// The size limit for request headers.
 const HEAD_BYTES_MAX: usize = 16 * 1024;
@@ -136,7 +135,7 @@ pub(super) fn json_response(json: Bytes) -> BufferedResponse {
 }
 
 pub(super) fn message_response((status, message): (StatusCode, &str)) -> BufferedResponse {
-    crate::lab::api::json(status, &json!({ "said": message }))
+    http::json(status, &json!({ "said": message }))
 }
 
 pub(super) fn method_not_allowed(method: &'static str) -> BufferedResponse {

@@ -154,11 +154,12 @@ fn rust_files(module: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// The paths that start with `crate` or `super` outside comments and unit tests, resolved from `module`.
+/// The paths that start with `crate`, `super` or `retryscope_outside`, resolved from `module`. Comments and unit tests
+/// do not count.
 fn used_paths(source: &str, module: &Path) -> Vec<PathBuf> {
     let source = source.split("#[cfg(test)]\nmod tests {").next().unwrap();
     let code: String = source.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("//")).collect();
-    let tree = Regex::new(r"(\(in )?\b(?:crate|super)::(?:\w+::)*(?:\w+|\{[^;]*)").unwrap();
+    let tree = Regex::new(r"(\(in )?\b(?:crate|super|retryscope_outside)::(?:\w+::)*(?:\w+|\{[^;]*)").unwrap();
     // `pub(in crate::lab)` uses nothing.
     let trees = tree.captures_iter(&code).filter(|found| found.get(1).is_none());
     trees.flat_map(|found| expand(&found[0], module)).collect()
@@ -174,6 +175,7 @@ fn expand(tree: &str, module: &Path) -> Vec<PathBuf> {
     for token in tokens.find_iter(tree).map(|token| token.as_str()) {
         match token {
             "crate" => path.clear(),
+            "retryscope_outside" => path = token.into(),
             "super" => _ = path.pop(),
             "{" => prefixes.push(path.clone()),
             "," | "}" => {
@@ -220,6 +222,35 @@ fn a_screen_uses_no_other_screen_except_that_a_challenge_uses_the_editor_and_the
             let is_allowed =
                 used == screen || used == "reply" || (screen == "challenges" && (used == "editor" || used == "game"));
             assert!(is_allowed, "{} must not use {}", file.display(), path.display());
+        }
+    }
+}
+
+const TOOLS: [&str; 4] = ["lab", "probe", "import", "guard"];
+
+/// The modules of `src/cli` that may use a tool, beside its own command. `screen` passes a log on to `import`.
+const CALLERS_OF_TOOLS: [&str; 4] = ["lab_screen", "subcommand", "screen", DEPRECATED];
+
+fn is_in_tool(path: &Path) -> bool {
+    path.iter().any(|name| TOOLS.iter().any(|tool| name == *tool))
+}
+
+/// The rest of them is in the core and in the screen's crate, which do not depend on the crate of the tools.
+#[test]
+fn the_room_the_exports_the_quizzes_and_the_challenges_use_none_of_the_four_tools() {
+    for source in ["use crate::lab::save;", "use retryscope_outside::internal::{files, lab::x};", "super::probe::run()"]
+    {
+        assert!(used_paths(source, Path::new("cli/quiz")).iter().any(|path| is_in_tool(path)), "{source}");
+    }
+
+    let root = support::repository("src");
+    for file in ["room", "export", "cli"].into_iter().flat_map(|module| rust_files(&root.join(module))) {
+        let own_path = file.strip_prefix(&root).unwrap().with_extension("");
+        if TOOLS.iter().chain(&CALLERS_OF_TOOLS).any(|module| own_path.starts_with(Path::new("cli").join(module))) {
+            continue;
+        }
+        for path in used_paths(&fs::read_to_string(&file).unwrap(), &own_path) {
+            assert!(!is_in_tool(&path), "{} must not use {}", file.display(), path.display());
         }
     }
 }
