@@ -17,6 +17,7 @@
 pub(crate) mod arguments;
 mod assessment;
 mod caller;
+mod caller_ids;
 pub mod fields;
 pub(crate) mod history;
 mod identity;

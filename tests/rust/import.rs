@@ -1,5 +1,7 @@
 //! `retryscope import`: its readers, its verdicts and its command line.
 
+mod caller_ids;
+mod codex;
 mod command;
 mod coverage;
 mod deprecated;
@@ -14,6 +16,7 @@ mod fuzz;
 mod har;
 mod identity;
 mod limits;
+mod orphan_spans;
 mod orphans;
 mod policy;
 mod properties;

@@ -1,11 +1,12 @@
 //! What a logged call asked for: its payload or, if that was not recorded, the attributes that hint at it.
 
 use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
 use super::payload::{self, Fingerprint, Fingerprints};
-use super::{fields, json_size, spelling, words};
+use super::{caller_ids, fields, json_size, spelling, words};
 use crate::model::json::plain;
 
 /// Longer arguments are compared in full, but kept in shortened form.
@@ -32,6 +33,8 @@ const IDENTIFIERS: &str = "id uid uuid ref reference number no name";
 pub(crate) enum LabelKind {
     /// Names the subject of a task, such as `order.id`. Equal values join calls and different values separate them.
     Object,
+    /// Is made up by the caller, as `client_order_id` is. Equal values join calls and different values raise a doubt.
+    MadeUp,
     /// Is shared by many tasks, such as `customer`. Different values separate calls.
     Detail,
     /// Identifies something unknown, which may be the task or the attempt. Different values raise a doubt.
@@ -73,6 +76,8 @@ pub(crate) struct Arguments {
     /// `None` if the arguments are only span attributes.
     pub payload: Option<Fingerprints>,
     pub labels: Box<[Label]>,
+    /// The payload without the IDs that the caller made up, if it has any.
+    without_ids: Option<Arc<Self>>,
 }
 
 #[derive(Clone, Debug)]
@@ -84,36 +89,75 @@ struct Stored {
 impl Arguments {
     /// A request body or a tool's input.
     pub(crate) fn from_payload(fields: Map<String, Value>) -> Self {
-        let value = Value::Object(fields);
-        let unified = spelling::unified_value(&value);
+        Self::from_value(&Value::Object(fields))
+    }
+
+    fn from_value(value: &Value) -> Self {
+        let unified = spelling::unified_value(value);
         Self {
-            payload: Some(payload::fingerprints(unified.as_ref().unwrap_or(&value))),
-            json: stored(&value),
+            payload: Some(payload::fingerprints(unified.as_ref().unwrap_or(value))),
+            json: stored(value),
             identity: unified.as_ref().map(stored),
             labels: Box::default(),
+            without_ids: None,
         }
     }
 
+    /// Like [`Self::from_payload`], and recognises the IDs that a caller makes up for `operation`.
+    pub(crate) fn of_operation(operation: &str, fields: Map<String, Value>) -> Self {
+        let value = Value::Object(fields);
+        Self { without_ids: Self::without_made_up_ids(&value, operation), ..Self::from_value(&value) }
+    }
+
+    fn without_made_up_ids(payload: &Value, operation: &str) -> Option<Arc<Self>> {
+        caller_ids::remove(payload, operation).map(|rest| Arc::new(Self::from_value(&rest)))
+    }
+
     /// The application's own attributes on a span.
-    pub(crate) fn from_attributes(attributes: Map<String, Value>) -> Self {
+    pub(crate) fn from_attributes(operation: &str, attributes: Map<String, Value>) -> Self {
         let labels = attributes.iter().filter_map(|(name, value)| {
-            let kind = LabelKind::of(name)?;
+            let kind = match LabelKind::of(name)? {
+                LabelKind::Object if caller_ids::is_named_as_made_up(name, operation) => LabelKind::MadeUp,
+                kind => kind,
+            };
             Some(Label { kind, name: Fingerprint::of(name), value: Fingerprint::of(spelling::unified(&plain(value))) })
         });
-        Self { labels: labels.collect(), json: stored(&Value::Object(attributes)), identity: None, payload: None }
+        Self {
+            labels: labels.collect(),
+            json: stored(&Value::Object(attributes)),
+            identity: None,
+            payload: None,
+            without_ids: None,
+        }
     }
 
     /// Compares by `identity` instead of the whole payload.
-    pub(crate) fn identified_by(self, identity: &Value) -> Self {
+    pub(crate) fn identified_by(self, operation: &str, identity: &Value) -> Self {
         let unified = spelling::unified_value(identity);
         let identity = unified.as_ref().unwrap_or(identity);
-        Self { payload: Some(payload::fingerprints(identity)), identity: Some(stored(identity)), ..self }
+        Self {
+            payload: Some(payload::fingerprints(identity)),
+            identity: Some(stored(identity)),
+            without_ids: Self::without_made_up_ids(identity, operation),
+            ..self
+        }
     }
 
     /// The same arguments for every comparison, with other fields to show.
     pub(crate) fn shown_as(&self, fields: &Value) -> Self {
         let identity = self.identity.as_ref().unwrap_or(&self.json).clone();
-        Self { json: stored(fields), identity: Some(identity), payload: self.payload, labels: self.labels.clone() }
+        Self {
+            json: stored(fields),
+            identity: Some(identity),
+            payload: self.payload,
+            labels: self.labels.clone(),
+            without_ids: self.without_ids.clone(),
+        }
+    }
+
+    /// Identifies the payload apart from its made-up IDs. `None` if it has none.
+    pub(crate) fn payload_without_ids(&self) -> Option<Fingerprints> {
+        self.without_ids.as_ref()?.payload
     }
 
     pub(crate) fn to_map(&self) -> Map<String, Value> {
@@ -122,7 +166,8 @@ impl Arguments {
 
     pub(crate) fn stored_bytes(&self) -> usize {
         let identity_bytes = self.identity.as_ref().map_or(0, |identity| identity.text.len());
-        self.json.text.len() + identity_bytes + size_of_val(&*self.labels)
+        let copy_bytes = self.without_ids.as_ref().map_or(0, |copy| size_of::<Self>() + copy.stored_bytes());
+        self.json.text.len() + identity_bytes + copy_bytes + size_of_val(&*self.labels)
     }
 
     /// About how much memory the result of [`Self::to_map`] takes besides its text.
@@ -141,6 +186,12 @@ impl Arguments {
 
     /// Whether `other` may be the same request in other words, as when a model writes a retry from memory.
     pub(crate) fn may_be_reworded_as(&self, other: &Self) -> bool {
+        if let (Some(own), Some(other)) = (&self.without_ids, &other.without_ids)
+            && (own.payload == other.payload || own.may_be_reworded_as(other))
+        {
+            return true;
+        }
+
         let mut comparison = Comparison::default();
         comparison.add_objects(&self.compared(), &other.compared());
         // Nothing changed if the difference lies in a part that was not stored.

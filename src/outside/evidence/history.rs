@@ -6,7 +6,8 @@
 //!
 //! 1. the same task name, idempotency key or rerun job;
 //! 2. the same payload in the same trace or conversation;
-//! 3. the next compatible call after a failure, first in the same trace and then in others ([`order`]).
+//! 3. the next compatible call after a failure, first in the same trace and then in others ([`order`]). A call that
+//!    differs only in an ID that the caller made up is compatible, but may be another task.
 //!
 //! Time is linear in the number of calls.
 
@@ -15,6 +16,7 @@ mod union_find;
 
 use std::collections::HashMap;
 
+pub(crate) use self::order::ORDER_WINDOW_NS;
 use self::union_find::UnionFind;
 use super::arguments::{Arguments, LabelKind};
 use super::payload::Fingerprints;
@@ -28,6 +30,8 @@ pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600_000_000_000;
 pub(crate) struct LoggedCall<'a> {
     /// The method, path and query, or the tool.
     pub route: Fingerprint,
+    /// The route without the IDs that the caller made up, if its query has any.
+    pub route_without_ids: Option<Fingerprint>,
     pub host: Option<Fingerprint>,
     /// The calling service. `None` if only the server's side was logged.
     pub client: Option<Fingerprint>,
@@ -75,6 +79,8 @@ pub(crate) enum Link {
     Repeat,
     /// It followed a failure on the same route, and nothing tells the two apart.
     Order,
+    /// It followed a failure, and differs only in an ID that the caller made up. It may be another task.
+    NewId,
     /// It followed a failure with a reworded payload. It may be another task.
     Reworded,
     /// It may be a retry or another task.
@@ -83,7 +89,7 @@ pub(crate) enum Link {
 
 impl Link {
     pub(crate) const fn is_certain(self) -> bool {
-        !matches!(self, Self::Reworded | Self::Possible)
+        !matches!(self, Self::NewId | Self::Reworded | Self::Possible)
     }
 
     pub(crate) const fn source(self) -> Source {
@@ -119,6 +125,7 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
     history.link_by_payload();
     history.link_by_order_within_scope(Link::Order);
     history.link_by_payload_across_scopes();
+    history.link_despite_new_ids();
     history.link_by_order_within_scope(Link::Possible);
     history.link_by_order_across_scopes();
     let membership = |call| Membership {
@@ -152,8 +159,18 @@ impl LoggedCall<'_> {
     /// The payload, or else the labels if one of them names an object.
     fn content(&self) -> Option<Fingerprint> {
         let labels = &self.arguments?.labels;
-        let names_object = labels.iter().any(|label| label.kind == LabelKind::Object);
+        let names_object = labels.iter().any(|label| matches!(label.kind, LabelKind::Object | LabelKind::MadeUp));
         self.payload().map(|payload| payload.essential).or_else(|| names_object.then(|| Fingerprint::of(labels)))
+    }
+
+    /// The route and the content, apart from the IDs that the caller made up. `None` if the call has no such ID.
+    fn request_without_ids(&self) -> Option<Fingerprint> {
+        let payload = self.arguments.and_then(Arguments::payload_without_ids);
+        if payload.is_none() && self.route_without_ids.is_none() {
+            return None;
+        }
+        let content = payload.map(|payload| payload.essential).or_else(|| self.content());
+        Some(Fingerprint::of((self.route_without_ids.unwrap_or(self.route), content)))
     }
 }
 
@@ -233,6 +250,25 @@ impl History<'_> {
                 && let Some(link) = same_payload(&self.calls[earlier], call)
             {
                 self.link(earlier, index, link);
+            }
+        }
+    }
+
+    fn link_despite_new_ids(&mut self) {
+        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            let Some(request) = call.request_without_ids() else { continue };
+            let entry = Fingerprint::of((call.client, request));
+            if let Some(&earlier) = failed.get(&entry)
+                && self.may_be_retry(index)
+                && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
+                && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
+            {
+                failed.remove(&entry);
+                self.link(earlier, index, Link::NewId);
+            }
+            if self.awaits_retry(index) {
+                failed.insert(entry, index);
             }
         }
     }

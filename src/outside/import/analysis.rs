@@ -44,7 +44,7 @@ pub struct Summary {
     pub repeated_writes: usize,
     /// Commands that are not recognised as writes, and were run again after a timeout.
     pub(super) rerun_commands: usize,
-    /// Tool calls in a shape that is not read, and calls of which the logs have only the result.
+    /// Tool calls in a shape that is not read, and calls of which the logs have only the result or the server's span.
     pub unread_tool_calls: usize,
     /// Lines that are not JSON.
     pub damaged_lines: usize,

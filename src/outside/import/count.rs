@@ -61,16 +61,18 @@ pub(super) fn count_effects(task: &mut Task, coverage: Coverage) -> bool {
 
 /// Makes an ordinary error ambiguous if its task repeats the call. Transcripts decide this with the steps in between.
 pub(super) fn suspect_repeated_errors(calls: &mut [Call]) {
+    let request_of = |call: &Call| call.payload_with_any_ids().map(|payload| payload.stable);
     let mut uses: HashMap<Option<Fingerprint>, usize> = HashMap::new();
     for call in &*calls {
-        *uses.entry(call.stable_payload()).or_default() += 1;
+        *uses.entry(request_of(call)).or_default() += 1;
     }
     let mut accepted_later = HashSet::new();
     for call in calls.iter_mut().rev() {
         let payload = call.stable_payload();
+        let is_repeated = uses[&request_of(call)] > 1;
         let Some(end) = &mut call.end else { continue };
         let is_suspect = match end.outcome {
-            task::Outcome::Failed => uses[&payload] > 1,
+            task::Outcome::Failed => is_repeated,
             task::Outcome::Declined => payload.is_some() && accepted_later.contains(&payload),
             _ => false,
         };

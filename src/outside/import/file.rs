@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use super::error::ImportError;
 use super::format::Format;
-use super::input::decode::{DecodeError, open_text};
+use super::input::decode::{DecodeError, open_text, with_line_feeds};
 use super::input::kind::RecordKind;
 use super::input::time::LATEST_NS;
 use super::input::unsupported::{self, Unsupported};
@@ -72,7 +72,7 @@ pub(super) fn read(
     let may_hide_calls = matches!(&text, Err(DecodeError::Unsupported(format)) if format.may_hide_calls());
     let result = text.map_err(ImportError::from).and_then(|mut text| {
         text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
-        let leftovers = walk(head.as_slice().chain(text), &mut sink)?;
+        let leftovers = walk(with_line_feeds(&head, text), &mut sink)?;
         sink.check(leftovers)
     });
     if let Err(mut error) = result {

@@ -99,7 +99,7 @@ impl Importer {
         for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
             search.add_file(index, source, contents);
         }
-        search.finish().finish(files, &options.given)
+        search.finish(&files).finish(files, &options.given)
     }
 
     /// The format of the first file, unless it is a transcript.
@@ -117,6 +117,7 @@ struct TaskSearch<'a> {
     file_count: usize,
     builder: AnalysisBuilder,
     limits: Vec<Reached>,
+    orphan_spans: Vec<spans::Orphan>,
     excluded: ExcludedFiles,
     /// A retry of one of these may be in another transcript.
     transcript_tasks: Vec<Task>,
@@ -132,6 +133,7 @@ impl<'a> TaskSearch<'a> {
             file_count,
             builder: AnalysisBuilder::default(),
             limits: Vec::new(),
+            orphan_spans: Vec::new(),
             excluded: ExcludedFiles::default(),
             transcript_tasks: Vec::new(),
             recordings: Vec::new(),
@@ -201,18 +203,36 @@ impl<'a> TaskSearch<'a> {
     }
 
     fn analyze_spans(&mut self, spans: Vec<Span>) {
-        let warnings = spans::analyze(spans, self.options, &mut self.limits, &mut |task| self.builder.add(task));
+        let mut add_task = |task| self.builder.add(task);
+        let warnings = spans::analyze(spans, self.options, &mut self.limits, &mut self.orphan_spans, &mut add_task);
         self.builder.warnings.extend(warnings);
     }
 
+    fn warn_of_orphan_spans(&mut self, files: &[SourceFile]) {
+        self.builder.summary.unread_tool_calls += self.orphan_spans.len();
+        self.orphan_spans.sort_unstable();
+        for orphans in self.orphan_spans.chunk_by(|first, second| first.file == second.file) {
+            let mut lines: Vec<usize> = orphans.iter().map(|orphan| orphan.line).collect();
+            lines.dedup();
+            self.builder.warnings.push(format!(
+                "{}: The client's span is missing for {} that may have been repeated ({}). If another file has the \
+                 missing spans, import both. Otherwise, check the service for a second effect.",
+                files[orphans[0].file].name,
+                counted(orphans.len(), "write"),
+                list_lines(lines.iter().copied(), lines.len()),
+            ));
+        }
+    }
+
     /// Adds the tasks that had to wait for the other files.
-    fn finish(mut self) -> AnalysisBuilder {
+    fn finish(mut self, files: &[SourceFile]) -> AnalysisBuilder {
         for task in transcript::join_retries(mem::take(&mut self.transcript_tasks)) {
             self.builder.add(task);
         }
         for recording in mem::take(&mut self.recordings) {
             self.analyze_spans(recording.spans);
         }
+        self.warn_of_orphan_spans(files);
         self.builder.warnings.extend(self.excluded.warnings());
         let TrackedOptions { given, matched } = self.options;
         self.builder.warnings.extend(unmatched::warnings(given, matched, self.builder.summary.spans > 0));

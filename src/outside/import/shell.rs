@@ -44,6 +44,8 @@ pub(super) enum Source {
 pub(super) struct Write {
     /// The program or script.
     pub program: String,
+    /// The program with its subcommand, or with the method and URL of its request.
+    pub operation: String,
     pub tool_kind: ToolKind,
     pub access: Access,
     /// What it was asked to do, without its idempotency key and the options that a retry may change.
@@ -104,6 +106,7 @@ impl Source {
         let program = first.map(|command| programs::name(&command.words[0])).filter(is_name);
         Write {
             program: program.unwrap_or("command").to_owned(),
+            operation: String::new(),
             tool_kind: ToolKind::Command,
             access: Access::MayWrite,
             identity: fields.into(),

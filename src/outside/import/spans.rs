@@ -7,6 +7,7 @@
 mod calls;
 mod effects;
 pub(super) mod genai;
+mod orphans;
 pub(super) mod record;
 pub(super) mod request;
 mod roles;
@@ -17,6 +18,7 @@ mod tasks;
 mod tree;
 
 use self::calls::CallNode;
+pub(super) use self::orphans::Orphan;
 use self::span::Span;
 use self::tree::SpanTree;
 use super::access::Access;
@@ -24,13 +26,14 @@ use super::limit::{Limit, Reached};
 use super::options::TrackedOptions;
 use super::task::Task;
 
-/// Passes each task in a set of spans to `emit`, with its effects counted, and adds to `limits`.
+/// Passes each task in a set of spans to `emit`, with its effects counted, and adds to `limits` and `orphans`.
 ///
 /// Returns warnings about the whole set.
 pub(super) fn analyze(
     spans: Vec<Span>,
     options: &TrackedOptions,
     limits: &mut Vec<Reached>,
+    orphans: &mut Vec<Orphan>,
     emit: &mut dyn FnMut(Task),
 ) -> Vec<String> {
     let tree = SpanTree::new(spans);
@@ -42,6 +45,7 @@ pub(super) fn analyze(
     }
     limits.append(&mut calls.limits);
     limits.extend(limits_of_requests(&tree, &calls.nodes));
+    orphans.extend(orphans::find(&tree, &calls.nodes));
     tasks::build(&tree, calls.nodes, options, emit);
     warnings
 }

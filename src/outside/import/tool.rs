@@ -60,7 +60,7 @@ pub(super) struct Payload {
 }
 
 impl Payload {
-    pub(super) fn new(fields: Map<String, Value>, options: &TrackedOptions) -> Self {
+    pub(super) fn new(operation: &str, fields: Map<String, Value>, options: &TrackedOptions) -> Self {
         if fields.is_empty() {
             return Self::default();
         }
@@ -78,7 +78,7 @@ impl Payload {
         fields.retain(|name, _| !fields::is_key(name));
         Self {
             key: key.map_or(Key::Absent, |key| Key::new(&key)),
-            arguments: (!fields.is_empty()).then(|| Arc::new(Arguments::from_payload(fields))),
+            arguments: (!fields.is_empty()).then(|| Arc::new(Arguments::of_operation(operation, fields))),
             task_name: task_name.map(|name| Fingerprint::of(spelling::unified(&name))),
         }
     }
@@ -139,7 +139,7 @@ impl ToolUse {
             writes.push(shell::Write { access: Access::Read, ..source.as_one_write() });
         }
         let of_write = |write: shell::Write| {
-            let arguments = Arguments::from_payload(input.clone()).identified_by(&write.identity);
+            let arguments = Arguments::from_payload(input.clone()).identified_by(&write.operation, &write.identity);
             let key = if options.given.selection.key.is_some() { None } else { write.key };
             let key = key.map_or(Key::Absent, |key| {
                 // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
@@ -163,7 +163,7 @@ impl ToolUse {
             operation: tool.to_owned(),
             kind,
             access,
-            payload: Payload::new(input, options),
+            payload: Payload::new(access::base_name(tool), input, options),
             step: None,
             is_declared: false,
         }
@@ -182,7 +182,7 @@ impl ToolUse {
         let inner = inner.map(|(name, value)| (name.clone(), value.clone())).collect();
         // With a prefix, an action such as `write` is not taken for one of the agent's own file tools.
         let (access, kind) = guess(&format!("{tool}__{action}"), &inner);
-        let payload = Payload::new(input, options);
+        let payload = Payload::new(action, input, options);
         Self { operation: format!("{tool}: {action}"), kind, access, payload, step: None, is_declared: false }
     }
 }

@@ -51,15 +51,28 @@ struct ToolCall {
     id: String,
     name: String,
     input: Value,
-    /// Whether another record may have logged the same call already.
-    may_be_logged: bool,
+    record: CallRecord,
+}
+
+/// The kind of record that logs a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum CallRecord {
+    /// The model's request.
+    Request,
+    /// The model's request, which another record may have logged already.
+    Copy,
+    /// The harness's report of a call that the model or one of its scripts made.
+    Event,
 }
 
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 struct ToolResult {
     id: String,
     text: String,
     is_error: bool,
+    /// Whether the user did not allow the call to run.
+    was_declined: bool,
     exit_code: Option<i64>,
     /// Whether it has no id, and answers the call just before it.
     is_for_latest_call: bool,
@@ -90,7 +103,7 @@ impl Entry {
             id: content::id(id),
             name: content::id(name),
             input: input.clone(),
-            may_be_logged: false,
+            record: CallRecord::Request,
         })
     }
 

@@ -146,3 +146,15 @@ fn a_summary_explains_only_a_settled_result_that_follows_it_directly() {
         assert!(is_incomplete([summary, call, result, settled]));
     }
 }
+
+#[test]
+fn line_numbers_are_the_same_with_any_line_ending() {
+    let calls = lines(&[responses("a", TIMEOUT), responses("b", DONE)].concat());
+    let log = format!("Starting the agent\n{calls}{{\"type\":\n{}", lines(&responses("c", DONE)[1..]));
+    for ending in ["\n", "\r\n", "\r"] {
+        let analysis = analyze(&log.replace('\n', ending));
+        let numbers: Vec<_> = analysis.findings[0].calls.iter().map(|call| call.line).collect();
+        assert_eq!(numbers, [Some(2), Some(4)], "{ending:?}");
+        assert_contains(&format!("{:?}", analysis.warnings), &["(lines 1, 6)", "(line 7)"]);
+    }
+}

@@ -234,3 +234,39 @@ proptest! {
         prop_assert!(!verdicts(&log).contains("possible"));
     }
 }
+
+#[test]
+fn a_command_may_take_its_message_from_standard_input() {
+    for (line, expected) in [
+        ("mailer message send < note.eml", 1),
+        ("< note.eml mailer send", 1),
+        ("cat note.eml | /usr/bin/mailer -a work message send", 1),
+        ("render 17 | sed s/a/b/ | timeout 60 mailer --debug send 2>&1 | tail", 1),
+        ("(echo To: desk; cat note) | ssh host mailer send", 1),
+        ("mailer send < <(render 17)", 1),
+        ("mailer template send <<'END'\nIt has shipped.\nEND", 1),
+        ("python cli.py topic publish <<< hello", 1),
+        ("http shop.test/orders < order.json", 1),
+        ("cat note.eml | grep send", 0),
+        ("cat note.gz | zgrep send", 0),
+        ("ls | xargs rg send", 0),
+        ("type log | findstr post", 0),
+        ("stats --method post < access.log", 0),
+        ("mailer help send < /dev/null", 0),
+        ("mailer send --dry-run < note.eml", 0),
+    ] {
+        assert_eq!(repeated(line, TIMEOUT), expected, "{line}");
+    }
+}
+
+#[test]
+fn standard_input_tells_two_messages_apart() {
+    for (first, second, expected) in [
+        ("mailer message send < a.eml", "cat ./a.eml | mailer message send", 1),
+        ("mailer message send < a.eml", "mailer message send --account work < a.eml", 1),
+        ("mailer message send < a.eml", "mailer message send < b.eml", 0),
+        ("render 17 | mailer send", "render 18 | mailer send", 0),
+    ] {
+        assert_eq!(findings(&[bash(first, TIMEOUT), bash(second, "done")]), expected, "{second}");
+    }
+}

@@ -9,7 +9,7 @@ use crate::evidence::arguments::{Arguments, Label, LabelKind};
 
 const SECOND_NS: u64 = 1_000_000_000;
 /// How long after a failure a call in another trace may be its retry.
-const ORDER_WINDOW_NS: u64 = 300 * SECOND_NS;
+pub(crate) const ORDER_WINDOW_NS: u64 = 300 * SECOND_NS;
 /// After this long, such a call is only a possible retry.
 const PROMPT_RETRY_NS: u64 = 60 * SECOND_NS;
 /// How many failed calls per route wait for their retry at once. This keeps the time linear.
@@ -194,7 +194,7 @@ fn compatibility(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> Option<Link
         match label.kind {
             _ if label.value == other.value => {}
             LabelKind::Object | LabelKind::Detail => return None,
-            LabelKind::Identifier => link = Link::Possible,
+            LabelKind::Identifier | LabelKind::MadeUp => link = Link::Possible,
         }
     }
     Some(link)

@@ -15,6 +15,7 @@ pub(super) fn next_step(kind: FindingKind, task: &Task, link: Option<Link>) -> O
     let place = if task.tool_kind == ToolKind::Sql { "database" } else { "service" };
     let check = format!("Check the {place} for a second effect");
     Some(match link {
+        Some(Link::NewId) => format!("{check}, unless the two IDs name different tasks."),
         Some(Link::Reworded) => format!("{check}, unless the changed arguments make these two tasks."),
         Some(Link::Possible) => "Pass --task-field with an attribute or argument that identifies the task.".to_owned(),
         _ if task.effect_source.is_some() => "Pass --effect to name the span that shows the write.".to_owned(),

@@ -74,11 +74,30 @@ fn json_text(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, Deco
         if !unsupported::mentions_calls(&head) {
             return Err(DecodeError::Unsupported(format));
         }
-        if memchr::memmem::find(&head, b"\n{").or(memchr::memmem::find(&head, b"\n[")).is_none() {
+        if !head.windows(2).any(|pair| matches!(pair, [b'\n' | b'\r', b'{' | b'['])) {
             return Err(DecodeError::Unsupported(Unsupported::UNREAD_CALLS));
         }
     }
     Ok(Box::new(Cursor::new(head).chain(rest)))
+}
+
+/// Joins the start of a text to its rest. If the lines of the start end with a bare CR, each CR becomes an LF.
+pub(in crate::import) fn with_line_feeds<'a>(head: &'a [u8], rest: Reader<'a>) -> Reader<'a> {
+    let lines = head.trim_ascii_end();
+    let text = head.chain(rest);
+    if !lines.contains(&b'\n') && lines.contains(&b'\r') { Box::new(LineFeeds(text)) } else { Box::new(text) }
+}
+
+struct LineFeeds<R>(R);
+
+impl<R: Read> Read for LineFeeds<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.0.read(buffer)?;
+        for byte in buffer[..length].iter_mut().filter(|byte| **byte == b'\r') {
+            *byte = b'\n';
+        }
+        Ok(length)
+    }
 }
 
 fn damaged(cause: impl std::fmt::Display) -> io::Error {

@@ -94,7 +94,7 @@ impl Event {
         };
         let replayed = item.take("replayed").unwrap_or(false.into());
         let is_replay = replayed.as_bool().ok_or_else(|| invalid("replayed", &replayed, "true or false"))?;
-        let mut payload = Payload::new(arguments(&mut item)?, options);
+        let mut payload = Payload::new("", arguments(&mut item)?, options);
         let mut key = Key::new(&item.text("key")?);
         key.merge(&payload.key);
         payload.key = key;

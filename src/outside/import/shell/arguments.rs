@@ -24,7 +24,7 @@ impl Identity {
     pub(super) fn of_arguments(arguments: &[String]) -> Self {
         let is_option = |word: &&String| word.starts_with('-') && !word.starts_with("- ");
         let mut identity = Self::default();
-        let mut arguments = arguments.iter().filter(|word| !words::lists(VERBOSITY_OPTIONS, word)).peekable();
+        let mut arguments = arguments.iter().filter(|word| !is_verbosity_option(word)).peekable();
         while let Some(word) = arguments.next() {
             if !is_option(&word) {
                 identity.add_pair("operand", word);
@@ -63,6 +63,10 @@ impl Identity {
             self.fields.insert(name.to_owned(), value);
         }
     }
+}
+
+pub(super) fn is_verbosity_option(word: &str) -> bool {
+    words::lists(VERBOSITY_OPTIONS, word)
 }
 
 /// JSON objects and arrays are parsed, so that their spacing and order do not matter.

@@ -16,8 +16,21 @@ const PROCESS_MARKERS: [&str; 6] = ["exec", "spawn", "subprocess", "system(", "p
 const CREATING_METHODS: &str = "create send sendmail sendMail send_message sendMessage send_email publish insertOne \
     insertMany insert_one insert_many postMessage chat_postMessage";
 
-/// Calls that are only named like those: a plain object, and a server's response.
-const OTHER_CALLS: &str = "Object.create res.send";
+/// Calls that are only named like writes: a plain object, a server's response, and Codex's web search.
+const OTHER_CALLS: &str = "Object.create res.send tools.web__run";
+
+/// The code without the patches that it passes to Codex's `apply_patch`. Their text is stored, and does not run.
+pub(super) fn without_patches(code: &str) -> String {
+    let mut kept = String::new();
+    let mut rest = code;
+    while let Some((before, patch)) = rest.split_once("*** Begin Patch")
+        && let Some((_, after)) = patch.split_once("*** End Patch")
+    {
+        kept += before;
+        rest = after;
+    }
+    kept + rest
+}
 
 /// The contents of the string literals.
 pub(in crate::import) fn string_literals(code: &str) -> Vec<String> {

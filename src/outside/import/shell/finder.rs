@@ -9,7 +9,7 @@ use super::arguments::Identity;
 use super::budget::Budget;
 use super::preconditions::{self, Preconditions};
 use super::programs::{self, Action};
-use super::syntax::{Command, Parser};
+use super::syntax::{Command, Input, Parser};
 use super::wrappers::{self, Inner};
 use super::{Source, Write, Writes, code};
 use crate::evidence::words;
@@ -29,7 +29,7 @@ pub(super) fn find(source: &Source) -> Writes {
     };
     match source {
         Source::Shell(line) => finder.line(line, None, &Scope::default()),
-        Source::Code(code) => finder.code(code, "code", &Scope::default()),
+        Source::Code(code) => finder.code(&code::without_patches(code), "code", &Scope::default()),
     }
     finder.limits.append(&mut finder.parser.limits);
     Writes { writes: finder.writes, limits: finder.limits }
@@ -64,7 +64,7 @@ struct Finder {
 
 impl Finder {
     /// `input` is the standard input of the line's first command.
-    fn line(&mut self, line: &str, mut input: Option<Rc<str>>, scope: &Scope) {
+    fn line(&mut self, line: &str, mut input: Option<Input>, scope: &Scope) {
         if !self.may_read(line) {
             return;
         }
@@ -131,11 +131,11 @@ impl Finder {
         is_affordable
     }
 
-    fn inner(&mut self, inner: Inner, input: Option<Rc<str>>, scope: &Scope) {
+    fn inner(&mut self, inner: Inner, input: Option<Input>, scope: &Scope) {
         match inner {
             Inner::Command(words) => self.command(Command { words, input, ..Command::default() }, scope),
             Inner::Line(line) => self.line(&line, input, scope),
-            Inner::Input => self.line(&input.unwrap_or_default(), None, scope),
+            Inner::Input => self.line(input.as_ref().and_then(Input::text).unwrap_or_default(), None, scope),
         }
     }
 
@@ -159,6 +159,9 @@ impl Finder {
     fn add(&mut self, action: Option<Action>, scope: &Scope) {
         let Some(Action { program, kind, tool_kind, subcommand, access, identity }) = action else { return };
         let Identity { fields, key } = identity;
+        let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
+        let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
+
         // As the name of a field, the target and subcommand must be equal, but do not make two calls look alike.
         let identity = Value::Object(Map::from_iter([(format!("$ {} {subcommand}", scope.target), json!(fields))]));
         let known = self.writes.iter_mut().find(|write| write.program == program && write.identity == identity);
@@ -168,7 +171,7 @@ impl Finder {
         } else if self.writes.len() < WRITES_MAX {
             let step =
                 Step { is_detached: scope.is_detached, preconditions: scope.preconditions.clone(), ..Step::new(kind) };
-            self.writes.push(Write { program, tool_kind, access, identity, key, step });
+            self.writes.push(Write { program, operation, tool_kind, access, identity, key, step });
         } else {
             self.limits.insert(Limit::Writes);
         }

@@ -6,6 +6,7 @@ use serde_json::{Map, Value};
 
 use super::arguments::{Identity, structured};
 use super::programs::Action;
+use super::syntax::Input;
 use crate::evidence::{fields, payload, words};
 use crate::import::access::Access;
 use crate::import::query;
@@ -63,14 +64,16 @@ pub(super) struct Request {
 
 impl Request {
     /// `None` if the program is not an HTTP client.
-    pub(super) fn parse(program: &str, arguments: &[String], input: Option<&str>) -> Option<Self> {
+    pub(super) fn parse(program: &str, arguments: &[String], input: Option<&Input>) -> Option<Self> {
         let is_api = words::lists("gh glab", program) && arguments.first().is_some_and(|word| word == "api");
         let is_httpie = words::lists("http https xh", program);
         let is_client = words::lists("curl wget invoke-restmethod invoke-webrequest irm iwr", &program.to_lowercase());
         if !is_api && !is_httpie && !is_client {
             return None;
         }
-        let mut request = Self::default();
+        // HTTPie posts whatever it gets on its standard input.
+        let mut request = Self { has_body: is_httpie && input.is_some(), ..Self::default() };
+        let input = input.and_then(Input::text);
         let mut arguments = arguments[usize::from(is_api)..].iter().map(String::as_str);
         while let Some(word) = arguments.next() {
             if !word.starts_with('-') {

@@ -1,7 +1,7 @@
 //! What a program does, judged by its name, its subcommand or its statement.
 
-use super::arguments::Identity;
-use super::syntax::Command;
+use super::arguments::{Identity, is_verbosity_option};
+use super::syntax::{Command, Input};
 use super::wrappers::skip_options;
 use super::{ProgramKind, http};
 use crate::evidence::words;
@@ -24,6 +24,8 @@ const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund t
 /// Programs whose first operand is any word.
 const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
     which type sed awk wc diff poetry uv conda docker podman kind";
+/// Further programs that search or change their standard input, and take any word for that.
+const FILTERS: &str = "findstr select-string sls jq yq tr fzf read sort uniq less more";
 /// Clients of a service, and how many words their subcommands have at most.
 const SERVICE_CLIENTS: [(&str, usize); 3] =
     [("kubectl oc heroku", 1), ("gh glab aws stripe jira temporal", 2), ("gcloud az doctl twilio", 4)];
@@ -89,7 +91,9 @@ pub(super) fn inline_code(command: &Command) -> Option<&str> {
         Some(position) if !arguments[..position].iter().any(|word| is_script(word)) => {
             arguments.get(position + 1).map(String::as_str)
         }
-        _ if arguments.first().is_none_or(|first| first.starts_with('-') && first != "-m") => command.input.as_deref(),
+        _ if arguments.first().is_none_or(|first| first.starts_with('-') && first != "-m") => {
+            command.input.as_ref()?.text()
+        }
         _ => None,
     }
 }
@@ -103,29 +107,36 @@ pub(super) fn action(command: &Command) -> Option<Action> {
         return None;
     }
     let program = name(path);
-    let input = command.input.as_deref();
+    let input = command.input.as_ref();
     let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::lists(clients, program));
     let mut action = if let Some(request) = http::Request::parse(program, arguments, input) {
         return request.into_action(program);
     } else if words::lists(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
-        return statement(program, arguments, input);
+        return statement(program, arguments, input.and_then(Input::text));
     } else if words::lists(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P")) {
         Action::new(program, Access::Create, Identity::of_arguments(arguments))
     } else if let Some((_, depth)) = service {
         subcommand(program, arguments, *depth)?
     } else if is_runner(program) {
-        runner(arguments)?
+        runner(arguments).or_else(|| sender_of_input(command))?
     } else if program == "grpcurl" {
         let method = arguments.last()?.rsplit(['/', '.']).next()?;
         let access = Access::of_name(method).filter(|access| *access >= Access::MayWrite)?;
         Action::new(program, access, Identity::of_arguments(arguments))
     } else if is_script(path) || (path.contains('/') && !program.contains('.')) {
-        script(path, arguments)?
+        script(path, arguments).or_else(|| sender_of_input(command))?
     } else {
-        other_program(program, arguments)?
+        other_program(program, arguments).or_else(|| sender_of_input(command))?
     };
-    if let Some(input) = input {
-        action.identity.add("input", input.into());
+
+    match input {
+        Some(Input::Text(text)) => action.identity.add("input", (**text).into()),
+        Some(Input::File(path)) => action.identity.add("input file", name(path).into()),
+        // Other commands may print the same message, so they only tell calls apart if no argument does.
+        Some(Input::Output(commands)) if action.identity.fields.is_empty() => {
+            action.identity.add("input commands", commands.bits().into());
+        }
+        Some(Input::Output(_)) | None => {}
     }
     Some(action)
 }
@@ -194,6 +205,31 @@ fn other_program(program: &str, arguments: &[String]) -> Option<Action> {
     Some(Action {
         subcommand: path.join(" ").replace("publish", "pub"),
         ..Action::new(program, Access::MayWrite, Identity::of_arguments(options))
+    })
+}
+
+/// A program with standard input needs nothing after its verb: `mailer -a work message send < note.eml`.
+fn sender_of_input(command: &Command) -> Option<Action> {
+    let (path, arguments) = command.words.split_first()?;
+    let program = name(path);
+    let is_filter = program.ends_with("grep") || words::lists(FILTERS, &program.to_lowercase());
+    if command.input.is_none() || is_filter || takes_text(program) {
+        return None;
+    }
+
+    let verb = arguments.iter().position(|word| words::lists(OUTWARD_VERBS, word))?;
+    let start = match arguments[..verb].last() {
+        // The word is probably that option's value, as in `--method post`.
+        Some(option) if option.starts_with('-') && !option.contains('=') && !is_verbosity_option(option) => {
+            return None;
+        }
+        Some(noun) if !noun.starts_with('-') => verb - 1,
+        _ => verb,
+    };
+    let options = [&arguments[verb + 1..], &arguments[..start]].concat();
+    Some(Action {
+        subcommand: arguments[start..=verb].join(" ").replace("publish", "pub"),
+        ..Action::new(program, Access::MayWrite, Identity::of_arguments(&options))
     })
 }
 

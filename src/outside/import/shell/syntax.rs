@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use super::budget::Budget;
 use super::tokens::{self, Piece, Token, Word};
-use crate::evidence::words;
+use crate::evidence::{Fingerprint, words};
 use crate::import::limit::{Limit, WORDS_MAX};
 
 /// Reserved words that make the order of commands depend on more than `&&` and `||`.
@@ -41,6 +41,22 @@ impl Separator {
     }
 }
 
+/// A command's standard input.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Input {
+    /// Text that the line spells out. Each `cat` in a pipeline shares the same text.
+    Text(Rc<str>),
+    File(Rc<str>),
+    /// The output of other commands, identified by their words and their own input.
+    Output(Fingerprint),
+}
+
+impl Input {
+    pub(super) fn text(&self) -> Option<&str> {
+        if let Self::Text(text) = self { Some(text) } else { None }
+    }
+}
+
 #[derive(Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Command {
@@ -52,8 +68,8 @@ pub(super) struct Command {
     pub is_redirected: bool,
     /// The program and its arguments, without quotes and redirections.
     pub words: Vec<String>,
-    /// Its standard input, if the line spells that out. Each `cat` in a pipeline shares the same text.
-    pub input: Option<Rc<str>>,
+    /// Its standard input, if the line gives it any.
+    pub input: Option<Input>,
     /// The file that its standard output goes to.
     pub output_file: Option<String>,
     /// Whether its pipeline ends with `&`.
@@ -116,6 +132,10 @@ impl Parser {
         for token in tokens {
             match *token {
                 Token::Redirection(operator) => {
+                    // `< <(render)` reads the output of commands that have not been parsed yet.
+                    if redirection == Some("<") {
+                        command.input = Some(Input::Output(Fingerprint::of(operator)));
+                    }
                     redirection = Some(operator);
                     command.is_redirected = true;
                 }
@@ -124,7 +144,7 @@ impl Parser {
                 Token::Control(operator) => {
                     redirection = None;
                     let follows = command.separator_after(operator);
-                    let next = start(follows, if follows == Separator::Pipe { command.output() } else { None });
+                    let next = start(follows, if follows == Separator::Pipe { command.piped_output() } else { None });
                     self.finish(std::mem::replace(&mut command, next), &mut commands);
                     if operator == "&" {
                         commands[pipeline_start..].iter_mut().for_each(|command| command.is_detached = true);
@@ -136,7 +156,9 @@ impl Parser {
                 Token::Word(ref word) => {
                     let word = self.expand(word, &mut commands);
                     match redirection.take() {
-                        Some("<<<") => command.input = Some(word.into()),
+                        Some("<<<") => command.input = Some(Input::Text(word.into())),
+                        Some("<") if word == "/dev/null" => command.input = None,
+                        Some("<") => command.input = Some(Input::File(word.into())),
                         Some(">") => command.output_file = Some(word),
                         Some(_) => {}
                         None => command.words.push(word),
@@ -208,10 +230,18 @@ impl Command {
 
     /// Its standard output, if that is a constant.
     fn output(&self) -> Option<Rc<str>> {
-        match self.words.split_first()? {
-            (program, []) if program == "cat" => self.input.clone(),
-            (program, arguments) if program == "echo" || program == "printf" => Some(arguments.join(" ").into()),
-            _ => None,
+        if let Input::Text(text) = self.piped_output()? { Some(text) } else { None }
+    }
+
+    /// What the next command in its pipeline reads.
+    fn piped_output(&self) -> Option<Input> {
+        match self.words.as_slice() {
+            [program] if program == "cat" => self.input.clone(),
+            [program, file] if program == "cat" && file != "-" => Some(Input::File(file.as_str().into())),
+            [program, arguments @ ..] if program == "echo" || program == "printf" => {
+                Some(Input::Text(arguments.join(" ").into()))
+            }
+            words => Some(Input::Output(Fingerprint::of((words, &self.input)))),
         }
     }
 }

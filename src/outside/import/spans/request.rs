@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 use super::record::{Kind, SpanRecord, text_of};
 use super::span::Interner;
 use crate::evidence::arguments::{Arguments, LabelKind, is_retry_setting};
+use crate::evidence::payload::Fingerprints;
 use crate::evidence::{self, Fingerprint, fields, spelling, words};
 use crate::import::access::Access;
 use crate::import::limit::{ATTRIBUTES_MAX, Limit};
@@ -48,6 +49,8 @@ pub(super) struct Request {
     pub target: Arc<str>,
     /// The target and the query.
     pub route: Fingerprint,
+    /// The route without the IDs that the caller made up, if the query has any.
+    pub route_without_ids: Option<Fingerprint>,
     pub host: Option<Fingerprint>,
     pub access: Access,
     /// Whether `--match` allows it.
@@ -80,7 +83,7 @@ impl Request {
         };
         let CallDetails { operation, tool_kind, access, payload, is_command, mut limits } = call;
 
-        let query = Payload::new(query_parameters(record), options);
+        let query = Payload::new(&operation, query_parameters(record), options);
         let mut key = key_attribute(record, options);
         key.merge(&payload.key);
         key.merge(&query.key);
@@ -89,6 +92,8 @@ impl Request {
             (Some(method), Some(path)) => strings.intern(&format!("{} {path}", method.to_uppercase())),
             _ => strings.intern(operation.trim_start_matches('/')),
         };
+
+        let parameters = query.arguments.as_deref();
 
         let ending = Ending::of(record);
         if access >= Access::MayWrite && ending.is_too_deep {
@@ -100,7 +105,10 @@ impl Request {
             protocol,
             tool_kind,
             operation: strings.intern(&operation),
-            route: route(&target, &query),
+            route: route(&target, parameters.and_then(|parameters| parameters.payload)),
+            route_without_ids: parameters
+                .and_then(Arguments::payload_without_ids)
+                .map(|rest| route(&target, Some(rest))),
             target,
             host: record.host().map(Fingerprint::of),
             access: if is_matched { matched_access(access, record, options) } else { access },
@@ -182,8 +190,8 @@ impl CallDetails {
         Self {
             tool_kind: if protocol == Protocol::Http { ToolKind::Http } else { ToolKind::Other },
             access: access(record, protocol, &operation, options),
+            payload: body.map(|body| Payload::new(&operation, body, options)).unwrap_or_default(),
             operation: operation.into(),
-            payload: body.map(|body| Payload::new(body, options)).unwrap_or_default(),
             is_command: false,
             limits: Vec::new(),
         }
@@ -222,9 +230,9 @@ impl Ending {
 }
 
 /// The target in one spelling, with the essential parameters of the query.
-fn route(target: &str, query: &Payload) -> Fingerprint {
+fn route(target: &str, query: Option<Fingerprints>) -> Fingerprint {
     let decoded = percent_decode_str(target).decode_utf8().unwrap_or_else(|_| target.into());
-    let parameters = query.arguments.as_ref().and_then(|query| query.payload).map(|query| query.essential);
+    let parameters = query.map(|query| query.essential);
     Fingerprint::of((spelling::unified(&decoded), parameters))
 }
 
@@ -381,5 +389,5 @@ fn own_attributes(
         limits.extend((identifying.len() > ATTRIBUTES_MAX).then_some(Limit::Attributes));
         attributes = identifying.into_iter().chain(others).take(ATTRIBUTES_MAX).collect();
     }
-    (!attributes.is_empty()).then(|| Arc::new(Arguments::from_attributes(attributes)))
+    (!attributes.is_empty()).then(|| Arc::new(Arguments::from_attributes(&record.operation(), attributes)))
 }

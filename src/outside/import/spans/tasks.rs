@@ -138,6 +138,7 @@ impl Builder<'_> {
         // Agents repeat harmless tools on purpose, and without a service's spans only the name tells which those are.
         let may_repeat = !node.is_from_tool || node.access == Access::Create || node.server.is_some();
         LoggedCall {
+            route_without_ids: request.and_then(|request| request.route_without_ids),
             host: if node.call.has_client { request.and_then(|request| request.host) } else { None },
             client: node.call.has_client.then(|| Fingerprint::of(&span.service)),
             server: node.server.map(|server| Fingerprint::of(&self.tree.spans[server].service)),

@@ -6,6 +6,7 @@ use serde_json::{Map, Value};
 
 use crate::evidence::arguments::Arguments;
 use crate::evidence::history::{Link, LoggedCall, Origin};
+use crate::evidence::payload::Fingerprints;
 use crate::evidence::secrets::is_redacted;
 use crate::evidence::{self, Fingerprint, Source};
 use crate::import::failure;
@@ -177,6 +178,12 @@ impl Call {
         Some(self.arguments.as_ref()?.payload?.stable)
     }
 
+    /// Identifies the payload, apart from its key and any IDs that the caller made up.
+    pub(in crate::import) fn payload_with_any_ids(&self) -> Option<Fingerprints> {
+        let arguments = self.arguments.as_ref()?;
+        arguments.payload_without_ids().or(arguments.payload)
+    }
+
     pub(in crate::import) fn outcome(&self) -> Option<Outcome> {
         self.end.map(|end| end.outcome)
     }
@@ -225,6 +232,7 @@ impl Call {
         };
         LoggedCall {
             route,
+            route_without_ids: None,
             host: None,
             client: Some(route),
             server: None,

@@ -2,24 +2,23 @@
 
 use serde_json::{Value, json};
 
-use super::{Entry, Parsed, ToolCall, ToolResult, content, messages, responses};
+use super::{CallRecord, Entry, Parsed, ToolCall, ToolResult, content, messages, responses};
 use crate::import::format::Format;
 use crate::import::input::time::SECOND_NS;
 
 pub(super) fn parse(line: &Value) -> Option<Parsed> {
     let payload = &line["payload"];
     let entries = match line["type"].as_str()? {
+        "response_item" if is_injected_prompt(payload) => vec![Entry::User],
         "response_item" => {
             let parsed = responses::parse(payload).or_else(|| messages::parse(payload));
             parsed.map(|parsed| parsed.entries).unwrap_or_default()
         }
-        "event_msg" if payload["type"] == "mcp_tool_call_end" => mcp_call_end(payload),
-        "event_msg" if payload["type"] == "view_image_tool_call" => {
-            vec![repeated_call(&payload["call_id"], "view_image".to_owned(), Value::Null)]
-        }
-        "item.started" | "item.completed" => stream_item(&line["item"], line["type"] == "item.completed"),
+        "event_msg" => event(payload),
+        "item.started" => started_item(&line["item"]),
+        "item.completed" => completed_item(&line["item"]),
         "turn.started" => vec![Entry::User],
-        "session_meta" | "event_msg" | "turn_context" | "thread.started" => Vec::new(),
+        "session_meta" | "turn_context" | "thread.started" => Vec::new(),
         _ => return None,
     };
     Some(Parsed { format: Some(Format::Codex), entries })
@@ -34,41 +33,103 @@ pub(super) fn session(line: &Value) -> Option<&str> {
     }
 }
 
-/// A call that an earlier line may have logged under the same id.
-fn repeated_call(id: &Value, name: String, input: Value) -> Entry {
-    Entry::Call(ToolCall { id: content::id(id), name, input, may_be_logged: true })
+/// Codex logs a scheduled prompt, or a message from another thread, as the output of a tool that nobody called.
+fn is_injected_prompt(item: &Value) -> bool {
+    item["type"] == "function_call_output"
+        && item["call_id"].is_null()
+        && item["name"].is_string()
+        && item["namespace"].is_string()
 }
 
-fn mcp_name(call: &Value) -> String {
-    format!("mcp__{}__{}", content::id(&call["server"]), content::id(&call["tool"]))
-}
-
-fn mcp_call_end(event: &Value) -> Vec<Entry> {
+fn event(event: &Value) -> Vec<Entry> {
     let id = &event["call_id"];
-    let invocation = &event["invocation"];
-    let mut result = match event["result"].get("Err") {
-        Some(error) => ToolResult { is_error: true, ..ToolResult::new(id, error) },
-        None => ToolResult::new(id, &event["result"]["Ok"]),
-    };
-    let seconds = event["duration"]["secs"].as_u64().and_then(|seconds| seconds.checked_mul(SECOND_NS));
-    result.duration = seconds.and_then(|seconds| seconds.checked_add(event["duration"]["nanos"].as_u64()?));
-    vec![repeated_call(id, mcp_name(invocation), invocation["arguments"].clone()), Entry::Result(result)]
+    match event["type"].as_str() {
+        Some("item_started") => started_item(&event["item"]),
+        Some("item_completed") => completed_item(&event["item"]),
+        Some("view_image_tool_call") => vec![call(id, "view_image", &Value::Null)],
+        Some("mcp_tool_call_end") => {
+            let result = match event["result"].get("Err") {
+                Some(error) => ToolResult { is_error: true, ..ToolResult::new(id, error) },
+                None => ToolResult::new(id, &event["result"]["Ok"]),
+            };
+            vec![mcp_call(id, &event["invocation"]), Entry::Result(ToolResult { duration: duration(event), ..result })]
+        }
+        Some("exec_command_end") if !is_poll(event) => {
+            vec![call(id, "exec_command", &json!({ "command": event["command"] })), result(id, event)]
+        }
+        _ => Vec::new(),
+    }
 }
 
-fn stream_item(item: &Value, is_completed: bool) -> Vec<Entry> {
+fn started_item(item: &Value) -> Vec<Entry> {
+    Vec::from_iter(item_call(item))
+}
+
+fn completed_item(item: &Value) -> Vec<Entry> {
+    if item["type"] == "agent_message" {
+        return vec![Entry::Assistant(content::message_text(item))];
+    }
+    item_call(item).map_or_else(Vec::new, |call| vec![call, result(&item["id"], item)])
+}
+
+/// A rollout names its items in camel case (`TurnItem` in Codex's protocol), and the event stream in snake case.
+fn item_call(item: &Value) -> Option<Entry> {
     let id = &item["id"];
-    let (call, output) = match item["type"].as_str() {
-        Some("agent_message") => return vec![Entry::Assistant(content::message_text(item))],
-        Some("command_execution") => (
-            repeated_call(id, "shell".to_owned(), json!({ "command": item["command"] })),
-            json!({ "output": item["aggregated_output"], "metadata": { "exit_code": item["exit_code"] } }),
-        ),
-        Some("mcp_tool_call") => {
-            let output = if item["error"].is_null() { &item["result"] } else { &item["error"] };
-            (repeated_call(id, mcp_name(item), item["arguments"].clone()), output.clone())
-        }
-        _ => return Vec::new(),
+    Some(match item["type"].as_str()? {
+        "command_execution" => call(id, "shell", &json!({ "command": item["command"] })),
+        "CommandExecution" if is_poll(item) => return None,
+        "CommandExecution" => call(id, "exec_command", &json!({ "command": item["command"] })),
+        "McpToolCall" | "mcp_tool_call" => mcp_call(id, item),
+        "DynamicToolCall" => call(id, &content::id(&item["tool"]), &item["arguments"]),
+        "CollabAgentToolCall" | "collab_tool_call" => call(id, "agent", &Value::Null),
+        "FileChange" => call(id, "apply_patch", &Value::Null),
+        // A call without a name is reported as not read.
+        _ if item.get("arguments").is_some() || item.get("command").is_some() => call(id, "", &Value::Null),
+        _ => return None,
+    })
+}
+
+/// A poll of a running command names that command again, but does not run it.
+fn is_poll(command: &Value) -> bool {
+    command["source"] == "unified_exec_interaction"
+}
+
+fn call(id: &Value, name: &str, input: &Value) -> Entry {
+    Entry::Call(ToolCall {
+        id: content::id(id),
+        name: name.to_owned(),
+        input: input.clone(),
+        record: CallRecord::Event,
+    })
+}
+
+fn mcp_call(id: &Value, invocation: &Value) -> Entry {
+    let name = format!("mcp__{}__{}", content::id(&invocation["server"]), content::id(&invocation["tool"]));
+    call(id, &name, &invocation["arguments"])
+}
+
+fn result(id: &Value, item: &Value) -> Entry {
+    let result = if item["command"].is_null() {
+        let outputs = [&item["error"], &item["result"], &item["content_items"]];
+        ToolResult::new(id, outputs.into_iter().find(|output| !output.is_null()).unwrap_or(&Value::Null))
+    } else {
+        ToolResult::new(id, &json!({ "output": printed(item), "metadata": { "exit_code": item["exit_code"] } }))
     };
-    let result = is_completed.then(|| Entry::result(id, &output, item["status"] == "failed"));
-    [call].into_iter().chain(result).collect()
+
+    let was_declined = item["status"] == "declined";
+    let is_error = result.is_error || was_declined || item["status"] == "failed" || item["success"] == false;
+    Entry::Result(ToolResult { is_error, was_declined, duration: duration(item), ..result })
+}
+
+fn printed(command: &Value) -> String {
+    match command["aggregated_output"].as_str() {
+        Some(output) => output.to_owned(),
+        None => ["stdout", "stderr"].map(|stream| command[stream].as_str().unwrap_or_default()).join("\n"),
+    }
+}
+
+/// In nanoseconds.
+fn duration(event: &Value) -> Option<u64> {
+    let duration = &event["duration"];
+    duration["secs"].as_u64()?.checked_mul(SECOND_NS)?.checked_add(duration["nanos"].as_u64()?)
 }

@@ -1,5 +1,6 @@
 //! Pairs the tool calls of one conversation with their results.
 
+mod events;
 mod outcome;
 mod repeats;
 mod tasks;
@@ -10,8 +11,9 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
+use self::events::Events;
 use super::orphans::Orphan;
-use super::{Entry, Stamp, ToolCall, ToolResult};
+use super::{CallRecord, Entry, Stamp, ToolCall, ToolResult};
 use crate::evidence::{Fingerprint, words};
 use crate::import::access::{self, Access};
 use crate::import::failure::{self, Receipt, command::Step};
@@ -54,6 +56,8 @@ pub(super) struct Conversation {
     turn: usize,
     /// How many calls that undo something have succeeded.
     undo_count: usize,
+    /// The same for each operation.
+    undo_counts: HashMap<Arc<str>, usize>,
     /// For each tool call, what identifies it in a copy of the conversation.
     pub identities: Vec<Option<Fingerprint>>,
     known_calls: HashSet<Fingerprint>,
@@ -70,6 +74,7 @@ pub(super) struct Conversation {
     /// The calls of each id that wait for a result. Ids may be reused, and the latest call gets the result.
     open: HashMap<String, Vec<Pending>>,
     latest_id: String,
+    events: Events,
     /// The writes of each command that was left running, by its handle.
     running: HashMap<String, Range<usize>>,
     /// The agent's last message in each turn, if no write followed it.
@@ -86,6 +91,10 @@ struct Write {
     kind: ToolKind,
     command: Option<Step>,
     receipt: Receipt,
+    /// The index of the tool call whose script made it.
+    script: Option<usize>,
+    /// Whether it was guessed from the source of a script whose writes the log also has as events.
+    has_events: bool,
     task_name: Option<Fingerprint>,
     format: Format,
     turn: usize,
@@ -131,6 +140,7 @@ impl Conversation {
             step: 0,
             turn: 0,
             undo_count: 0,
+            undo_counts: HashMap::new(),
             identities: Vec::new(),
             known_calls: HashSet::new(),
             writes: Vec::new(),
@@ -141,6 +151,7 @@ impl Conversation {
             server_command_steps: HashMap::new(),
             open: HashMap::new(),
             latest_id: String::new(),
+            events: Events::default(),
             running: HashMap::new(),
             last_messages: HashMap::new(),
         }
@@ -153,13 +164,19 @@ impl Conversation {
         match entry {
             Entry::User => self.turn += 1,
             Entry::Assistant(text) => self.set_last_message(&text),
-            Entry::Call(call) if call.may_be_logged && self.open.contains_key(&call.id) => {}
+            Entry::Call(call) if self.is_logged(&call) => {}
             // A session may log an earlier call again, with its id.
             Entry::Call(call) if call.identity(stamp).is_some_and(|identity| !self.known_calls.insert(identity)) => {}
             Entry::Call(call) => {
                 let id = call.id.clone();
+                let record = call.record;
+                let tool = Fingerprint::of(&call.name);
                 self.latest_id.clone_from(&id);
                 let pending = self.add_call(call, stamp, format.unwrap_or(Format::OpenAiChat), options);
+                match record {
+                    CallRecord::Event => self.note_event(&id, tool, &pending),
+                    CallRecord::Request | CallRecord::Copy => self.note_request(&id),
+                }
                 self.open.entry(id).or_default().push(pending);
             }
             Entry::Result(result) => self.add_result(&result, stamp),
@@ -230,6 +247,8 @@ impl Conversation {
         let number = self.identities.len() - 1;
         let operation: Arc<str> = tool.operation.into();
         self.latest_calls.insert(Arc::clone(&operation), number);
+        // A refund may undo a charge, but not an earlier refund.
+        let undo_count = self.undo_count - self.undo_counts.get(&operation).unwrap_or(&0);
         self.writes.push(Write {
             call: Call {
                 sent_at: self.step,
@@ -245,10 +264,12 @@ impl Conversation {
             kind: tool.kind,
             command: tool.step,
             receipt: Receipt::Content,
+            script: None,
+            has_events: false,
             task_name: tool.payload.task_name,
             format,
             turn: self.turn,
-            undo_count: self.undo_count,
+            undo_count,
             started_at: stamp.time,
             ended_at: None,
         });
@@ -357,8 +378,14 @@ impl Conversation {
                 let response = identified_result(&result.text);
                 write.receipt = Receipt::of(text, response.is_some());
                 write.call.response = if is_single { response } else { None };
+            }
+            // A script may succeed although its calls failed.
+            if outcome.is_success() && !write.has_events {
                 self.change_steps.push(self.step);
-                self.undo_count += usize::from(access::undoes(&write.operation));
+                if access::undoes(&write.operation) {
+                    self.undo_count += 1;
+                    *self.undo_counts.entry(Arc::clone(&write.operation)).or_default() += 1;
+                }
             }
             write.ended_at = stamp.time;
             // A log that stamps a call and its result together does so when the result is in.

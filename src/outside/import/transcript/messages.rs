@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::content::{self, message_text};
-use super::{Entry, Parsed, ToolCall, ToolResult};
+use super::{CallRecord, Entry, Parsed, ToolCall, ToolResult};
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 
@@ -120,7 +120,7 @@ fn add_gemini_cli_calls(message: &Value, parsed: &mut Parsed) {
             id: content::id(&id),
             name: content::id(&call["name"]),
             input: call["args"].clone(),
-            may_be_logged: message["id"].is_string(),
+            record: if message["id"].is_string() { CallRecord::Copy } else { CallRecord::Request },
         };
         parsed.entries.push(Entry::Call(logged));
         let mut parts = call["result"].as_array().into_iter().flatten();

@@ -32,7 +32,7 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
 }
 
 fn identity(task: &Task, call: &Call) -> Fingerprint {
-    let essence = call.arguments.as_ref().and_then(|arguments| arguments.payload).map(|payload| payload.essential);
+    let essence = call.payload_with_any_ids().map(|payload| payload.essential);
     Fingerprint::of((&task.trace, &task.operation, essence))
 }
 

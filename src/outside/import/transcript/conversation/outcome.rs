@@ -12,6 +12,9 @@ use crate::import::{access, failure};
 
 impl Write {
     pub(super) fn outcome(&self, result: &ToolResult) -> Outcome {
+        if result.was_declined {
+            return Outcome::REJECTED;
+        }
         if let Some(step) = &self.command {
             return step.outcome(Output { is_whole: self.call.end.is_none(), ..result.output() });
         }

@@ -32,7 +32,9 @@ impl Conversation {
     fn suspect_repeated_errors(&self, writes: &mut [Write]) {
         let mut latest: HashMap<Fingerprint, usize> = HashMap::new();
         for later in 0..writes.len() {
-            let Some(earlier) = latest.insert(writes[later].identity(), later) else { continue };
+            let payload = writes[later].call.payload_with_any_ids().map(|payload| payload.stable);
+            let request = Fingerprint::of((&writes[later].operation, payload));
+            let Some(earlier) = latest.insert(request, later) else { continue };
             if self.has_change_between(&writes[earlier], &writes[later]) {
                 continue;
             }

@@ -8,7 +8,7 @@ use serde_json::Map;
 use super::{Conversation, Read, Write};
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
-use crate::evidence::history::{self, LoggedCall};
+use crate::evidence::history::{self, LoggedCall, Membership};
 use crate::import::access::Access;
 use crate::import::count::{self, Coverage};
 use crate::import::finding::FindingKind;
@@ -28,23 +28,13 @@ impl Conversation {
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
         self.revise_outcomes(&mut writes);
-        // A call without arguments resembles every other. If it was refused, its arguments were really missing.
-        let empty = Arguments::from_payload(Map::new());
-        let logged = writes.iter().map(|write| LoggedCall {
-            name: write.task_name,
-            arguments: write
-                .call
-                .arguments
-                .as_deref()
-                .or((write.call.outcome() == Some(Outcome::Declined)).then_some(&empty)),
-            // Agents repeat other tools on purpose, and the user may ask for the same thing again.
-            turn: (write.access == Access::Create).then(|| Fingerprint::of((write.turn, write.undo_count))),
-            ..write.call.logged(Fingerprint::of(&write.operation))
-        });
-        let memberships = history::group(&logged.collect::<Vec<_>>());
+        let memberships = group(&writes);
+
         let owner = |write: &Write| owners.other(self.identities[write.number], id);
         let mut counted = HashSet::new();
         let mut emitted = HashSet::new();
+        let mut guessed_tasks = Vec::new();
+        let mut scripts_with_finding = HashSet::new();
         for mut writes in split_into_tasks(writes, &memberships, |write| &mut write.call) {
             if owner(&writes[0]).is_some() && writes.iter().all(|write| owner(write) == owner(&writes[0])) {
                 continue;
@@ -53,9 +43,28 @@ impl Conversation {
                 write.call.is_counted_elsewhere = owner(write).is_some() || !counted.insert(write.number);
             }
             let numbers: Vec<usize> = writes.iter().map(|write| write.number).collect();
+            let scripts: Vec<usize> = writes.iter().filter_map(|write| write.script).collect();
+            let has_events = writes.iter().all(|write| write.has_events);
             let task = Task { conversation: self.is_in_session.then(|| Fingerprint::of(id)), ..self.task(writes) };
+
+            let has_finding = FindingKind::of(&task).is_some();
+            if has_finding {
+                scripts_with_finding.extend(scripts);
+            }
             // A line with several writes that is repeated as a whole is one incident.
-            if emitted.insert((numbers, FindingKind::of(&task).is_some())) {
+            if !emitted.insert((numbers.clone(), has_finding)) {
+                continue;
+            }
+            if !has_events {
+                emit(task);
+            } else if has_finding {
+                guessed_tasks.push((numbers, task));
+            }
+        }
+
+        // A script's events replace the writes that were guessed from its source, unless only those show a repeat.
+        for (scripts, task) in guessed_tasks {
+            if !scripts.iter().any(|script| scripts_with_finding.contains(script)) {
                 emit(task);
             }
         }
@@ -92,6 +101,25 @@ impl Conversation {
         count::count_effects(&mut task, Coverage::default());
         task
     }
+}
+
+fn group(writes: &[Write]) -> Vec<Membership> {
+    // A call without arguments resembles every other. If it was refused, its arguments were really missing.
+    let empty = Arguments::from_payload(Map::new());
+    let mut calls = Vec::with_capacity(writes.len());
+    for write in writes {
+        let mut call =
+            LoggedCall { name: write.task_name, turn: None, ..write.call.logged(Fingerprint::of(&write.operation)) };
+        if write.call.outcome() == Some(Outcome::Declined) {
+            call.arguments.get_or_insert(&empty);
+        }
+        // Agents repeat other tools on purpose, and the user may ask for the same thing again.
+        if write.access == Access::Create {
+            call.turn = Some(Fingerprint::of((write.turn, write.undo_count)));
+        }
+        calls.push(call);
+    }
+    history::group(&calls)
 }
 
 /// Whether the timestamps give each call a duration and keep the calls in order.

@@ -1,0 +1,171 @@
+//! Recognises the IDs that a caller makes up, such as `client_order_id`.
+//!
+//! Such an ID works like an idempotency key, so a new one does not prove a new operation. The ID of something that
+//! exists does: `create_refund` with another `order_id` refunds another order.
+//!
+//! | The field | Example | Made up if |
+//! |---|---|---|
+//! | is for deduplication | `MessageDeduplicationId` | always |
+//! | is named as the caller's own | `newClientOrderId` | the call does not act on an existing object of that kind |
+//! | names what the call creates | `order_id` in `place_order` | its value looks random |
+//!
+//! These are guesses. They may link a retry to a failed call, but a repeated value never counts as protection.
+
+use serde_json::Value;
+
+use super::{fields, words};
+
+/// The last word of an ID's name.
+const ID_ENDINGS: [&str; 12] =
+    ["uuid", "guid", "uid", "oid", "id", "identifier", "reference", "ref", "number", "no", "key", "token"];
+/// Names for the caller. Directly before `id`, they name the caller itself, as in `client_id`.
+const CALLERS: &str = "client cli cl caller merchant partner sender";
+/// Other words which say that the service did not assign the ID.
+const OWN: &str = "external ext custom unique local own our your out reference";
+/// Words which say that the ID belongs to a person, a place or an earlier object.
+const OTHERS: &str = "customer user account tenant recipient contact product item store channel field phone \
+    orig original parent previous old";
+/// Words for the request itself, which is new in any operation.
+const REQUESTS: &str = "request req operation mutation";
+/// Words of operations that need an existing object.
+const ACTS_ON_EXISTING: &str = "cancel delete remove void revoke refund reverse update modify amend edit patch replace \
+    capture confirm approve reject close ship fulfill";
+const CREATES: &str = "create place new insert post";
+/// In `create_label_for_order`, the words from here on do not name what is created.
+const PREPOSITIONS: &str = "for from to of on in with";
+/// Each ID is compared with these words, so their limit keeps the time linear.
+const OPERATION_WORDS_MAX: usize = 32;
+
+/// A payload without its made-up IDs, or `None` if it has none. `operation` is a tool, a route or a subcommand.
+pub(super) fn remove(payload: &Value, operation: &str) -> Option<Value> {
+    let operation = Operation::new(operation);
+    operation.has_made_up_id(payload).then(|| operation.without_made_up_ids(payload))
+}
+
+/// Whether the name alone says that the caller makes up the value.
+pub(super) fn is_named_as_made_up(name: &str, operation: &str) -> bool {
+    Operation::new(operation).makes_up(name, "")
+}
+
+/// The words of an operation's name, in the singular.
+struct Operation(Vec<String>);
+
+impl Operation {
+    fn new(name: &str) -> Self {
+        let words = words::split(name).into_iter().take_while(|word| !words::lists(PREPOSITIONS, word));
+        Self(words.take(OPERATION_WORDS_MAX).map(|word| word.trim_end_matches('s').to_owned()).collect())
+    }
+
+    fn has_made_up_id(&self, value: &Value) -> bool {
+        match value {
+            Value::Object(members) => {
+                members.iter().any(|(name, member)| self.makes_up_member(name, member) || self.has_made_up_id(member))
+            }
+            Value::Array(items) => items.iter().any(|item| self.has_made_up_id(item)),
+            Value::String(text) => pairs(text).any(|pair| self.makes_up(pair.name, pair.value)),
+            _ => false,
+        }
+    }
+
+    fn without_made_up_ids(&self, value: &Value) -> Value {
+        match value {
+            Value::Object(members) => {
+                let kept = members.iter().filter(|(name, member)| !self.makes_up_member(name, member));
+                kept.map(|(name, member)| (name.clone(), self.without_made_up_ids(member))).collect()
+            }
+            Value::Array(items) => items.iter().map(|item| self.without_made_up_ids(item)).collect(),
+            Value::String(text) => self.text_without_made_up_ids(text).into(),
+            other => other.clone(),
+        }
+    }
+
+    fn text_without_made_up_ids(&self, text: &str) -> String {
+        let mut kept = String::new();
+        let mut copied = 0;
+        for pair in pairs(text) {
+            // A signed query gets a new timestamp and signature with its new ID.
+            if self.makes_up(pair.name, pair.value) || fields::is_volatile(pair.name) {
+                kept += &text[copied..pair.value_start];
+                copied = pair.value_start + pair.value.len();
+            }
+        }
+        kept + &text[copied..]
+    }
+
+    fn makes_up_member(&self, name: &str, value: &Value) -> bool {
+        (value.is_string() || value.is_number()) && self.makes_up(name, value.as_str().unwrap_or_default())
+    }
+
+    fn makes_up(&self, name: &str, value: &str) -> bool {
+        let Some((subject, ending)) = split_id_name(name) else { return false };
+        let is_for_deduplication =
+            subject.iter().any(|word| word.starts_with("dedup") || word.starts_with("idempoten"));
+        if is_for_deduplication {
+            return true;
+        }
+
+        // A refund needs an existing order, but `client_refund_id` is new.
+        let verb = self.0.iter().find(|word| words::lists(ACTS_ON_EXISTING, word));
+        let may_be_existing = verb.is_some_and(|verb| !subject.contains(verb)) && !has_any(&subject, REQUESTS);
+        if may_be_existing || has_any(&subject, OTHERS) {
+            return false;
+        }
+
+        let is_callers_own = match subject.as_slice() {
+            [] => ending == "reference",
+            [word] if ending == "id" || ending == "uuid" => words::lists(OWN, word),
+            _ => has_any(&subject, CALLERS) || has_any(&subject, OWN),
+        };
+        let names_new_object = subject.last() == self.0.last() || fields::may_identify_request(name);
+        is_callers_own || (has_any(&self.0, CREATES) && names_new_object && looks_random(value))
+    }
+}
+
+fn has_any(name: &[String], list: &str) -> bool {
+    name.iter().any(|word| words::lists(list, word))
+}
+
+/// `["client", "order"]` and `"id"` for `clientOrderId`. `None` unless the name is that of an ID.
+fn split_id_name(name: &str) -> Option<(Vec<String>, &'static str)> {
+    // Most names fail this test, which needs no allocation.
+    let may_be_id = ID_ENDINGS.iter().any(|ending| {
+        let start = name.len().saturating_sub(ending.len());
+        name.as_bytes()[start..].eq_ignore_ascii_case(ending.as_bytes())
+    });
+    if !may_be_id {
+        return None;
+    }
+
+    let mut subject = words::split(name);
+    let last = subject.pop()?;
+    // `X-Client-Id` and `-d client_id` have a letter before their name.
+    subject.retain(|word| word.len() > 1);
+    Some((subject, ID_ENDINGS.into_iter().find(|ending| *ending == last)?))
+}
+
+/// Whether letters and digits alternate as in a UUID, and not as in `invoice-2024-17`.
+fn looks_random(value: &str) -> bool {
+    const CHANGES_MIN: usize = 4;
+    let are_digits: Vec<bool> = value.bytes().filter(u8::is_ascii_alphanumeric).map(|it| it.is_ascii_digit()).collect();
+    are_digits.windows(2).filter(|pair| pair[0] != pair[1]).count() >= CHANGES_MIN
+}
+
+/// `name=value` or `"name": "value"` in a URL, a form, JSON or code.
+struct Pair<'a> {
+    name: &'a str,
+    value: &'a str,
+    /// The offset in the whole text.
+    value_start: usize,
+}
+
+fn pairs(text: &str) -> impl Iterator<Item = Pair<'_>> {
+    const PADDING: [char; 4] = [' ', '"', '\'', '\\'];
+    let ends_word = |letter: char| !letter.is_ascii_alphanumeric() && letter != '_' && letter != '-';
+
+    memchr::memchr2_iter(b'=', b':', text.as_bytes()).filter_map(move |separator| {
+        let before = text[..separator].trim_end_matches(PADDING);
+        let after = text[separator + 1..].trim_start_matches(PADDING);
+        let name = before.rsplit(ends_word).next()?;
+        Some(Pair { name, value: after.split(ends_word).next()?, value_start: text.len() - after.len() })
+    })
+}

@@ -1,0 +1,155 @@
+//! Finds the writes whose client span is missing, and that may have been repeated.
+//!
+//! A span is exported only when it ends, so a request that its client abandons may have none. The server's span is then
+//! an *orphan*: it names a parent that is not in the log. Without that parent, nothing shows that the call failed.
+//!
+//! An orphan is no reason for a warning in these cases:
+//!
+//! - Its trace has no span from the client's side, as in the log of a service alone.
+//! - A successful call without a server span explains it. Only the span of a proxy is missing then.
+//! - The service rejected it, or another request has its idempotency key.
+//! - No request on its route follows it soon, and no call in its trace failed before it.
+
+use std::collections::{HashMap, HashSet};
+
+use super::calls::CallNode;
+use super::request::{Protocol, Request};
+use super::span::Span;
+use super::tree::SpanTree;
+use crate::evidence::Fingerprint;
+use crate::evidence::history::ORDER_WINDOW_NS;
+use crate::import::access::Access;
+use crate::import::failure;
+use crate::import::task::Outcome;
+
+/// Where the server's span of such a write is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::import) struct Orphan {
+    pub file: usize,
+    pub line: usize,
+}
+
+pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Orphan> {
+    let orphans: Vec<_> = nodes.iter().filter_map(|node| orphaned_write(tree, node)).collect();
+    if orphans.is_empty() {
+        return Vec::new();
+    }
+
+    let with_client = traces_with_client(tree, &orphans);
+    let mut traffic = Traffic::new(tree, nodes);
+    let mut found = Vec::new();
+    for (span, request) in orphans {
+        // A client may itself be a service whose own caller is not traced.
+        let has_client_side =
+            with_client.contains(&*span.trace) || traffic.traced_routes.contains(&(&*span.trace, route(span, request)));
+        if !has_client_side || traffic.take_undelivered_success(span, request) {
+            continue;
+        }
+        if traffic.may_have_other_attempt(span, request) {
+            found.push(Orphan { file: span.file, line: span.line });
+        }
+    }
+    found
+}
+
+fn orphaned_write<'a>(tree: &'a SpanTree, node: &CallNode) -> Option<(&'a Span, &'a Request)> {
+    let span = &tree.spans[node.span];
+    let request = span.request()?;
+    let is_orphan = node.server == Some(node.span) && !span.is_root() && tree.parent(node.span).is_none();
+    let was_rejected = request.outcome.and_then(Outcome::status).is_some_and(failure::is_rejection);
+    let may_write = node.access >= Access::MayWrite && request.protocol != Protocol::Message && !was_rejected;
+    (may_write && is_orphan).then_some((span, request))
+}
+
+/// The traces that have spans from the client's side: a root, or a span of a service that has no orphaned write.
+fn traces_with_client<'a>(tree: &'a SpanTree, orphans: &[(&'a Span, &Request)]) -> HashSet<&'a str> {
+    let servers: HashSet<_> = orphans.iter().map(|(span, _)| (&span.trace, &span.service)).collect();
+    let outermost = tree.spans.iter().enumerate().filter(|(index, _)| tree.parent(*index).is_none());
+    let clients = outermost.filter(|(_, span)| span.is_root() || !servers.contains(&(&span.trace, &span.service)));
+    clients.map(|(_, span)| &*span.trace).collect()
+}
+
+/// The calls around the orphans.
+#[derive(Default)]
+struct Traffic<'a> {
+    /// When the requests arrived, in order, by route.
+    arrivals: HashMap<Fingerprint, Vec<u64>>,
+    /// When the last request arrived, by trace and route.
+    last_arrivals: HashMap<(&'a str, Fingerprint), u64>,
+    /// The routes on which a trace has a request with its client's span.
+    traced_routes: HashSet<(&'a str, Fingerprint)>,
+    /// When the first write with an unknown outcome was sent, by trace.
+    first_failures: HashMap<&'a str, u64>,
+    /// How many requests arrived with each key, by route.
+    key_uses: HashMap<(&'a str, Fingerprint), usize>,
+    /// How many successful calls have no server span, by trace and endpoint.
+    undelivered_successes: HashMap<(&'a str, &'a str), usize>,
+}
+
+impl<'a> Traffic<'a> {
+    fn new(tree: &'a SpanTree, nodes: &[CallNode]) -> Self {
+        let mut traffic = Self::default();
+        for node in nodes {
+            let span = &tree.spans[node.span];
+            if node.access >= Access::MayWrite && node.call.is_ambiguous() {
+                traffic.first_failures.entry(&span.trace).or_insert(span.start);
+            }
+            if let Some(request) = span.request()
+                && node.server.is_none()
+                && node.call.succeeded()
+            {
+                *traffic.undelivered_successes.entry((&span.trace, endpoint(request))).or_default() += 1;
+            }
+        }
+
+        // Spans are numbered in the order of their start.
+        let mut servers: Vec<usize> = nodes.iter().filter_map(|node| node.server).collect();
+        servers.sort_unstable();
+        for server in servers {
+            let span = &tree.spans[server];
+            let Some(request) = span.request() else { continue };
+            let route = route(span, request);
+            traffic.arrivals.entry(route).or_default().push(span.start);
+            traffic.last_arrivals.insert((&span.trace, route), span.start);
+            if tree.parent(server).is_some() {
+                traffic.traced_routes.insert((&span.trace, route));
+            }
+            if let Some(key) = request.key.text() {
+                *traffic.key_uses.entry((key, route)).or_default() += 1;
+            }
+        }
+        traffic
+    }
+
+    /// Whether such a call explains the orphan. Each explains only one.
+    fn take_undelivered_success(&mut self, orphan: &'a Span, request: &'a Request) -> bool {
+        let left = self.undelivered_successes.entry((&orphan.trace, endpoint(request))).or_default();
+        let has_call = *left > 0;
+        *left = left.saturating_sub(1);
+        has_call
+    }
+
+    fn may_have_other_attempt(&self, orphan: &'a Span, request: &'a Request) -> bool {
+        let route = route(orphan, request);
+        // The key has linked the attempts, so they are judged together.
+        if request.key.text().is_some_and(|key| self.key_uses[&(key, route)] > 1) {
+            return false;
+        }
+
+        let arrivals = &self.arrivals[&route];
+        let next = arrivals.get(arrivals.partition_point(|at| *at < orphan.start) + 1);
+        let is_followed_soon = next.is_some_and(|at| at.saturating_sub(orphan.end_or_start()) <= ORDER_WINDOW_NS);
+        let is_followed_in_trace = self.last_arrivals[&(&*orphan.trace, route)] > orphan.start;
+        let follows_failure = self.first_failures.get(&*orphan.trace).is_some_and(|at| *at < orphan.start);
+        is_followed_soon || is_followed_in_trace || (follows_failure && arrivals.len() > 1)
+    }
+}
+
+fn route(server: &Span, request: &Request) -> Fingerprint {
+    Fingerprint::of((&server.service, request.route_without_ids.unwrap_or(request.route)))
+}
+
+/// The last segment of a request's path. A proxy may change the others.
+fn endpoint(request: &Request) -> &str {
+    request.target.rsplit('/').next().unwrap_or_default()
+}

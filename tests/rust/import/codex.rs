@@ -1,0 +1,128 @@
+//! Codex rollouts: the calls that scripts make, and the prompts that nobody typed.
+
+use serde_json::{Value, json};
+
+use crate::import::harness::{analyze, tally};
+
+const CREATED: &str = r#"{"id":"re_2"}"#;
+const LINE: &str = "curl -d order=7 http://shop.test/refunds";
+const REFUND: &str = "await tools.mcp__shop__create_refund({order: 7})";
+
+fn response_item(payload: &Value) -> Value {
+    json!({"type": "response_item", "payload": payload})
+}
+
+fn completed(id: &str, item: &Value) -> Value {
+    json!({"type": "event_msg", "payload": {"type": "item_completed", "item": with(item, &json!({"id": id}))}})
+}
+
+fn with(item: &Value, fields: &Value) -> Value {
+    item.as_object().unwrap().clone().into_iter().chain(fields.as_object().unwrap().clone()).collect()
+}
+
+/// A call of `exec`, the events of its calls, and its result.
+fn script(source: &str, items: &[&Value], output: &str) -> Vec<Value> {
+    let call = response_item(&json!({"type": "custom_tool_call", "call_id": "c", "name": "exec", "input": source}));
+    let result = response_item(&json!({"type": "custom_tool_call_output", "call_id": "c", "output": output}));
+    let events = items.iter().enumerate().map(|(number, item)| completed(&format!("exec-{number}"), item));
+    [call].into_iter().chain(events).chain([result]).collect()
+}
+
+/// The verdicts on a log that must be complete.
+#[track_caller]
+fn judge(parts: &[Vec<Value>]) -> String {
+    let analysis = analyze(&Value::from(parts.concat()).to_string());
+    assert!(!analysis.summary.is_incomplete(), "{:?}", analysis.warnings);
+    tally(&analysis)
+}
+
+fn command(status: &str, exit_code: i32, output: &str) -> Value {
+    let item = json!({"type": "CommandExecution", "command": ["bash", "-lc", LINE]});
+    with(&item, &json!({"status": status, "exit_code": exit_code, "aggregated_output": output}))
+}
+
+fn refund(kind: &str, fields: &Value) -> Value {
+    with(&json!({"type": kind, "server": "shop", "tool": "create_refund", "arguments": {"order": 7}}), fields)
+}
+
+#[test]
+fn a_repeat_in_or_between_scripts_is_one_finding() {
+    let run = format!("await tools.exec_command({{cmd: '{LINE}'}})");
+    let blocks = json!([{"type": "text", "text": CREATED}]);
+    let mcp_error = |message: &str| refund("McpToolCall", &json!({"status": "failed", "error": {"message": message}}));
+    let mcp_success = refund("McpToolCall", &json!({"result": {"content": blocks}}));
+    for (source, failure, success) in [
+        (run.as_str(), command("failed", 28, "curl: (28) Operation timed out"), command("completed", 0, CREATED)),
+        (REFUND, mcp_error("tools/call timed out after 120s"), mcp_success.clone()),
+        (REFUND, mcp_error("something went wrong"), mcp_success),
+        (
+            "await tools[name](order)",
+            refund("DynamicToolCall", &json!({"success": false, "error": "timed out"})),
+            refund("DynamicToolCall", &json!({"success": true, "content_items": blocks})),
+        ),
+    ] {
+        let retry = script(source, &[&success], CREATED);
+        assert_eq!(judge(std::slice::from_ref(&retry)), "1 unknown", "{success}");
+        assert_eq!(judge(&[script(source, &[&failure, &success], CREATED)]), "1 possible", "{failure}");
+        for output in ["Script completed", "Error: timed out"] {
+            assert_eq!(judge(&[script(source, &[&failure], output), retry.clone()]), "1 possible", "{failure}");
+        }
+    }
+}
+
+#[test]
+fn a_call_that_never_got_an_event_is_found_in_the_source() {
+    let success = refund("McpToolCall", &json!({"result": CREATED}));
+    let verdicts = judge(&[script(REFUND, &[], "Error: timed out"), script(REFUND, &[&success], CREATED)]);
+    assert!(verdicts.starts_with("1 possible"), "{verdicts}");
+}
+
+#[test]
+fn a_declined_command_and_a_poll_write_nothing() {
+    let poll = with(&command("failed", 124, ""), &json!({"source": "unified_exec_interaction"}));
+    for first in [command("declined", -1, ""), poll] {
+        let lines = script("await tools[name](line)", &[&first, &command("completed", 0, CREATED)], CREATED);
+        assert_eq!(judge(&[lines]), "1 unknown", "{first}");
+    }
+}
+
+#[test]
+fn the_event_of_a_direct_call_is_no_second_call() {
+    let call = json!({"type": "function_call", "call_id": "c", "name": "exec_command", "arguments": {"cmd": LINE}});
+    let result = json!({"type": "function_call_output", "call_id": "c", "output": "Exit code: 28"});
+    for position in 0..=2 {
+        let mut lines = vec![response_item(&call), response_item(&result)];
+        lines.insert(position, completed("c", &command("failed", 28, "")));
+        assert_eq!(judge(&[lines]), "1 unknown", "{position}");
+    }
+}
+
+#[test]
+fn a_scheduled_prompt_starts_a_turn() {
+    let prompt =
+        json!({"type": "function_call_output", "id": "fco", "name": "automation_update", "namespace": "codex_app"});
+    let [first, second] = ["re_1", "re_2"]
+        .map(|id| vec![completed(id, &refund("McpToolCall", &json!({"result": json!({"id": id}).to_string()})))]);
+    assert_eq!(judge(&[first.clone(), second.clone()]), "1 duplicate");
+    assert_eq!(judge(&[first.clone(), vec![response_item(&prompt)], second]), "2 unknown");
+
+    let result = response_item(&with(&prompt, &json!({"call_id": "lost"})));
+    assert!(analyze(&json!([first[0], result]).to_string()).summary.is_incomplete());
+}
+
+#[test]
+fn a_patch_and_a_web_search_are_not_writes() {
+    let patch = r#"await tools.apply_patch("*** Begin Patch\n+ queue.send(execute(order));\n*** End Patch");"#;
+    let both = format!("{patch} {REFUND}");
+    for (source, expected) in [(patch, ""), ("await tools.web__run({open: []})", ""), (&both, "1 possible")] {
+        assert_eq!(judge(&[script(source, &[], "Error: timed out"), script(source, &[], "{}")]), expected, "{source}");
+    }
+}
+
+#[test]
+fn a_call_in_an_unknown_kind_of_item_makes_the_check_incomplete() {
+    for (item, expected) in [(refund("PluginRun", &json!({})), 1), (json!({"type": "Reasoning"}), 0)] {
+        let log = Value::from(script(REFUND, &[&item], CREATED)).to_string();
+        assert_eq!(analyze(&log).summary.unread_tool_calls, expected, "{item}");
+    }
+}
