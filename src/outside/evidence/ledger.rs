@@ -4,6 +4,9 @@
 //! copy of one, reaching the service. A *task* is one intended operation, and its *account* holds the deliveries and
 //! effects of all its calls. A *doubt* is a reason why the evidence may mislead, and makes a verdict unknown.
 //!
+//! A task is *effective* if it has an effect, and *acknowledged* if its client received a success. An effect is
+//! *unseen* if its task is not acknowledged. A *batch* is the deliveries between two counts of an idle service.
+//!
 //! # Example
 //!
 //! A client orders a book, gets no response, and retries without a key. The lab counts the service's rows:
@@ -26,6 +29,8 @@ mod hidden_loss;
 mod interleavings;
 mod judgement;
 mod links;
+mod lost_tasks;
+mod misattribution;
 mod responses;
 mod writes;
 
@@ -283,12 +288,14 @@ impl Ledger {
         self.deliveries[id].relation = self.relate(id);
         let has_reached_handler = !matches!(response.outcome, Outcome::Interim | Outcome::Rejected);
         *self.reached_handler.entry(self.deliveries[id].call).or_default() |= has_reached_handler;
+
         match self.counting {
             Counting::Total => self.attribute_after(id, total),
             Counting::Responses => self.infer_effect(id),
             Counting::PerCall => {}
         }
         self.infer_earlier_effect(id);
+
         let account = &mut self.accounts[self.deliveries[id].task];
         let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
         account.is_confirmed |= is_done && account.effects > 0;
@@ -357,12 +364,14 @@ impl Ledger {
         let delivery = &self.deliveries[id];
         let account = &self.accounts[delivery.task];
         let Some(first) = account.first_effect.map(|first| &self.deliveries[first]) else { return false };
+
         let has_items_left = (account.effects as usize) < self.items(delivery.task);
-        let is_stated = matches!(self.expectation, Some(Expectation::Stated(_)));
+        let is_stated = self.has_stated_total();
         let may_be_late_item = self.has_bulk_effect && self.attribution.is_asynchronous && !is_stated;
         let may_be_bulk =
             self.items(delivery.task) > 1 || self.doubts.contains(&Doubt::SeveralEffects) || may_be_late_item;
         let is_expected = matches!(self.expectation, Some(Expectation::Stated(total)) if self.total_effects < total);
+
         let continues_list = if delivery.relation == Relation::NewObject {
             // Without a stated total, nothing rules out that the effect is an item of an overlapping task.
             self.attribution.is_mixed && self.items(delivery.task) > 1 && !is_stated
@@ -382,6 +391,11 @@ impl Ledger {
 
     fn deliveries_of(&self, task: usize) -> impl Iterator<Item = &Delivery> {
         self.accounts[task].deliveries.iter().map(|id| &self.deliveries[*id])
+    }
+
+    /// Whether the user passed `--expect`.
+    const fn has_stated_total(&self) -> bool {
+        matches!(self.expectation, Some(Expectation::Stated(_)))
     }
 
     const fn has_refused_write(&self) -> bool {

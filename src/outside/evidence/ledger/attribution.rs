@@ -1,13 +1,13 @@
 //! Attributes growth of the service's total to deliveries.
 //!
-//! A total does not say whose effect it counts. Growth during a single task's deliveries is that task's. Otherwise every
-//! task gets one effect before any gets two, so a duplicate is reported only if no other explanation is left. Such
-//! guesses are marked, and the assessment checks whether another guess would change the verdict.
+//! A total does not say whose effect it counts. Growth during a single task's deliveries is that task's. Otherwise
+//! every task gets one effect before any gets two, so a duplicate is reported only if no other explanation is left.
+//! Such guesses are marked, and the assessment checks whether another guess would change the verdict.
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
 use super::{Delivery, DeliveryId, Effect, Ledger, Relation};
-use crate::evidence::{Doubt, Expectation, Fingerprint, Outcome, Remark};
+use crate::evidence::{Doubt, Fingerprint, Outcome, Remark};
 
 /// The most effects taken from one count. A total that jumps further is no row count.
 const GROWTH_MAX: u64 = 10_000;
@@ -70,8 +70,12 @@ impl Ledger {
 
     /// The count, if it is a usual page size and did not grow for a write that the service confirmed.
     pub(crate) fn full_page(&self) -> Option<u64> {
-        let is_page_size = |total: &u64| *total > 0 && (total.is_multiple_of(5) || PAGE_SIZES.contains(total));
-        let total = self.attribution.total.filter(is_page_size)?;
+        let total = self.attribution.total?;
+        let is_page_size = total > 0 && (total.is_multiple_of(5) || PAGE_SIZES.contains(&total));
+        if !is_page_size {
+            return None;
+        }
+
         // A login succeeds without an effect too. That explains nothing if the write after it failed.
         let is_acknowledged = self.is_fully_acknowledged();
         let is_uncounted_write = |delivery: &Delivery| {
@@ -100,7 +104,8 @@ impl Ledger {
         self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.outcome == Outcome::Accepted)
     }
 
-    /// Whether a delivery got no response, or a timeout, and has not taken effect, so that its handler may still be running.
+    /// Whether a delivery got no response, or a timeout, and has not taken effect, so that its handler may still be
+    /// running.
     pub fn has_unanswered_work(&self) -> bool {
         self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.is_timeout())
     }
@@ -115,6 +120,7 @@ impl Ledger {
         if let Some(total) = total {
             self.update_total(total);
         }
+
         let is_first_success = response.outcome == Outcome::Success && self.claim(id) == Claim::Promised;
         let is_cause = (is_first_success && !self.may_be_bystander(task)) || self.is_lone_repeat(id);
         if is_cause && self.attribution.unassigned > 0 {
@@ -126,23 +132,21 @@ impl Ledger {
                 self.attribution.unproven.entry(operation).or_default().push(id);
             }
         }
+
         if self.is_idle() && total.is_some() {
             self.distribute();
         }
     }
 
-    /// Whether a successful repeat ran alone, with no sign that it was deduplicated. Under a stated total, an effect that
-    /// it coincides with must not be credited to an earlier task, or the duplicate would hide that task's loss.
+    /// Whether a successful repeat ran alone, with no sign that it was deduplicated. Under a stated total, an effect
+    /// that it coincides with must not be credited to an earlier task, or the duplicate would hide that task's loss.
     fn is_lone_repeat(&self, id: DeliveryId) -> bool {
         let Delivery { call, response, relation, .. } = self.deliveries[id];
         let Attribution { is_mixed, is_asynchronous, .. } = self.attribution;
         let looks_new =
             relation == Relation::NewObject || (relation == Relation::Unknown && !self.tasks.calls[call].has_same_key);
         let is_alone = !is_mixed && !is_asynchronous;
-        matches!(self.expectation, Some(Expectation::Stated(_)))
-            && is_alone
-            && looks_new
-            && response.outcome == Outcome::Success
+        self.has_stated_total() && is_alone && looks_new && response.outcome == Outcome::Success
     }
 
     /// Whether a task may have only overlapped with the one that wrote.
@@ -164,14 +168,20 @@ impl Ledger {
     /// Assigns all remaining effects and closes the batch.
     fn distribute(&mut self) {
         while self.attribution.unassigned > 0 {
-            let candidate = self.lone_bulk_write().or_else(|| self.best_candidate());
-            if candidate.is_none() && self.attribution.batch_start == self.deliveries.len() {
+            if let Some(candidate) = self.lone_bulk_write().or_else(|| self.best_candidate()) {
+                self.assign(candidate);
+                continue;
+            }
+
+            let is_batch_empty = self.attribution.batch_start == self.deliveries.len();
+            if is_batch_empty {
                 self.remarks.insert(Remark::UnexplainedEffect);
             }
-            // Some request had several effects.
-            let last_effective = || self.deliveries.iter().rposition(|delivery| delivery.effects > 0);
-            self.assign(candidate.or_else(last_effective).unwrap_or(self.deliveries.len() - 1));
+            // No candidate is left, so some request had several effects.
+            let last_effective = self.deliveries.iter().rposition(|delivery| delivery.effects > 0);
+            self.assign(last_effective.unwrap_or(self.deliveries.len() - 1));
         }
+
         for delivery in &mut self.deliveries[self.attribution.batch_start..] {
             delivery.overlaps = self.attribution.is_mixed;
             let account = &mut self.accounts[delivery.task];
@@ -186,11 +196,11 @@ impl Ledger {
     fn lone_bulk_write(&self) -> Option<DeliveryId> {
         let Attribution { batch_start, is_asynchronous, .. } = self.attribution;
         let [only] = &self.deliveries[batch_start..] else { return None };
-        let is_stated = matches!(self.expectation, Some(Expectation::Stated(_)));
         let is_bulk = only.effects > 0 && self.doubts.contains(&Doubt::SeveralEffects);
-        (is_stated && is_bulk && !is_asynchronous).then_some(batch_start)
+        (self.has_stated_total() && is_bulk && !is_asynchronous).then_some(batch_start)
     }
 
+    /// Takes the delivery with the best claim. One whose claim has weakened moves to a later queue instead.
     fn best_candidate(&mut self) -> Option<DeliveryId> {
         for queue in 0..self.attribution.candidates.len() {
             while let Some(id) = self.attribution.candidates[queue].pop_front() {
@@ -221,21 +231,25 @@ impl Ledger {
         if !delivery.may_hide_effect() || is_misdirected {
             return if is_current { Claim::Coincident } else { Claim::None };
         }
+
+        let is_queued = outcome == Outcome::Accepted;
         if self.accounts[delivery.task].effects > 0 {
-            return match delivery.relation {
-                Relation::NewObject => Claim::NewObject,
-                _ if is_current || outcome == Outcome::Accepted => Claim::Repeat,
-                _ => Claim::OldRepeat,
-            };
+            if delivery.relation == Relation::NewObject {
+                return Claim::NewObject;
+            }
+            return if is_current || is_queued { Claim::Repeat } else { Claim::OldRepeat };
         }
-        match outcome {
-            Outcome::Ambiguous => Claim::Possible,
-            Outcome::Accepted => Claim::Promised,
-            _ if is_current || self.is_writer(delivery.task) => Claim::Promised,
-            _ => Claim::Unproven,
+
+        if outcome == Outcome::Ambiguous {
+            Claim::Possible
+        } else if is_current || is_queued || self.is_writer(delivery.task) {
+            Claim::Promised
+        } else {
+            Claim::Unproven
         }
     }
 
+    /// Credits one counted effect to a delivery, and records whether that is a guess.
     fn assign(&mut self, id: DeliveryId) {
         let Delivery { task, response, .. } = self.deliveries[id];
         let operation = self.operation(task);
@@ -248,15 +262,18 @@ impl Ledger {
         if may_be_anothers_second && self.accounts[task].effects == 0 {
             self.doubts.insert(Doubt::Attribution);
         }
+
         if id >= batch_start && !is_mixed && !is_asynchronous {
             self.attribution.proven_writers.insert(operation);
         } else {
             self.accounts[task].is_guessed = true;
         }
+
         let account = &mut self.accounts[task];
         account.is_confirmed |= id >= batch_start && response.outcome == Outcome::Success;
         self.attribution.unassigned -= 1;
         self.commit(id, false);
+
         for waiting in self.attribution.unproven.remove(&operation).unwrap_or_default() {
             self.enqueue(waiting);
         }

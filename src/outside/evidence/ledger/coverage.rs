@@ -1,7 +1,7 @@
 //! Judges operations that succeed without changing the count while others change it.
 //!
-//! Such an operation may be a login or a query, a write that the count does not cover, or a write that the service lost.
-//! It is always listed. Any sign that it was lost or repeated makes the verdict unknown.
+//! Such an operation may be a login or a query, a write that the count does not cover, or a write that the service
+//! lost. It is always listed. Any sign that it was lost or repeated makes the verdict unknown.
 
 use std::collections::HashSet;
 

@@ -1,38 +1,59 @@
-//! Judges the finest and the coarsest plausible grouping of calls. A run passes only if both agree with the likeliest one.
+//! Judges the finest and the coarsest plausible grouping of calls. A run passes only if both agree with the likeliest
+//! one.
+//!
+//! For example, two calls that were taken for one task may be two tasks, one of them lost: that is a *finer* grouping.
+//! Two calls that were taken for two tasks may be one task, duplicated: that is a *coarser* one.
 
 use std::collections::{HashMap, HashSet};
 
 use super::judgement::Judge;
 use super::links::Link;
-use crate::evidence::tasks::{Bond, Call};
+use crate::evidence::tasks::Bond;
 use crate::evidence::{Doubt, Fingerprint, Outcome};
 
 impl Judge<'_> {
     /// Why a task with one effect may be two tasks, one of them lost.
     pub(super) fn doubt_if_finer(&self) -> Option<Doubt> {
         let tasks = &self.ledger.tasks;
-        let single = || tasks.calls.iter().filter(|call| self.ledger.accounts[call.task].effects == 1);
-        if single().any(|call| tasks.may_be_other_order(call)) {
+        let calls = tasks.calls.iter().filter(|call| self.ledger.accounts[call.task].effects == 1);
+        if calls.clone().any(|call| tasks.may_be_other_order(call)) {
             return Some(Doubt::ChangedPayload);
         }
-        let mut tasks_per_key: HashMap<Fingerprint, usize> = HashMap::new();
-        for task in (0..tasks.all.len()).filter(|task| tasks.shares_key(*task)) {
-            if let Some(link) = Link::CallerAndKey.of(&tasks.all[task].identity) {
-                *tasks_per_key.entry(link).or_default() += 1;
+
+        let shared_keys = self.keys_of_several_tasks();
+        for call in calls {
+            let may_be_separate_task = match call.bond {
+                Bond::Firm => false,
+                // A key that the client also gives to other tasks identifies none.
+                Bond::Key => {
+                    let key = Link::CallerAndKey.of(&tasks.all[call.task].identity);
+                    key.is_some_and(|key| shared_keys.contains(&key))
+                }
+                Bond::Weak => call.follows_success || !self.first_call_was_served(call.task),
+                Bond::Guess => true,
+            };
+            if may_be_separate_task {
+                return Some(if call.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry });
             }
         }
-        let may_be_separate = |call: &&Call| match call.bond {
-            Bond::Firm => false,
-            // A key that the client also gives to other tasks identifies none.
-            Bond::Key => {
-                let link = Link::CallerAndKey.of(&tasks.all[call.task].identity);
-                link.and_then(|link| tasks_per_key.get(&link)).is_some_and(|tasks| *tasks > 1)
+        None
+    }
+
+    /// The keys that one caller has given to more than one task.
+    fn keys_of_several_tasks(&self) -> HashSet<Fingerprint> {
+        let mut seen = HashSet::new();
+        let mut shared = HashSet::new();
+        for (index, task) in self.ledger.tasks.all.iter().enumerate() {
+            if self.ledger.tasks.shares_key(index)
+                && let Some(key) = Link::CallerAndKey.of(&task.identity)
+            {
+                let is_new = seen.insert(key);
+                if !is_new {
+                    shared.insert(key);
+                }
             }
-            Bond::Weak => call.follows_success || !self.first_call_was_served(call.task),
-            Bond::Guess => true,
-        };
-        let call = single().find(may_be_separate)?;
-        Some(if call.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry })
+        }
+        shared
     }
 
     /// Whether the service handled a task's first call, so that a later one can only have been deduplicated against it.
@@ -45,44 +66,65 @@ impl Judge<'_> {
 
     /// Why two tasks with an effect each may be one task, duplicated.
     pub(super) fn doubt_if_coarser(&self) -> Option<Doubt> {
-        self.effective_tasks().nth(1)?;
+        if self.effective_tasks().count() < 2 {
+            return None;
+        }
         if self.effective_tasks().any(|task| self.may_share_effect_with_retry(task))
             || self.has_retry_on_other_route()
             || self.has_request_between_attempts()
         {
             return Some(Doubt::PossibleRetry);
         }
+
         let mut steps = HashSet::new();
-        let is_repeat = |task: usize| !steps.insert(self.ledger.tasks.all[task].identity.step_without_run_ids());
-        self.effective_tasks().any(is_repeat).then_some(Doubt::PossibleRepeat)
+        for task in self.effective_tasks() {
+            let is_new = steps.insert(self.ledger.tasks.all[task].identity.step_without_run_ids());
+            if !is_new {
+                return Some(Doubt::PossibleRepeat);
+            }
+        }
+        None
     }
 
     /// Whether a task that began after a failure has the name and payload of an earlier one with an effect.
     fn has_retry_on_other_route(&self) -> bool {
         let mut requests = HashSet::new();
-        let mut named = self
-            .effective_tasks()
-            .map(|task| &self.ledger.tasks.all[task])
-            .filter(|task| task.identity.is_named_by_user());
-        named.any(|task| !requests.insert((task.identity.name, task.identity.payload.stable)) && task.follows_failure)
+        for index in self.effective_tasks() {
+            let task = &self.ledger.tasks.all[index];
+            if !task.identity.is_named_by_user() {
+                continue;
+            }
+            let is_new = requests.insert((task.identity.name, task.identity.payload.stable));
+            if !is_new && task.follows_failure {
+                return true;
+            }
+        }
+        false
     }
 
-    /// Whether a request went to another route with the same payload, after one failed attempt at a task and before the next.
+    /// Whether a request went to another route with the same payload, after one failed attempt at a task and before the
+    /// next.
     ///
     /// It may be the retry. The next attempt is then a rerun, and its success only makes the task look acknowledged.
     fn has_request_between_attempts(&self) -> bool {
         let tasks = &self.ledger.tasks;
+        // The last call of each earlier task, by its caller and payload, and by its key if it kept one.
         let mut last_calls = HashMap::new();
-        for task in self.effective_tasks().map(|task| &tasks.all[task]) {
+        for index in self.effective_tasks() {
+            let task = &tasks.all[index];
             let identity = &task.identity;
-            let request = |key| Fingerprint::of((identity.caller, identity.payload.stable, key));
-            let is_open = |key| last_calls.get(&request(key)).is_some_and(|last| *last > task.first_call);
-            if task.follows_failure && (is_open(None) || is_open(identity.key)) {
-                return true;
+            let request = (identity.caller, identity.payload.stable);
+
+            for key in [None, identity.key] {
+                let is_between_attempts = last_calls.get(&(request, key)).is_some_and(|last| *last > task.first_call);
+                if task.follows_failure && is_between_attempts {
+                    return true;
+                }
             }
+
             // A client that keeps a task's key would have used it on the other route too.
-            let kept_key = identity.key.filter(|_| tasks.calls[task.last_call].has_same_key);
-            last_calls.insert(request(kept_key), task.last_call);
+            let kept_key = if tasks.calls[task.last_call].has_same_key { identity.key } else { None };
+            last_calls.insert((request, kept_key), task.last_call);
         }
         false
     }
@@ -110,6 +152,7 @@ impl Judge<'_> {
         if may_be_retry {
             return Some(Doubt::PossibleRetry);
         }
+
         let may_be_repeat = self.effective_steps.contains(&task.identity.step())
             || task.identity.keyed_payload().is_some_and(|payload| self.effective_payloads.contains(&payload));
         may_be_repeat.then_some(Doubt::PossibleRepeat)

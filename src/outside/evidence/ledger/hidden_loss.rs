@@ -1,19 +1,19 @@
 //! The last check before a matching total passes: could a duplicate have made up for a lost task?
 //!
-//! For example, a client intends two orders, and the service counts two. The client sent three requests. The first timed
-//! out, and the third succeeded without changing the count. Either the third was a retry that the service deduplicated,
-//! or the second repeated the first and the service dropped the third.
+//! For example, a client intends two orders, and the service counts two. The client sent three requests. The first
+//! timed out, and the third succeeded without changing the count. Either the third was a retry that the service
+//! deduplicated, or the second repeated the first and the service dropped the third.
 //!
 //! Only a key, a name or the service's own response can show that a request was deduplicated. It is not enough that the
 //! request resembles another.
 //!
-//! The same holds if the third request was rejected, and no later one took effect. Either it was a retry of the first, or
-//! it was the second order. With concurrent tasks, the order of the requests does not tell which.
+//! The same holds if the third request was rejected, and no later one took effect. Either it was a retry of the first,
+//! or it was the second order. With concurrent tasks, the order of the requests does not tell which.
 
 use std::collections::{HashMap, HashSet};
 
 use super::judgement::Judge;
-use super::{Delivery, Ledger, Relation};
+use super::{Delivery, Ledger};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
@@ -23,20 +23,27 @@ impl Judge<'_> {
         if (may_hide_repeat || self.has_task_served_twice()) && self.has_late_credit() {
             return Some(Doubt::HiddenLoss);
         }
-        // A failed write may be an attempt whose retry took effect. That is no explanation if the effect is only a guess,
-        // or if every request with an effect had been sent before the write failed.
-        let tasks = &self.ledger.tasks.all;
-        let last_effective_call = self.ledger.effective_calls.iter().max();
-        let has_failed_for_good = |task: usize| {
-            let Some(calls_before) = tasks[task].calls_before_failure else { return false };
-            !tasks[task].is_acknowledged() && last_effective_call.is_some_and(|last| *last < calls_before)
-        };
-        let looks_lost = |task| has_failed_for_good(task) || self.deliveries(task).any(Delivery::claims_own_effect);
-        let may_be_lost = |task| may_hide_repeat || (may_have_surplus && looks_lost(task));
-        if !self.unexplained_tasks().any(may_be_lost) {
-            return None;
+
+        let last_effective_call = self.ledger.effective_calls.iter().copied().max();
+        for task in self.unexplained_tasks() {
+            // If an effect is only a guess, no task can be explained as an attempt whose retry had that effect.
+            if may_hide_repeat || (may_have_surplus && self.looks_lost(task, last_effective_call)) {
+                return Some(if self.has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
+            }
         }
-        Some(if self.has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks })
+        None
+    }
+
+    /// Whether a task without an effect was reported as carried out, or failed and had no retry that took effect.
+    fn looks_lost(&self, index: usize, last_effective_call: Option<usize>) -> bool {
+        if self.deliveries(index).any(Delivery::claims_own_effect) {
+            return true;
+        }
+
+        // A call that was sent before the failure cannot be its retry.
+        let task = &self.ledger.tasks.all[index];
+        let Some(calls_before_failure) = task.calls_before_failure else { return false };
+        !task.is_acknowledged() && last_effective_call.is_some_and(|last| last < calls_before_failure)
     }
 
     /// Whether a task succeeded without changing the count, and got its effect only by a later guess, although nothing
@@ -49,19 +56,25 @@ impl Judge<'_> {
     /// The writes without an effect that no key, name or response links to a task with an effect.
     fn unexplained_tasks(&self) -> impl Iterator<Item = usize> {
         let tasks = &self.ledger.tasks.all;
-        let effective = || self.effective_tasks().map(|task| &tasks[task].identity);
-        let mut tasks_per_key: HashMap<_, usize> = HashMap::new();
-        for key in effective().filter_map(|identity| identity.key) {
-            *tasks_per_key.entry(key).or_default() += 1;
+        let mut effective_tasks_per_key: HashMap<_, usize> = HashMap::new();
+        let mut effective_names = HashSet::new();
+        for task in self.effective_tasks() {
+            let identity = &tasks[task].identity;
+            if let Some(key) = identity.key {
+                *effective_tasks_per_key.entry(key).or_default() += 1;
+            }
+            if identity.is_named_by_user() {
+                effective_names.insert(identity.name);
+            }
         }
-        let names: HashSet<_> = effective().filter(|it| it.is_named_by_user()).map(|identity| identity.name).collect();
-        self.unserved_tasks().filter(move |task| {
-            let identity = &tasks[*task].identity;
+
+        self.unserved_tasks().filter(move |&task| {
+            let identity = &tasks[task].identity;
             // A key under which several tasks took effect identifies none of them.
-            let has_known_key = identity.key.is_some_and(|key| tasks_per_key.get(&key) == Some(&1));
-            let is_replayed = self.has_outcome(*task, Outcome::Replay)
-                || self.deliveries(*task).any(|delivery| delivery.relation == Relation::Foreign);
-            !has_known_key && !names.contains(&identity.name) && !is_replayed
+            let has_known_key = identity.key.is_some_and(|key| effective_tasks_per_key.get(&key) == Some(&1));
+            let has_known_name = effective_names.contains(&identity.name);
+            let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_foreign_response(task);
+            !has_known_key && !has_known_name && !is_replayed
         })
     }
 }
@@ -110,7 +123,8 @@ mod tests {
         assert_eq!(assess_rejected_retry([Some("1"), Some("2")]).verdict, Some(Verdict::ExactlyOnce));
     }
 
-    /// The same requests, one after the other. The second may as well be the first one's retry, and the third a lost task.
+    /// The same requests, one after the other. The second may as well be the first one's retry, and the third a lost
+    /// task.
     #[test]
     fn tasks_that_take_turns_under_one_key_are_not_reported_as_missing() {
         let mut ledger = Ledger::new(Counting::Total);

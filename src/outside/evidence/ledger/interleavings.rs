@@ -1,8 +1,8 @@
 //! Runs two concurrent tasks against a ledger in many orders, and compares its verdict with the service's own count.
 //!
 //! The tasks share an idempotency key, and reword each retry. The first call is delivered four times. The service fails
-//! its first write after the effect, and stores the key with the second. From then on it replays that task without saying
-//! so, and rejects the other one. The total is therefore always 2, even if one task has both effects.
+//! its first write after the effect, and stores the key with the second. From then on it replays that task without
+//! saying so, and rejects the other one. The total is therefore always 2, even if one task has both effects.
 //!
 //! A seed gives every step a delay. Delays differ by orders of magnitude, so any step can overtake many others, as it
 //! does on a busy machine.

@@ -1,14 +1,17 @@
 //! Turns a ledger into a verdict, looking for other plausible readings of the same evidence.
+//!
+//! Each task is judged first. One with an effect may have had a second that nobody saw. One without an effect may be
+//! missing, or may be only a login or a retry. Any such doubt makes the verdict unknown, unless there is a duplicate.
 
 use std::collections::HashSet;
 
-use super::coverage::{Coverage, creates_object};
+use super::coverage::Coverage;
 use super::links::{Link, Links};
 use super::{Counting, Delivery, Ledger, Relation};
 use crate::evidence::{Assessment, Doubt, Expectation, Fingerprint, Outcome, Remark, Source, estimate};
 use crate::trace::Verdict;
 
-/// The reading of a task without an effect.
+/// Why a task has no effect.
 pub(super) enum Absence {
     /// It is an attempt at another task.
     Retried,
@@ -56,13 +59,19 @@ impl Ledger {
             doubts: self.doubts.clone(),
             remarks: self.remarks.clone(),
         };
+
         for task in 0..self.accounts.len() {
             judge.assess_task(task, &mut assessment);
         }
         assessment.doubts.extend(judge.doubt_if_finer());
         assessment.doubts.extend(judge.doubt_if_coarser());
-        assessment.doubts.extend(judge.may_be_misattributed().then_some(Doubt::Attribution));
-        assessment.doubts.extend((self.has_refused_write() && !self.accounts.is_empty()).then_some(Doubt::Refused));
+        if judge.may_be_misattributed() {
+            assessment.doubts.insert(Doubt::Attribution);
+        }
+        if self.has_refused_write() && !self.accounts.is_empty() {
+            assessment.doubts.insert(Doubt::Refused);
+        }
+
         assessment.verdict = if self.accounts.iter().any(|account| account.is_duplicated) {
             Some(Verdict::Duplicate)
         } else if !assessment.doubts.is_empty() {
@@ -75,8 +84,9 @@ impl Ledger {
         if let Some(expectation) = self.expectation {
             judge.apply(expectation, &mut assessment);
         }
+
         // The client is not to blame for a task that the lab may have lost.
-        if let Some(doubt) = self.interference.or(self.has_dropped_write.then_some(Doubt::Refused))
+        if let Some(doubt) = self.doubt_about_lab()
             && matches!(assessment.verdict, None | Some(Verdict::Missing))
         {
             assessment.doubts.insert(doubt);
@@ -86,16 +96,26 @@ impl Ledger {
         assessment
     }
 
+    /// How the lab itself may have kept a task from taking effect.
+    const fn doubt_about_lab(&self) -> Option<Doubt> {
+        match self.interference {
+            Some(doubt) => Some(doubt),
+            None if self.has_dropped_write => Some(Doubt::Refused),
+            None => None,
+        }
+    }
+
     fn unfaulted_operations(&self) -> HashSet<Fingerprint> {
         let is_announced = self.deliveries.iter().any(|delivery| delivery.response.outcome == Outcome::Accepted);
         if !self.attribution.is_asynchronous || is_announced {
             return HashSet::new();
         }
-        let operations = |is_tested: bool| -> HashSet<Fingerprint> {
-            let tasks = self.tasks.all.iter().filter(|task| task.is_tested == is_tested);
-            tasks.map(|task| task.identity.operation).collect()
-        };
-        &operations(false) - &operations(true)
+
+        let mut operations: HashSet<_> = self.tasks.all.iter().map(|task| task.identity.operation).collect();
+        for task in self.tasks.all.iter().filter(|task| task.is_tested) {
+            operations.remove(&task.identity.operation);
+        }
+        operations
     }
 }
 
@@ -104,6 +124,7 @@ impl<'a> Judge<'a> {
         let tasks = ledger.tasks.all.iter().zip(&ledger.accounts);
         let effective = tasks.clone().filter(|(_, account)| account.effects > 0);
         let successful = tasks.filter(|(task, account)| account.first_success.is_some() || task.is_acknowledged());
+
         let judge = Self {
             has_untested_rival: false,
             has_named_task: ledger.has_named_task(),
@@ -146,7 +167,9 @@ impl<'a> Judge<'a> {
                 Absence::Retried => return,
                 Absence::Uncounted => {
                     assessment.uncounted.push(task.first_call);
-                    assessment.untested.extend(self.is_untested_rival(index).then_some(task.first_call));
+                    if self.is_untested_rival(index) {
+                        assessment.untested.push(task.first_call);
+                    }
                     assessment.remarks.insert(Remark::ReadOnlyRoute);
                     assessment.doubts.extend(self.doubt_about_uncounted(index));
                     return;
@@ -169,19 +192,28 @@ impl<'a> Judge<'a> {
         let Ledger { tasks, accounts, .. } = self.ledger;
         let task = &tasks.all[index];
         let retry_link = if task.identity.name.is_some() { Link::Key } else { Link::CallerAndPayload };
+        if task.is_tested || self.links.has_faulted_attempt(index, retry_link) {
+            return true;
+        }
+
         // If the total is known, a request without an effect is no task of its own, and the next one is its retry.
-        let is_faulted_attempt = |before: usize| {
-            let has_failed = !tasks.all[before].is_acknowledged() && accounts[before].effects == 0;
-            let earlier = &tasks.all[before].identity;
-            // A request with other fields, such as a dry run, is no attempt at this task.
-            // Under its key, a retry may add a field.
-            let is_same_write = earlier.outline.shape == task.identity.outline.shape
-                || earlier.has_same_key(&task.identity) == Some(true);
-            let is_alike = earlier.operation == task.identity.operation && is_same_write;
-            tasks.all[before].is_tested && has_failed && is_alike && !self.was_challenged(before)
-        };
-        let is_attempt = accounts[index].effects == 0 || index.checked_sub(1).is_some_and(is_faulted_attempt);
-        task.is_tested || self.links.has_faulted_attempt(index, retry_link) || (self.knows_total() && is_attempt)
+        self.knows_total() && (accounts[index].effects == 0 || self.follows_faulted_attempt(index))
+    }
+
+    /// Whether the task just before this one is the same write, which failed under a fault and had no effect.
+    fn follows_faulted_attempt(&self, index: usize) -> bool {
+        let Ledger { tasks, accounts, .. } = self.ledger;
+        let Some(before) = index.checked_sub(1) else { return false };
+        let has_failed = !tasks.all[before].is_acknowledged() && accounts[before].effects == 0;
+        if !has_failed || !tasks.all[before].is_tested || self.was_challenged(before) {
+            return false;
+        }
+
+        // A request with other fields, such as a dry run, is another write. Under its key, a retry may add a field.
+        let earlier = &tasks.all[before].identity;
+        let later = &tasks.all[index].identity;
+        let is_same_write = earlier.outline.shape == later.outline.shape || earlier.has_same_key(later) == Some(true);
+        earlier.operation == later.operation && is_same_write
     }
 
     pub(super) fn deliveries(&self, task: usize) -> impl Iterator<Item = &'a Delivery> + use<'a> {
@@ -192,6 +224,11 @@ impl<'a> Judge<'a> {
         self.deliveries(task).any(|delivery| delivery.response.outcome == outcome)
     }
 
+    /// Whether a task received the response to another task.
+    pub(super) fn got_foreign_response(&self, task: usize) -> bool {
+        self.deliveries(task).any(|delivery| delivery.relation == Relation::Foreign)
+    }
+
     /// Why a task with an effect may have had more.
     pub(super) fn doubt_about_effects(&self, task: usize) -> Option<Doubt> {
         let account = &self.ledger.accounts[task];
@@ -199,6 +236,7 @@ impl<'a> Judge<'a> {
             let range = estimate(self.deliveries(task).map(|delivery| &delivery.response));
             return (range.max > account.effects || self.has_contradicted_rejection(task)).then_some(Doubt::Uncounted);
         }
+
         let first = &self.ledger.deliveries[account.first_success?].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
             delivery.relation == Relation::NewObject && delivery.response.same_object(first) == Some(false)
@@ -213,22 +251,21 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Whether the service called a request invalid, and then accepted it unchanged. The request was not at fault, so the
-    /// error may have come from a later step.
+    /// Whether the service called a request invalid, and then accepted it unchanged. The request was not at fault, so
+    /// the error may have come from a later step.
     fn has_contradicted_rejection(&self, task: usize) -> bool {
         let Ledger { tasks, deliveries, accounts, .. } = self.ledger;
         let first = &deliveries[accounts[task].deliveries[0]];
         let Some(success) = accounts[task].first_success.map(|id| &deliveries[id]) else { return false };
+
         let is_invalid = first.response.outcome == Outcome::Rejected
             && !first.response.is_conflict
             && matches!(first.response.status, Some(400 | 409 | 422));
-        let is_unchanged = |call: usize| tasks.calls[call].has_same_payload;
-        let has_added_key = tasks.calls[first.call].key.is_none() && tasks.calls[success.call].key.is_some();
-        is_invalid
-            && first.call != success.call
-            && is_unchanged(first.call)
-            && is_unchanged(success.call)
-            && !has_added_key
+        let rejected = &tasks.calls[first.call];
+        let accepted = &tasks.calls[success.call];
+        let has_added_key = rejected.key.is_none() && accepted.key.is_some();
+        let is_unchanged = rejected.has_same_payload && accepted.has_same_payload && !has_added_key;
+        is_invalid && first.call != success.call && is_unchanged
     }
 
     pub(super) fn explain_absence(&self, index: usize) -> Absence {
@@ -276,10 +313,12 @@ impl<'a> Judge<'a> {
         is_doubtful.then_some(Doubt::UncountedWrite)
     }
 
+    /// Explains a task that succeeded without an effect.
     fn explain_empty_success(&self, task: usize) -> Absence {
-        let is_foreign = self.deliveries(task).any(|delivery| delivery.relation == Relation::Foreign);
+        let is_foreign = self.got_foreign_response(task);
         let shares_key = self.ledger.tasks.shares_key(task);
         let is_only_replayed = self.has_outcome(task, Outcome::Replay) && !self.has_outcome(task, Outcome::Success);
+
         // A late request receives the replay of its own retry.
         let has_failed = !self.ledger.tasks.all[task].is_acknowledged();
         if has_failed && self.links.has_successor(task, Link::Key) {
@@ -329,66 +368,5 @@ impl<'a> Judge<'a> {
         } else {
             Absence::Missing
         }
-    }
-
-    /// Whether an effect that was guessed to be one task's first could be another task's second.
-    pub(super) fn may_be_misattributed(&self) -> bool {
-        let ledger = self.ledger;
-        let is_open_repeat = |delivery: &&Delivery| {
-            let has_effect = ledger.accounts[delivery.task].effects > 0;
-            has_effect && delivery.may_hide_effect() && delivery.relation != Relation::Repeat
-        };
-        let repeats = || ledger.deliveries.iter().filter(is_open_repeat);
-        // Nothing suggests that such a repeat was deduplicated, so it may make up for another task's lost write.
-        if repeats().any(|repeat| {
-            let call = &ledger.tasks.calls[repeat.call];
-            let has_effective_key = call.key.is_some_and(|key| ledger.effective_keys.contains(&(repeat.task, key)));
-            repeat.overlaps && !(call.has_same_key && has_effective_key) && repeat.response.outcome == Outcome::Success
-        }) {
-            return true;
-        }
-        if self.may_credit_replay_to_read() || self.has_uncredited_attempt() {
-            return true;
-        }
-        let rivals: HashSet<usize> = repeats().map(|repeat| repeat.task).collect();
-        let rival_operations: HashSet<Fingerprint> = rivals.iter().map(|task| ledger.operation(*task)).collect();
-        ledger.accounts.iter().enumerate().filter(|(_, account)| account.is_guessed).any(|(task, account)| {
-            let operation = ledger.operation(task);
-            let is_unconfirmed = !account.is_confirmed || ledger.tasks.shares_key(task);
-            let may_not_write = !ledger.attribution.proven_writers.contains(&operation);
-            (is_unconfirmed && rivals.iter().any(|rival| *rival != task))
-                || (may_not_write && rival_operations.iter().any(|rival| *rival != operation))
-        })
-    }
-
-    /// Whether an attempt under other credentials overlapped with another task, and nothing suggests that the service
-    /// deduplicated it. Its effect may have been credited to that task.
-    fn has_uncredited_attempt(&self) -> bool {
-        let Ledger { tasks, accounts, .. } = self.ledger;
-        (0..accounts.len()).filter(|task| accounts[*task].effects == 0).any(|task| {
-            let looks_new = |delivery: &Delivery| {
-                let has_own_id = delivery.response.identified_body().is_some();
-                delivery.overlaps
-                    && delivery.claims_own_effect()
-                    && (has_own_id || tasks.all[task].identity.key.is_none())
-            };
-            self.deliveries(task).any(looks_new) && matches!(self.explain_absence(task), Absence::Retried)
-        })
-    }
-
-    /// Whether a request that shows no sign of writing was credited with an effect, while the service sent another
-    /// operation's replay. A defective service may write again as it replays.
-    fn may_credit_replay_to_read(&self) -> bool {
-        let ledger = self.ledger;
-        let is_replay = |it: &&Delivery| it.response.outcome == Outcome::Replay || it.relation == Relation::Repeat;
-        let replays = ledger.deliveries.iter().filter(|it| it.overlaps).filter(is_replay);
-        let batches: HashSet<_> = replays.map(|replay| replay.batch).collect();
-        let may_be_read = |delivery: &Delivery| {
-            ledger.tasks.all[delivery.task].identity.deduplication_key().is_none()
-                && delivery.response.outcome == Outcome::Success
-                && !creates_object(delivery)
-                && !ledger.attribution.proven_writers.contains(&ledger.operation(delivery.task))
-        };
-        ledger.deliveries.iter().any(|it| it.effects > 0 && batches.contains(&it.batch) && may_be_read(it))
     }
 }

@@ -10,7 +10,7 @@ use crate::evidence::{Fingerprint, Identity};
 pub(super) enum Link {
     /// Nothing at all.
     Any,
-    /// Neither has a name.
+    /// The later one has no name.
     Unnamed,
     /// The same name, from any caller and on any route.
     Name,
@@ -80,23 +80,45 @@ impl<'a> Links<'a> {
         let mut links =
             Self { ledger, last_effective: HashMap::new(), effective: HashSet::new(), faulted: HashSet::new() };
         for (index, (task, account)) in ledger.tasks.all.iter().zip(&ledger.accounts).enumerate() {
-            if account.effects > 0 && !links.last_effective.is_empty() {
-                let unnamed = Link::Unnamed.of(&task.identity);
-                let applies = |link: &Fingerprint| task.identity.name.is_none() || Some(*link) != unnamed;
-                for link in Link::all_of(&task.identity).filter(applies) {
-                    links.last_effective.entry(link).and_modify(|last| *last = index);
-                }
+            let has_effect = account.effects > 0;
+            if has_effect {
+                links.record_successor(index, &task.identity);
             }
             if task.is_acknowledged() {
                 continue;
             }
+
             for link in Link::all_of(&task.identity) {
+                // Task 0 follows no other task, so 0 means that the link has no successor yet.
                 links.last_effective.entry(link).or_insert(0);
-                links.faulted.extend(task.is_tested.then_some(link));
-                links.effective.extend((account.effects > 0).then_some(link));
+                if task.is_tested {
+                    links.faulted.insert(link);
+                }
+                if has_effect {
+                    links.effective.insert(link);
+                }
             }
         }
         links
+    }
+
+    /// Makes a task with an effect the successor of every earlier failed task that it is linked to.
+    fn record_successor(&mut self, task: usize, identity: &Identity) {
+        // Until a task has failed, there is no need to compute any link.
+        if self.last_effective.is_empty() {
+            return;
+        }
+
+        for link in Link::ALL {
+            if matches!(link, Link::Unnamed) && identity.name.is_some() {
+                continue;
+            }
+            if let Some(fingerprint) = link.of(identity)
+                && let Some(last) = self.last_effective.get_mut(&fingerprint)
+            {
+                *last = task;
+            }
+        }
     }
 
     fn link_of(&self, task: usize, link: Link) -> Option<Fingerprint> {
@@ -120,8 +142,8 @@ impl<'a> Links<'a> {
 
     /// Whether a later task with an effect may be this failed one's retry.
     ///
-    /// A retry can change anything: its payload, its credentials, even its route. Only names tell it from a new task, and
-    /// not if only a header or a UUID changed, because the name may then be generated for each attempt.
+    /// A retry can change anything: its payload, its credentials, even its route. Only names tell it from a new task,
+    /// and not if only a header or a UUID changed, because the name may then be generated for each attempt.
     pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
         if self.ledger.tasks.all[task].identity.name.is_none() {
             return self.has_successor(task, Link::Any);

@@ -33,27 +33,28 @@ impl Prelude {
 }
 
 impl Ledger {
-    /// Empty unless it is clear which request wrote first.
+    /// The requests before the first write. Empty unless it is clear which request wrote first.
     pub(crate) fn prelude(&self) -> Prelude {
-        let mut prelude = Prelude::default();
-        let first_write = self.deliveries.iter().find(|delivery| delivery.effects > 0);
-        let Some(first_write) = first_write.filter(|_| self.counting == Counting::Total) else { return prelude };
-        if self.accounts[first_write.task].is_guessed && first_write.response.outcome != Outcome::Accepted {
-            return prelude;
+        if self.counting != Counting::Total {
+            return Prelude::default();
         }
-        let kind_of = |task: usize| self.tasks.all[task].identity.kind();
-        let effective = self.deliveries.iter().filter(|delivery| delivery.effects > 0);
-        let writes: HashSet<Fingerprint> = effective.map(|delivery| kind_of(delivery.task)).collect();
-        // A request that starts a job looks like a read if the effect comes while the next one waits for that job.
-        let may_have_started = |task: usize| {
-            self.deliveries_of(task).any(|Delivery { response, .. }| {
-                let created_alone = response.status == Some(201) && first_write.response.status != Some(201);
-                task != first_write.task && (created_alone || response.same_object(&first_write.response) == Some(true))
-            })
+        let Some(first_write) = self.deliveries.iter().find(|delivery| delivery.effects > 0) else {
+            return Prelude::default();
         };
-        let earlier = self.tasks.calls[..first_write.call].iter().take_while(|call| !may_have_started(call.task));
-        for kind in earlier.map(|call| kind_of(call.task)) {
-            if writes.contains(&kind) {
+        if self.accounts[first_write.task].is_guessed && first_write.response.outcome != Outcome::Accepted {
+            return Prelude::default();
+        }
+
+        let writes = self.deliveries.iter().filter(|delivery| delivery.effects > 0);
+        let write_kinds: HashSet<Fingerprint> = writes.map(|write| self.kind_of_call(write.call)).collect();
+
+        let mut prelude = Prelude::default();
+        for call in 0..first_write.call {
+            if self.may_have_started_job(self.tasks.calls[call].task, first_write) {
+                break;
+            }
+            let kind = self.kind_of_call(call);
+            if write_kinds.contains(&kind) {
                 *prelude.before_write.entry(kind).or_default() += 1;
             } else {
                 prelude.reads.insert(kind);
@@ -62,16 +63,33 @@ impl Ledger {
         prelude
     }
 
+    /// Whether `task` may be the real cause of the effect that was credited to `write`.
+    ///
+    /// A request that starts a job looks like a read if the effect comes while the next one waits for that job.
+    fn may_have_started_job(&self, task: usize, write: &Delivery) -> bool {
+        if task == write.task {
+            return false;
+        }
+        self.deliveries_of(task).any(|delivery| {
+            let is_only_creator = delivery.response.status == Some(201) && write.response.status != Some(201);
+            is_only_creator || delivery.response.same_object(&write.response) == Some(true)
+        })
+    }
+
     /// The kinds of request that are known to have had an effect.
     pub(crate) fn write_kinds(&self) -> HashSet<Fingerprint> {
-        let tasks = self.tasks.all.iter().zip(&self.accounts).enumerate();
         let has_one_kind = self.tasks.all.windows(2).all(|pair| pair[0].identity.kind() == pair[1].identity.kind());
-        let was_accepted = |task| self.deliveries_of(task).any(|it| it.response.outcome == Outcome::Accepted);
-        tasks
-            .filter(|(_, (_, account))| account.effects > 0)
-            .filter(|(index, (_, account))| !account.is_guessed || has_one_kind || was_accepted(*index))
-            .map(|(_, (task, _))| task.identity.kind())
-            .collect()
+
+        let mut kinds = HashSet::new();
+        for (task, account) in self.accounts.iter().enumerate().filter(|(_, account)| account.effects > 0) {
+            let is_certain = !account.is_guessed
+                || has_one_kind
+                || self.deliveries_of(task).any(|delivery| delivery.response.outcome == Outcome::Accepted);
+            if is_certain {
+                kinds.insert(self.tasks.all[task].identity.kind());
+            }
+        }
+        kinds
     }
 
     /// The kind of request with which a call's task began.
