@@ -1,8 +1,9 @@
 //! Tests how a real HTTP service or MCP tool handles idempotency keys: `retryscope probe`.
 //!
-//! [`Probe::new`] validates the [`Options`] without connecting (`target`, `template`). [`Probe::run`] sends each check's
-//! requests and counts their effects (`checks`, `runner`, `transport`). Pure functions then judge those observations
-//! (`judge`, `comparison`) and turn them into a [`Report`], records for the run screen and a measured contract.
+//! [`Probe::new`] validates the [`Options`] without connecting (`target`, `template`). [`Probe::run`] sends each
+//! check's requests and counts their effects (`checks`, `runner`, `transport`). Pure functions then judge those
+//! observations (`judge`, `comparison`) and turn them into a [`Report`], records for the run screen and a measured
+//! contract.
 
 mod catalog;
 mod checks;

@@ -60,15 +60,17 @@ impl Check {
         Self::VARIANTS.iter().copied()
     }
 
-    /// Whether the other checks rely on this one to learn how the service responds. Its requests are sent first, even if
-    /// its result is skipped.
+    /// Whether the other checks rely on this one to learn how the service responds. Its requests are sent first, even
+    /// if its result is skipped.
     pub(super) const fn calibrates(self) -> bool {
         matches!(self, Self::Replay | Self::NewKey)
     }
 
     pub(super) fn skip_reason(self, options: &Options) -> Option<&'static str> {
+        if options.skip.contains(&self) {
+            return Some("excluded by --skip");
+        }
         match self {
-            _ if options.skip.contains(&self) => Some("excluded by --skip"),
             Self::ChangedBody if options.other_data.is_none() => Some("needs --other-data"),
             Self::UserScope if options.other_user.is_empty() => Some("needs --other-user"),
             Self::RouteScope if options.other_url.is_none() => Some("needs --other-url"),

@@ -94,8 +94,8 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// A failure that only the count shows could be the late effect of an earlier trial. It stands if the count then stays
-    /// still, and the check fails again.
+    /// A failure that only the count shows could be the late effect of an earlier trial. It stands if the count then
+    /// stays still, and the check fails again.
     async fn confirm_failure(&mut self, check: Check) -> Result<(), Error> {
         let finding = judge::check(check, &self.observations);
         if finding.status != Status::Fail || !self.may_be_late_effect(check, &finding) {

@@ -1,7 +1,7 @@
 //! Decides whether two responses describe the same result.
 //!
-//! Field names are a poor guide: `order_number` identifies a result and `response_id` does not. So the probe measures it.
-//! A field is an *identifier* if it differs between separate operations and stays the same on a retry.
+//! Field names are a poor guide: `order_number` identifies a result and `response_id` does not. So the probe measures
+//! it. A field is an *identifier* if it differs between separate operations and stays the same on a retry.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,6 +15,7 @@ use crate::model::json::plain;
 const FIELDS_MAX: usize = 5_000;
 /// A clock may tick between two responses, so two prove nothing.
 pub(super) const SAMPLES_MIN: usize = 3;
+/// The path of the first word of a top-level `id`.
 const ID: &str = "/id#0";
 
 /// A fingerprint of each word of a response, by JSON pointer and position in the value.
@@ -32,8 +33,10 @@ impl Fields {
     }
 
     fn add(&mut self, path: &str, value: &Value) {
+        if self.0.len() >= FIELDS_MAX {
+            return;
+        }
         match value {
-            _ if self.0.len() >= FIELDS_MAX => {}
             Value::Object(object) => {
                 // An equal timestamp is weak evidence of an equal result, so it must not outweigh a different id.
                 let is_time = |name: &str| name.ends_with("_at") || name.ends_with("At") || fields::is_volatile(name);
@@ -42,7 +45,9 @@ impl Fields {
                 }
             }
             Value::Array(items) => {
-                items.iter().enumerate().for_each(|(index, item)| self.add(&format!("{path}/{index}"), item));
+                for (index, item) in items.iter().enumerate() {
+                    self.add(&format!("{path}/{index}"), item);
+                }
             }
             scalar => {
                 for (index, word) in plain(scalar).split_whitespace().take(FIELDS_MAX).enumerate() {
@@ -52,13 +57,22 @@ impl Fields {
         }
     }
 
-    /// `None` unless both have the field.
-    fn agree(&self, other: &Self, path: &str) -> Option<bool> {
-        Some(self.0.get(path)? == other.0.get(path)?)
+    fn paths(&self) -> impl Iterator<Item = &String> {
+        self.0.keys()
+    }
+
+    /// Whether both have the field, with the same value.
+    fn agrees_at(&self, other: &Self, path: &str) -> bool {
+        matches!((self.0.get(path), other.0.get(path)), (Some(own), Some(theirs)) if own == theirs)
+    }
+
+    /// Whether both have the field, with different values.
+    fn differs_at(&self, other: &Self, path: &str) -> bool {
+        matches!((self.0.get(path), other.0.get(path)), (Some(own), Some(theirs)) if own != theirs)
     }
 
     pub(super) fn has_same_paths(&self, other: &Self) -> bool {
-        self.0.keys().eq(other.0.keys())
+        self.paths().eq(other.paths())
     }
 }
 
@@ -84,24 +98,30 @@ pub(super) struct Comparison {
 impl Comparison {
     /// `separate` are successes of separate operations, and `repeated` those of one operation.
     pub(super) fn learn(separate: &[&Reply], repeated: &[&Reply]) -> Self {
-        let paths = |replies: &[&Reply]| -> Vec<String> {
-            replies.first().map(|reply| reply.fields.0.keys().cloned().collect()).unwrap_or_default()
-        };
-        let differs = |pair: &[&Reply], path: &str| pair[0].fields.agree(&pair[1].fields, path) == Some(false);
-        let volatile: BTreeSet<_> =
-            paths(repeated).into_iter().filter(|path| repeated.windows(2).any(|pair| differs(pair, path))).collect();
-        let is_identifier = |path: &String| {
-            separate.len() >= SAMPLES_MIN
-                && !volatile.contains(path)
-                && separate.windows(2).all(|pair| differs(pair, path))
-        };
-        let has_other_id = |pair: &[&Reply]| pair[0].names_other_object(pair[1]);
-        Self {
-            identifiers: paths(separate).into_iter().filter(is_identifier).collect(),
-            has_unique_ids: separate.len() > 1 && separate.windows(2).all(has_other_id),
-            has_stable_ids: !repeated.windows(2).any(has_other_id),
-            volatile,
+        // A field is volatile if any retry changes it.
+        let mut volatile = BTreeSet::new();
+        if let Some(first) = repeated.first() {
+            for path in first.fields.paths() {
+                if repeated.windows(2).any(|pair| pair[0].fields.differs_at(&pair[1].fields, path)) {
+                    volatile.insert(path.clone());
+                }
+            }
         }
+
+        // Any other field is an identifier if every new operation changes it.
+        let mut identifiers = BTreeSet::new();
+        if separate.len() >= SAMPLES_MIN {
+            for path in separate[0].fields.paths() {
+                let always_differs = separate.windows(2).all(|pair| pair[0].fields.differs_at(&pair[1].fields, path));
+                if always_differs && !volatile.contains(path) {
+                    identifiers.insert(path.clone());
+                }
+            }
+        }
+
+        let has_unique_ids = separate.len() > 1 && separate.windows(2).all(|pair| pair[0].names_other_object(pair[1]));
+        let has_stable_ids = !repeated.windows(2).any(|pair| pair[0].names_other_object(pair[1]));
+        Self { identifiers, volatile, has_unique_ids, has_stable_ids }
     }
 
     /// Whether a result can be recognised by an id. An id that the request supplied does not qualify.
@@ -115,29 +135,40 @@ impl Comparison {
     }
 
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
-        let any = |agrees| self.identifiers.iter().any(|path| one.fields.agree(&other.fields, path) == Some(agrees));
         // A top-level `id` belongs to an envelope only if the result has an `id` of its own.
-        let has_other_id = one.fields.agree(&other.fields, ID) == Some(false)
-            && !self.identifiers.iter().any(|path| path.ends_with(ID) && path != ID);
-        match (any(true), any(false), one.evidence.same_object(&other.evidence)) {
-            _ if has_other_id => Relation::Different,
-            (true, false, _) => Relation::Same,
-            (true, true, _) if !self.has_stable_ids => Relation::Unclear,
-            (_, _, Some(true)) if self.has_unique_ids => Relation::Same,
-            (false, true, _) => Relation::Different,
-            // Without identifiers, an id that changes on a retry is all there is to go by.
-            (_, _, Some(false)) if self.has_stable_ids || self.identifiers.is_empty() => Relation::Different,
-            _ => Relation::Unclear,
+        let has_nested_id = self.identifiers.iter().any(|path| path.ends_with(ID) && path != ID);
+        if !has_nested_id && one.fields.differs_at(&other.fields, ID) {
+            return Relation::Different;
         }
+
+        let some_agree = self.identifiers.iter().any(|path| one.fields.agrees_at(&other.fields, path));
+        let some_differ = self.identifiers.iter().any(|path| one.fields.differs_at(&other.fields, path));
+        if some_agree && !some_differ {
+            return Relation::Same;
+        }
+        // If the identifiers contradict each other, only an id that survives a retry can decide.
+        if some_agree && some_differ && !self.has_stable_ids {
+            return Relation::Unclear;
+        }
+        if self.has_unique_ids && one.names_same_object(other) {
+            return Relation::Same;
+        }
+        if some_differ && !some_agree {
+            return Relation::Different;
+        }
+
+        // Without identifiers, an id that changes on a retry is all there is to go by.
+        let trusts_id = self.has_stable_ids || self.identifiers.is_empty();
+        if trusts_id && one.names_other_object(other) { Relation::Different } else { Relation::Unclear }
     }
 
     /// Whether two responses are equal, apart from the fields that change on every retry.
     pub(super) fn has_same_content(&self, one: &Reply, other: &Reply) -> bool {
-        let is_equal =
-            |path: &String| self.volatile.contains(path) || one.fields.agree(&other.fields, path) == Some(true);
-        one.has_same_content(other)
-            || (self.relation(one, other) == Relation::Same
-                && one.fields.has_same_paths(&other.fields)
-                && one.fields.0.keys().all(is_equal))
+        if one.has_same_content(other) {
+            return true;
+        }
+        self.relation(one, other) == Relation::Same
+            && one.fields.has_same_paths(&other.fields)
+            && one.fields.paths().all(|path| self.volatile.contains(path) || one.fields.agrees_at(&other.fields, path))
     }
 }

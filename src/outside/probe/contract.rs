@@ -2,8 +2,8 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use super::judge::{Defect, Status};
-use super::trial::{Exchange, Trial};
+use super::judge::{Defect, Finding, Status};
+use super::trial::Trial;
 use super::{Check, Report, record};
 use crate::model::contract::{
     InProgress, KeyRecording, Keys, Mismatch, Repeat, Retention, Source, StoredOutcomes, UnfinishedKey,
@@ -24,43 +24,60 @@ impl Report {
     fn contract(&self) -> Contract {
         let processing = SimDuration::ms(record::millis(self.observations.latency).max(1));
         let mut contract = Contract { processing, ..Contract::default() };
-        let last = |check| self.observations.of(check).first().map(Trial::last);
         if !self.deduplicates(Check::Replay) || self.has(Check::VolatileHeaders, Defect::Duplicate) {
             return Contract { keys: Keys::Ignored, ..contract };
         }
-        if self.observations.of(Check::MissingKey).first().map(Trial::first).is_some_and(Exchange::is_refused) {
+
+        if let Some(trial) = self.first_trial(Check::MissingKey)
+            && trial.first().is_refused()
+        {
             contract.keys = Keys::Required;
         }
-        if last(Check::Replay).is_some_and(|retry| retry.success().is_none()) {
+        if let Some(trial) = self.first_trial(Check::Replay)
+            && trial.last().success().is_none()
+        {
             contract.repeat = Repeat::Conflict;
         }
+        if let Some(trial) = self.first_trial(Check::AfterError)
+            && trial.last().is_marked_replay()
+            && trial.last().success().is_none()
+        {
+            contract.stores = StoredOutcomes::Everything;
+        }
+
+        if self.has(Check::ChangedBody, Defect::WrongReplay) {
+            contract.mismatch = Mismatch::Answer;
+        }
+        if self.has(Check::Retention, Defect::Duplicate) {
+            contract.retention = Retention::For(self.retention.unwrap_or_default());
+        }
+
+        // If no copy of a running request ran or was refused, the service made them wait for the result.
         let mut copies = self.observations.of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
         if !self.deduplicates(Check::Concurrent) || self.has(Check::Disconnect, Defect::Duplicate) {
             contract.in_progress = InProgress::BothRun;
         } else if copies.all(|copy| copy.success().is_some()) {
             contract.in_progress = InProgress::Wait;
         }
-        if self.has(Check::ChangedBody, Defect::WrongReplay) {
-            contract.mismatch = Mismatch::Answer;
-        }
-        if last(Check::AfterError).is_some_and(|retry| retry.is_marked_replay() && retry.success().is_none()) {
-            contract.stores = StoredOutcomes::Everything;
-        }
-        if self.has(Check::Retention, Defect::Duplicate) {
-            contract.retention = Retention::For(self.retention.unwrap_or_default());
-        }
-        let interruption_causes = |defect| {
-            [Check::Disconnect, Check::AfterError, Check::Restart].into_iter().any(|check| self.has(check, defect))
-        };
-        if interruption_causes(Defect::Duplicate) {
+
+        // The harm that an interruption does shows whether the key is recorded before or after the effect.
+        if self.interruption_causes(Defect::Duplicate) {
             contract.recorded = KeyRecording::After;
-        } else if interruption_causes(Defect::LostWrite) {
+        } else if self.interruption_causes(Defect::LostWrite) {
             contract.recorded = KeyRecording::Before;
             contract.unfinished = UnfinishedKey::Success;
-        } else if interruption_causes(Defect::StuckKey) {
+        } else if self.interruption_causes(Defect::StuckKey) {
             contract.recorded = KeyRecording::Before;
         }
         contract
+    }
+
+    fn first_trial(&self, check: Check) -> Option<&Trial> {
+        self.observations.of(check).first()
+    }
+
+    fn interruption_causes(&self, defect: Defect) -> bool {
+        self.has(Check::Disconnect, defect) || self.has(Check::AfterError, defect) || self.has(Check::Restart, defect)
     }
 
     fn has(&self, check: Check, defect: Defect) -> bool {
@@ -75,29 +92,46 @@ impl Report {
     fn assumptions(&self, contract: &Contract) -> Vec<Text> {
         let mut notes = vec!["lookups were not measured; assumed to work without lag".to_owned()];
         for (check, finding) in &self.findings {
-            let is_unmeasured = matches!(finding.status, Status::Skipped | Status::Unknown);
-            let note = match (check, finding.defect) {
-                (Check::Replay, _) if is_unmeasured => "not measured; keys are assumed to be ignored",
-                (Check::Concurrent, _) if is_unmeasured => "not measured; simultaneous copies are assumed to both run",
-                _ if is_unmeasured => "not measured; assumed to pass",
-                (Check::Retention, None) => "keys outlived the tested wait; assumed to be kept forever",
-                (Check::Retention, Some(_)) => "keys may expire sooner than the tested wait",
-                (_, None)
-                | (Check::Replay | Check::Concurrent | Check::VolatileHeaders, Some(Defect::Duplicate))
-                | (Check::ChangedBody, Some(Defect::WrongReplay)) => continue,
-                (
-                    Check::Disconnect | Check::AfterError | Check::Restart,
-                    Some(Defect::Duplicate | Defect::LostWrite | Defect::StuckKey),
-                ) if contract.recorded != KeyRecording::default() => {
-                    "failed; approximated as a service crash, which explore injects by default"
-                }
-                (_, Some(Defect::Duplicate)) if contract.keys == Keys::Ignored => continue,
-                (_, Some(_)) => "failed in a way that a contract cannot express",
-            };
-            notes.push(format!("{check}: {note}"));
+            if let Some(note) = assumption(*check, finding, contract) {
+                notes.push(format!("{check}: {note}"));
+            }
         }
         notes.iter().map(|note| Text::new(note)).collect()
     }
+}
+
+/// What the contract assumes about a check. `None` if it expresses the finding as it was measured.
+fn assumption(check: Check, finding: &Finding, contract: &Contract) -> Option<&'static str> {
+    if matches!(finding.status, Status::Skipped | Status::Unknown) {
+        return Some(match check {
+            Check::Replay => "not measured; keys are assumed to be ignored",
+            Check::Concurrent => "not measured; simultaneous copies are assumed to both run",
+            _ => "not measured; assumed to pass",
+        });
+    }
+    if check == Check::Retention {
+        return Some(match finding.defect {
+            None => "keys outlived the tested wait; assumed to be kept forever",
+            Some(_) => "keys may expire sooner than the tested wait",
+        });
+    }
+
+    let defect = finding.defect?;
+    let is_like_crash = matches!(check, Check::Disconnect | Check::AfterError | Check::Restart)
+        && matches!(defect, Defect::Duplicate | Defect::LostWrite | Defect::StuckKey);
+    if is_like_crash && contract.recorded != KeyRecording::default() {
+        return Some("failed; approximated as a service crash, which explore injects by default");
+    }
+
+    let is_expressed = match defect {
+        Defect::Duplicate => {
+            contract.keys == Keys::Ignored
+                || matches!(check, Check::Replay | Check::Concurrent | Check::VolatileHeaders)
+        }
+        Defect::WrongReplay => check == Check::ChangedBody,
+        _ => false,
+    };
+    if is_expressed { None } else { Some("failed in a way that a contract cannot express") }
 }
 
 fn today() -> String {

@@ -1,5 +1,7 @@
 //! Plans the `history` check: a seeded schedule of interleaved requests. No clock and no I/O.
 
+use std::collections::BTreeSet;
+
 use crate::model::draw::{self, Stream};
 
 /// Times are in percent of the service's response time, so that a plan fits any service.
@@ -134,36 +136,43 @@ impl Planner {
 
 /// The distinct operations of some steps, in order of first use.
 pub(super) fn operations(steps: &[Step]) -> Vec<usize> {
-    let mut operations = Vec::new();
-    for step in steps {
-        if !operations.contains(&step.operation) {
-            operations.push(step.operation);
-        }
-    }
-    operations
+    first_steps(steps).iter().map(|step| step.operation).collect()
 }
 
 /// Shorter versions of a failing plan, the most promising first. `suspect` is an operation whose responses were wrong.
 pub(super) fn reductions(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<Step>> {
-    let keep = |is_kept: &dyn Fn(usize, &Step) -> bool| -> Vec<Step> {
-        steps.iter().enumerate().filter(|(index, step)| is_kept(*index, step)).map(|(_, step)| *step).collect()
-    };
     let mut operations = operations(steps);
+    // Put the suspect first, so that it is the first to run alone and the last to be left out.
     operations.sort_by_key(|operation| Some(*operation) != suspect);
-    let mut candidates: Vec<_> = operations.iter().map(|only| keep(&|_, step| step.operation == *only)).collect();
-    // Each operation's first request alone is enough to show that operations disturb one another.
-    candidates.push(keep(&|index, step| steps[..index].iter().all(|earlier| earlier.operation != step.operation)));
-    candidates.extend(operations.iter().rev().map(|dropped| keep(&|_, step| step.operation != *dropped)));
+
+    let mut candidates: Vec<Vec<Step>> = Vec::new();
+    for &kept in &operations {
+        candidates.push(steps.iter().copied().filter(|step| step.operation == kept).collect());
+    }
+    candidates.push(first_steps(steps));
+    for &dropped in operations.iter().rev() {
+        candidates.push(steps.iter().copied().filter(|step| step.operation != dropped).collect());
+    }
+
+    // Cut out each half of the steps, then each quarter, and so on.
     let mut size = steps.len() / 2;
     while size > 0 {
         // Later steps go first, because the earliest one usually claims the key.
         for end in (1..=steps.len()).rev().step_by(size) {
-            candidates.push(keep(&|index, _| !(end.saturating_sub(size)..end).contains(&index)));
+            let start = end.saturating_sub(size);
+            candidates.push([&steps[..start], &steps[end..]].concat());
         }
         size /= 2;
     }
-    candidates.retain(|candidate| (1..steps.len()).contains(&candidate.len()));
+
+    candidates.retain(|candidate| !candidate.is_empty() && candidate.len() < steps.len());
     candidates
+}
+
+/// The first request of each operation. These are enough to show that operations disturb one another.
+fn first_steps(steps: &[Step]) -> Vec<Step> {
+    let mut seen = BTreeSet::new();
+    steps.iter().copied().filter(|step| seen.insert(step.operation)).collect()
 }
 
 #[cfg(test)]

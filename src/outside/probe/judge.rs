@@ -89,8 +89,10 @@ type Rule<T = ()> = Result<T, Finding>;
 pub(super) fn check(check: Check, observations: &Observations) -> Finding {
     let worst = check_trials(check, observations);
     // The responses can still prove a defect, but the user asked for a count and must not get a pass without one.
+    if worst.status == Status::Fail {
+        return worst;
+    }
     match observations.counting {
-        _ if worst.status == Status::Fail => worst,
         Counting::Blind => unknown(BLIND_COUNT),
         Counting::Stalled => unknown(NO_EFFECT),
         Counting::Noisy => unknown(NOISY_COUNT),
@@ -112,9 +114,13 @@ pub(super) fn fails_without_count(check: Check, observations: &Observations) -> 
 pub(super) fn suspect_operation(trial: &Trial, observations: &Observations) -> Option<usize> {
     let judge = Judge { observations, comparison: &observations.comparison(), trial, effects: None };
     let operations = trial.by_key();
-    let stuck = (!judge.retry_is_answered()).then(|| &trial.last().key);
     let duplicated = operations.iter().position(|operation| judge.of_operation(operation).no_duplicate().is_err());
-    duplicated.or_else(|| operations.iter().position(|operation| Some(&operation.first().key) == stuck))
+    if duplicated.is_some() || judge.retry_is_answered() {
+        return duplicated;
+    }
+
+    // The last retry got no answer, so its key is stuck.
+    operations.iter().position(|operation| operation.first().key == trial.last().key)
 }
 
 fn worst(check: Check, observations: &Observations, effects: impl Fn(&Trial) -> Option<u64>) -> Finding {
@@ -192,10 +198,10 @@ impl Judge<'_> {
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }
 
-    /// Whether `reply` provably describes the same operation as `original`: by measured identifiers, and with no other id
-    /// or number that could belong to a second effect.
+    /// Whether `reply` provably describes the same operation as `original`: by measured identifiers, and with no other
+    /// id or number that could belong to a second effect.
     fn is_same_result(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.relation(reply, original) == Relation::Same
-            && (reply.evidence.same_object(&original.evidence) == Some(true) || reply.has_same_content(original))
+            && (reply.names_same_object(original) || reply.has_same_content(original))
     }
 }

@@ -36,8 +36,8 @@ pub(super) struct KeyLocation {
 }
 
 impl KeyLocation {
-    /// Finds the key in a sample request, by `name` or else by the usual names. If it is absent, it is added as a header.
-    /// A name without a hyphen could equally be a field, so it is also added to a JSON body.
+    /// Finds the key in a sample request, by `name` or else by the usual names. If it is absent, it is added as a
+    /// header. A name without a hyphen could equally be a field, so it is also added to a JSON body.
     pub(super) fn find(name: Option<&str>, headers: &HeaderMap, query: &str, body: &str) -> Result<Self, Error> {
         let mut location = Self::find_present(name, headers, query, body);
         if location == Self::default() {
@@ -50,15 +50,17 @@ impl KeyLocation {
         location.or_invalid()
     }
 
-    /// The same for the arguments of an MCP tool. If the key is absent, it is added as an argument, or without a name to
-    /// `_meta`, which no input schema rejects.
+    /// The same for the arguments of an MCP tool. If the key is absent, it is added as an argument, or without a name
+    /// to `_meta`, which no input schema rejects.
     pub(super) fn find_for_tool(name: Option<&str>, headers: &HeaderMap, arguments: &str) -> Result<Self, Error> {
         let mut location = Self::find_present(name, headers, "", arguments);
         if location == Self::default() {
-            match name.map(|name| (name, name.strip_prefix("_meta."))) {
-                Some((_, Some(field))) => location.meta = Some(field.to_owned()),
-                Some((name, None)) => location.json = field_path(name),
-                None => return Ok(Self { meta: Some("idempotencyKey".to_owned()), is_fallback: true, ..location }),
+            let Some(name) = name else {
+                return Ok(Self { meta: Some("idempotencyKey".to_owned()), is_fallback: true, ..location });
+            };
+            match name.strip_prefix("_meta.") {
+                Some(field) => location.meta = Some(field.to_owned()),
+                None => location.json = field_path(name),
             }
         }
         location.or_invalid()
@@ -89,19 +91,26 @@ impl KeyLocation {
 
     /// The values that a sample request has in place of the key.
     pub(super) fn values(&self, headers: &HeaderMap, query: &str, body: &str) -> Vec<String> {
-        let in_form = |form: &str, name: &String| {
-            form.split('&').find_map(|pair| pair.strip_prefix(name.as_str())?.strip_prefix('=')).map(str::to_owned)
-        };
-        let in_json = |path: &Vec<String>| {
-            json_text::get(body, path).map(|value| serde_json::from_str(value).unwrap_or_else(|_| value.to_owned()))
-        };
-        let values = [
-            self.header.as_ref().and_then(|name| Some(headers.get(name)?.to_str().ok()?.trim_matches('"').to_owned())),
-            self.json.as_ref().and_then(in_json),
-            self.form.as_ref().and_then(|name| in_form(body, name)),
-            self.query.as_ref().and_then(|name| in_form(query, name)),
-        ];
-        values.into_iter().flatten().collect()
+        let mut values = Vec::new();
+        if let Some(name) = &self.header
+            && let Some(header) = headers.get(name)
+            && let Ok(text) = header.to_str()
+        {
+            values.push(text.trim_matches('"').to_owned());
+        }
+        if let Some(path) = &self.json
+            && let Some(json) = json_text::get(body, path)
+        {
+            // A string loses its quotes. Any other value, such as a number, is taken as written.
+            values.push(serde_json::from_str(json).unwrap_or_else(|_| json.to_owned()));
+        }
+        if let Some(name) = &self.form {
+            values.extend(form_value(body, name));
+        }
+        if let Some(name) = &self.query {
+            values.extend(form_value(query, name));
+        }
+        values
     }
 
     /// The JSON field that is to hold the key, if this body has no object to put it in.
@@ -156,6 +165,11 @@ fn field_path(name: &str) -> Option<Vec<String>> {
 
 fn field_name(pair: &str) -> &str {
     pair.split_once('=').map_or(pair, |(name, _)| name)
+}
+
+/// The value of a field in a form or query, such as `a=1&b=2`.
+fn form_value(form: &str, name: &str) -> Option<String> {
+    form.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')).map(str::to_owned)
 }
 
 /// Replaces the field in its place, or else adds it at the end.

@@ -88,7 +88,8 @@ impl Observations {
         trial.successes().filter(|reply| self.first_success().is_none_or(|usual| !is_interim(reply, usual)))
     }
 
-    /// Whether a retry got a final answer: the result, or the refusal that this service gives to every completed repeat.
+    /// Whether a retry got a final answer: the result, or the refusal that this service gives to every completed
+    /// repeat.
     pub(super) fn is_answered(&self, retry: &Exchange) -> bool {
         let trial = self.of(Check::Replay).first();
         let (Some(reply), Some(trial)) = (retry.reply(), trial) else { return false };
@@ -115,6 +116,6 @@ pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
 
 /// Whether `reply` refuses a repeat of `original` for good, and not because the key is still locked.
 pub(super) fn is_final_refusal(reply: &Reply, original: &Reply) -> bool {
-    let has_result = reply.has_same_content(original) || reply.evidence.same_object(&original.evidence) == Some(true);
+    let has_result = reply.has_same_content(original) || reply.names_same_object(original);
     reply.is_refusal() && (!reply.is_temporary() || (has_result && reply.retry_after.is_none()))
 }

@@ -69,6 +69,9 @@ impl<'a> Tracker<'a> {
 
 fn time(check: Check, target: &Target, pace: Pace) -> Duration {
     let (responses, counts) = check.typical_cost();
-    let wait = target.options.retention.filter(|_| check == Check::Retention).map_or(Duration::ZERO, duration);
+    let wait = match target.options.retention {
+        Some(retention) if check == Check::Retention => duration(retention),
+        _ => Duration::ZERO,
+    };
     pace.response * responses + pace.count * counts + wait
 }

@@ -1,14 +1,18 @@
 //! Converts a trial into a trace for the run screen.
 //!
-//! The probe sees when requests leave and responses arrive, and how many effects there were. Times inside the service, and
-//! which of several overlapping requests wrote, are estimates.
+//! The probe sees when requests leave and responses arrive, and how many effects there were. Times inside the service,
+//! and which of several overlapping requests wrote, are estimates.
+
+mod attribution;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use self::attribution::attribute_effects;
 use super::judge::{Defect, Finding};
-use super::observations::{Counting, Observations};
+use super::observations::Observations;
+use super::reply::Reply;
 use super::trial::{Ending, Exchange, Role, Trial};
 use super::{Check, Report};
 use crate::model::task::{Args, Name, Task};
@@ -94,6 +98,7 @@ fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observat
         effects_per_task: Vec::new(),
         now: Time::ZERO,
     };
+
     let mut steps = Vec::new();
     for index in 0..trial.exchanges.len() {
         for phase in [Phase::Send, Phase::Arrive, Phase::Commit, Phase::Respond, Phase::End] {
@@ -105,12 +110,10 @@ fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observat
         builder.now = Time::from_ms(millis(offset));
         builder.step(index, phase);
     }
+
     let succeeded = trial.successes().next().is_some();
-    builder.record(EventKind::Reported(if succeeded {
-        trace::Report::Completed
-    } else {
-        trace::Report::UnknownEscalate
-    }));
+    let report = if succeeded { trace::Report::Completed } else { trace::Report::UnknownEscalate };
+    builder.record(EventKind::Reported(report));
     builder.record(EventKind::Ended { never_landed: 0 });
     builder.trace.observe(Observed {
         ledger_known: observations.effects(trial).is_some() && trial.problem.is_none(),
@@ -120,53 +123,6 @@ fn build(check: Check, finding: &Finding, trial: &Trial, observations: &Observat
         ..Observed::whole(Text::new("probe"))
     });
     builder.trace
-}
-
-/// The number of effects of each exchange. Without a count, each new result is one.
-fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
-    /// Keeps a record small if the count jumps.
-    const EFFECTS_MAX: usize = 1_000;
-    let exchanges = &trial.exchanges;
-    let is_new_result = |index: usize| {
-        let own = exchanges[..index].iter().filter(|earlier| task(earlier) == task(&exchanges[index]));
-        let mut earlier = own.filter_map(Exchange::success).filter(|reply| !reply.is_marked_replay);
-        exchanges[index].success().is_some_and(|reply| {
-            !reply.is_marked_replay && earlier.all(|other| reply.evidence.is_distinct_from(&other.evidence))
-        })
-    };
-    let has_abandoned_before = |index: usize| {
-        exchanges[..index].iter().any(|earlier| earlier.role == Role::Abandoned && earlier.key == exchanges[index].key)
-    };
-    let Counting::Reliable { unit } = counting else {
-        return (0..exchanges.len()).map(|index| is_new_result(index).into()).collect();
-    };
-    let mut effects = vec![0; exchanges.len()];
-    let mut start = 0;
-    for (end, exchange) in exchanges.iter().enumerate() {
-        let Some(counted) = exchange.counted else { continue };
-        // The requests since the previous count, likeliest writer first.
-        let mut writers: Vec<usize> = (start..=end).collect();
-        writers.sort_by_key(|&index| match &exchanges[index] {
-            exchange if exchange.role == Role::Abandoned && !has_abandoned_before(index) => 0,
-            _ if is_new_result(index) => 1,
-            exchange if exchange.is_refused() || exchange.is_marked_replay() => 3,
-            _ => 2,
-        });
-        for _ in (0..counted.div_ceil(unit)).take(EFFECTS_MAX) {
-            // Every task gets its first effect before any gets a second.
-            let is_done = |index: usize| {
-                exchanges
-                    .iter()
-                    .zip(&effects)
-                    .any(|(other, count)| *count > 0 && task(other) == task(&exchanges[index]))
-            };
-            if let Some(&writer) = writers.iter().min_by_key(|&&index| (is_done(index), effects[index])) {
-                effects[writer] += 1;
-            }
-        }
-        start = end + 1;
-    }
-    effects
 }
 
 /// Records phases in time order. Its maps are keyed by exchange index.
@@ -205,6 +161,7 @@ impl Builder<'_> {
             .key
             .as_deref()
             .map(|text| *self.keys.entry(text).or_insert_with(|| Key::Given(self.trace.learn_key(Text::new(text)))));
+
         match phase {
             Phase::Send => {
                 let is_changed = task(exchange).is_other_scope || exchange.body != self.trial.first().body;
@@ -215,7 +172,11 @@ impl Builder<'_> {
                 self.requests.insert(index, id);
             }
             Phase::Arrive => self.record(EventKind::Arrived(self.requests[&index])),
-            Phase::Commit => (0..self.effects[index]).for_each(|_| self.commit(index, key)),
+            Phase::Commit => {
+                for _ in 0..self.effects[index] {
+                    self.commit(index, key);
+                }
+            }
             Phase::Respond => {
                 if let Some(answer) = self.answer(index) {
                     let payload = Payload::Response { to: self.requests[&index], attempt, call: attempt, answer };
@@ -223,11 +184,10 @@ impl Builder<'_> {
                     self.responses.insert(index, id);
                 }
             }
-            Phase::End => {
-                self.record(
-                    self.responses.get(&index).map_or(EventKind::TimedOut { attempt }, |id| EventKind::Arrived(*id)),
-                );
-            }
+            Phase::End => match self.responses.get(&index) {
+                Some(&response) => self.record(EventKind::Arrived(response)),
+                None => self.record(EventKind::TimedOut { attempt }),
+            },
         }
     }
 
@@ -240,6 +200,7 @@ impl Builder<'_> {
         });
         self.effects_per_task[task].1 += 1;
         self.charges.insert(index, charge);
+
         let nth = Some(self.effects_per_task[task].1);
         let request = self.requests[&index];
         self.record(EventKind::Committed {
@@ -261,16 +222,10 @@ impl Builder<'_> {
             Ending::Broken(_) => return Some(Response::Broken { refused: false }),
             Ending::NotSent(_) => return Some(Response::Broken { refused: true }),
         };
+
         if reply.is_success() {
             let own = self.charges.get(&index).copied();
-            let exchanges = &self.trial.exchanges;
-            // The likeliest original: the effect with the same response, or else the first one under this key.
-            let distance = |writer: &Exchange| {
-                let is_same = writer.success().is_some_and(|other| other.has_same_content(reply));
-                (writer.key != exchanges[index].key, !is_same)
-            };
-            let original = self.charges.iter().min_by_key(|(writer, _)| distance(&exchanges[**writer]));
-            let charge = own.or(original.map(|(_, charge)| *charge));
+            let charge = own.or_else(|| self.likeliest_original(&self.trial.exchanges[index], reply));
             let replayed = own.is_none() && charge.is_some();
             if replayed {
                 self.record(EventKind::Replayed { charge, request });
@@ -284,6 +239,16 @@ impl Builder<'_> {
             self.record(EventKind::Failed { request, replayed: reply.is_marked_replay });
             Some(Response::Error { replayed: reply.is_marked_replay })
         }
+    }
+
+    /// The effect that a replay most likely reports. The same key counts most, then the same response, then the order.
+    fn likeliest_original(&self, replay: &Exchange, reply: &Reply) -> Option<ChargeId> {
+        let (_, charge) = self.charges.iter().min_by_key(|(index, _)| {
+            let writer = &self.trial.exchanges[**index];
+            let has_same_response = writer.success().is_some_and(|original| original.has_same_content(reply));
+            (writer.key != replay.key, !has_same_response)
+        })?;
+        Some(*charge)
     }
 
     fn send(&mut self, payload: Payload, arrives: Duration) -> MessageId {

@@ -33,7 +33,9 @@ impl Redactor {
                 None => declared.add_form(&body),
             }
         }
-        options.count_command.iter().for_each(|command| declared.add(command));
+        if let Some(command) = &options.count_command {
+            declared.add(command);
+        }
         Self { masker: Masker::strict(declared) }
     }
 

@@ -45,48 +45,50 @@ pub(super) struct Reply {
 }
 
 impl Reply {
+    /// Reads a response. The request's generated values are erased from the evidence and the fields, because an echo of
+    /// them does not identify an effect.
     pub(super) fn new(response: &Response<Bytes>, request: &Request, redactor: &Redactor) -> Self {
-        let erase = |text: &str| request.operation.erase(text);
+        let operation = &request.operation;
         let status = response.status().as_u16();
-        let headers: Vec<_> =
-            client::header_pairs(response.headers()).map(|(name, value)| (name, erase(value))).collect();
-        let pairs = || headers.iter().map(|(name, value)| (*name, value.as_str()));
         let is_tool_result = request.framing != Framing::Plain && response.status().is_success();
-        let message = is_tool_result.then(|| find_response(response.headers(), response.body())).flatten();
-        let body = message.as_ref().map(tool_output).or_else(|| {
-            encoding::decode(response.headers(), response.body())
-                .map(|body| String::from_utf8_lossy(&body).into_owned())
-        });
-        let comparable = body.as_deref().map(erase);
-        let content = comparable.as_deref().unwrap_or_default();
-        let evidence = if is_tool_result {
-            let message = message.as_ref().map(|message| Message::parse(erase(&message.text)));
-            outcome::classify(response.status(), response.headers(), message.as_ref())
-        } else {
-            evidence::Response::http(status, pairs(), comparable.as_deref().map(str::as_bytes))
-        };
-        let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
+        let message = if is_tool_result { find_response(response.headers(), response.body()) } else { None };
+
+        let body = body_text(response, message.as_ref());
+        let shown_body = body.as_deref().unwrap_or("(undecodable body)");
+        let erased_body = body.as_deref().map(|body| operation.erase(body));
+        let content = erased_body.as_deref().unwrap_or_default();
         let json = payload::parse(content.as_bytes()).unwrap_or_else(|| content.into());
+
+        let erased_headers: Vec<_> =
+            client::header_pairs(response.headers()).map(|(name, value)| (name, operation.erase(value))).collect();
+        let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
+        let erased_location = location.map(|location| operation.erase(location));
+        let bare_location = location.and_then(|location| location.split('?').next());
+
+        let evidence = if is_tool_result {
+            let erased_message = message.as_ref().map(|message| Message::parse(operation.erase(&message.text)));
+            outcome::classify(response.status(), response.headers(), erased_message.as_ref())
+        } else {
+            let headers = erased_headers.iter().map(|(name, value)| (*name, value.as_str()));
+            evidence::Response::http(status, headers, erased_body.as_deref().map(str::as_bytes))
+        };
         let input = match &message {
             Some(message) => Input::Rpc(&message.json),
             None => Input::Http { status, body: Some(&json) },
         };
-        let failure = match reader::read(input, Call { tool: request.framing.tool(), ..Call::default() }) {
-            _ if evidence.outcome.looks_successful() => None,
-            // A 2xx response without the JSON-RPC response that it should hold.
-            reading if reading.kind == Kind::Success => Some(Rule::OtherError),
-            reading => Some(reading.rule),
-        };
-        let bare_location = location.and_then(|location| location.split('?').next());
-        let shown_body = body.as_deref().unwrap_or("(undecodable body)");
+        let failure = if evidence.outcome.looks_successful() { None } else { Some(failure_rule(input, request)) };
+
+        let has_replay_header = erased_headers.iter().any(|(name, value)| fields::marks_replay(name, value));
+        let has_replay_meta =
+            message.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true);
+
         Self {
             status: matches!(request.endpoint, Endpoint::Http(_)).then_some(status),
             evidence,
             failure,
-            fields: Fields::new(&json, location.map(erase).as_deref()),
+            fields: Fields::new(&json, erased_location.as_deref()),
             is_tool_result,
-            is_marked_replay: pairs().any(|(name, value)| fields::marks_replay(name, value))
-                || message.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true),
+            is_marked_replay: has_replay_header || has_replay_meta,
             mentions_progress: reader::mentions_progress(content),
             may_be_lock: (status == 409 || is_tool_result) && !reader::reports_completion(content),
             retry_after: retry_after(response.headers()),
@@ -139,6 +141,15 @@ impl Reply {
         !other.unmasked_excerpt.is_empty() && self.unmasked_excerpt.contains(&other.unmasked_excerpt)
     }
 
+    /// Whether it has an id or a `Location`. Only such a response can be compared with any, itself included.
+    pub(super) fn names_object(&self) -> bool {
+        self.names_same_object(self)
+    }
+
+    pub(super) fn names_same_object(&self, other: &Self) -> bool {
+        self.evidence.same_object(&other.evidence) == Some(true)
+    }
+
     pub(super) fn names_other_object(&self, other: &Self) -> bool {
         self.evidence.same_object(&other.evidence) == Some(false)
     }
@@ -163,11 +174,23 @@ impl Reply {
     }
 }
 
-fn tool_output(message: &Message) -> String {
+/// The output or error of a tool's `message`, or else the HTTP body. `None` if that cannot be decoded.
+fn body_text(response: &Response<Bytes>, message: Option<&Message>) -> Option<String> {
+    let Some(message) = message else {
+        let bytes = encoding::decode(response.headers(), response.body())?;
+        return Some(String::from_utf8_lossy(&bytes).into_owned());
+    };
     match &message.json["error"] {
-        Value::Null => plain(&message.output()),
-        error => error.to_string(),
+        Value::Null => Some(plain(&message.output())),
+        error => Some(error.to_string()),
     }
+}
+
+/// Classifies a response that is known not to be a success.
+fn failure_rule(input: Input<'_>, request: &Request) -> Rule {
+    let reading = reader::read(input, Call { tool: request.framing.tool(), ..Call::default() });
+    // The reader sees no error in a 2xx response that lacks its JSON-RPC response.
+    if reading.kind == Kind::Success { Rule::OtherError } else { reading.rule }
 }
 
 /// Seconds, or an HTTP date (RFC 9110, section 10.2.3), which is relative to the service's own clock if that is known.

@@ -93,6 +93,7 @@ impl<'a> Runner<'a> {
             if !last.is_rate_limited() || remaining == 0 || requested > self.pause_max() {
                 return;
             }
+
             self.trial.exchanges.pop();
             self.trial.resent += 1;
             sleep(if requested.is_zero() { pause } else { requested }).await;
@@ -123,14 +124,15 @@ impl<'a> Runner<'a> {
         sleep_until(self.paused_until.into()).await;
         let mut prepared = Vec::new();
         for scheduled in &batch {
-            prepared.push(match self.allowance.checked_sub(1) {
-                Some(allowance) => {
-                    self.allowance = allowance;
-                    self.transport.prepare(&scheduled.request).await.map_err(|error| Transfer::not_sent(&error))
-                }
-                None => Err(Transfer::not_sent(&LIMIT_REACHED)),
-            });
+            if self.allowance == 0 {
+                prepared.push(Err(Transfer::not_sent(&LIMIT_REACHED)));
+                continue;
+            }
+            self.allowance -= 1;
+            let outgoing = self.transport.prepare(&scheduled.request).await;
+            prepared.push(outgoing.map_err(|error| Transfer::not_sent(&error)));
         }
+
         let start = Instant::now();
         // A service may handle the requests one after another.
         let queue = u32::try_from(batch.len().saturating_sub(1)).unwrap_or(u32::MAX);
@@ -146,6 +148,7 @@ impl<'a> Runner<'a> {
                 (role, request, transfer)
             });
         }
+
         let mut results = tasks.join_all().await;
         results.sort_by_key(|(_, _, transfer)| transfer.sent);
         for (role, request, transfer) in results {
@@ -153,8 +156,13 @@ impl<'a> Runner<'a> {
         }
     }
 
-    /// Retries for the lock wait, until the service has answered or `is_final` accepts a response.
-    pub(super) async fn retry(&mut self, request: &Request, is_final: impl Fn(&Exchange) -> bool) {
+    /// Retries for the lock wait, until the service has answered.
+    pub(super) async fn retry(&mut self, request: &Request) {
+        self.retry_until(request, |_| false).await;
+    }
+
+    /// The same, but also stops when `is_final` accepts a response.
+    pub(super) async fn retry_until(&mut self, request: &Request, is_final: impl Fn(&Exchange) -> bool) {
         self.repeat(Role::Retry, request, self.lock_wait(), is_final).await;
     }
 
@@ -170,9 +178,10 @@ impl<'a> Runner<'a> {
         let start = Instant::now();
         // The pauses add up to the budget.
         let mut pause = budget / ((1 << (RETRIES - 1)) - 1);
-        for remaining in (0..RETRIES).rev() {
-            let is_last = remaining == 0 || (remaining < RETRIES - 1 && start.elapsed() >= budget);
+        for attempt in 1..=RETRIES {
+            let is_last = attempt == RETRIES || (attempt > 1 && start.elapsed() >= budget);
             self.send(role, request).await;
+
             let last = self.trial.last();
             let requested = last.retry_after().unwrap_or_default();
             let is_hopeless =
@@ -180,6 +189,7 @@ impl<'a> Runner<'a> {
             if is_last || is_hopeless || self.observations.is_answered(last) || is_final(last) {
                 return;
             }
+
             sleep(pause.min(budget.saturating_sub(start.elapsed())).max(requested)).await;
             pause *= 2;
         }

@@ -105,31 +105,43 @@ fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource
     if !pointer.is_empty() && !pointer.starts_with('/') {
         return Err(Error::invalid("--pointer", "expected a JSON pointer, such as /total"));
     }
+
     if let Some(tool) = &options.count_tool {
         if options.tool.is_none() {
             return Err(Error::invalid("--count-tool", "needs --tool"));
         }
         return Ok(Some(CountSource::Tool(tool.parse().map_err(|expected| Error::invalid("--count-tool", expected))?)));
     }
-    let Some((request, url)) = options.count.as_ref().zip(base.endpoint.url()) else {
-        return Ok(options
-            .count_command
-            .as_ref()
-            .map(|command| CountSource::Counter(Counter::command(command, pointer))));
-    };
-    let expected = "expected GET and a path, such as \"GET /orders\", or POST, a path and a JSON body";
-    let mut count = Count::new(request, pointer).map_err(|_| Error::invalid("--count", expected))?;
+    if let Some(request) = &options.count
+        && let Some(url) = base.endpoint.url()
+    {
+        let expected = "expected GET and a path, such as \"GET /orders\", or POST, a path and a JSON body";
+        let mut count = Count::new(request, pointer).map_err(|_| Error::invalid("--count", expected))?;
+        count.headers = count_headers(base, options)?;
+        let client = client("URL", &origin(url), options)?;
+        return Ok(Some(CountSource::Counter(Counter::http(client, count))));
+    }
+    if let Some(command) = &options.count_command {
+        return Ok(Some(CountSource::Counter(Counter::command(command, pointer))));
+    }
+    Ok(None)
+}
+
+/// The headers of the request under test without its key, and those of `--count-header`.
+fn count_headers(base: &Template, options: &Options) -> Result<Vec<Header>, Error> {
     let mut all = base.headers.clone();
-    // The count's body is JSON, so it keeps a vendor's JSON type, but not that of a form.
-    let is_json = all
-        .get(CONTENT_TYPE)
-        .is_some_and(|value| value.to_str().is_ok_and(|name| name.to_lowercase().contains("json")));
-    for name in base.key.header.iter().chain((!is_json).then_some(&CONTENT_TYPE)) {
+    if let Some(name) = &base.key.header {
         all.remove(name);
     }
+
+    // The count's body is JSON, so it keeps a vendor's JSON type, but not that of a form.
+    let content_type = all.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    if !content_type.to_lowercase().contains("json") {
+        all.remove(CONTENT_TYPE);
+    }
+
     all.extend(headers("--count-header", &options.count_headers)?);
-    count.headers = all.iter().map(|(name, value)| (name.clone(), value.clone())).collect();
-    Ok(Some(CountSource::Counter(Counter::http(client("URL", &origin(url), options)?, count))))
+    Ok(all.iter().map(|(name, value)| (name.clone(), value.clone())).collect())
 }
 
 fn headers(option: &'static str, lines: &[String]) -> Result<HeaderMap, Error> {

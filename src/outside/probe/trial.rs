@@ -104,7 +104,8 @@ impl Exchange {
         self.reply().is_some_and(Reply::is_refusal)
     }
 
-    /// Whether it was refused with the status that the IETF draft asks for. MCP has no statuses, so any refusal will do.
+    /// Whether it was refused with the status that the IETF draft asks for. MCP has no statuses, so any refusal will
+    /// do.
     pub(super) fn is_refused_with(&self, status: u16) -> bool {
         self.reply().is_some_and(|reply| reply.status == Some(status) || (reply.is_tool_result && reply.is_refusal()))
     }
@@ -115,8 +116,10 @@ impl Exchange {
 
     /// Whether this retry met a lock, and not the temporary error of `first` again.
     pub(super) fn is_locked_after(&self, first: &Self) -> bool {
-        let is_other_error = |(own, error): (&Reply, &Reply)| own.mentions_progress && !own.resembles(error);
-        self.is_temporary() && (!first.is_temporary() || self.reply().zip(first.reply()).is_some_and(is_other_error))
+        let Some(reply) = self.reply() else { return false };
+        let reports_other_progress =
+            reply.mentions_progress && first.reply().is_some_and(|error| !reply.resembles(error));
+        reply.is_temporary() && (!first.is_temporary() || reports_other_progress)
     }
 
     pub(super) fn is_rate_limited(&self) -> bool {
@@ -157,6 +160,10 @@ impl Trial {
 
     pub(super) fn successes(&self) -> impl Iterator<Item = &Reply> {
         self.exchanges.iter().filter_map(Exchange::success)
+    }
+
+    pub(super) fn with_role(&self, role: Role) -> impl Iterator<Item = &Exchange> {
+        self.exchanges.iter().filter(move |exchange| exchange.role == role)
     }
 
     pub(super) fn has_role(&self, role: Role) -> bool {

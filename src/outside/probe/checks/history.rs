@@ -33,8 +33,7 @@ impl<'a> Runner<'a> {
         if judge::has_general_cause(defect, &self.observations) {
             return;
         }
-        let budget = SHRINK_TIME + SHRINK_LATENCIES * self.observations.latency;
-        // If another check has shown this defect already, a short history adds less.
+
         let mut others = self.observations.trials.keys().filter(|other| **other != check);
         let is_known = others.any(|other| judge::check(*other, &self.observations).defect == Some(defect));
         let is_new_duplicate = defect == Defect::Duplicate && !is_known;
@@ -42,9 +41,13 @@ impl<'a> Runner<'a> {
         if (is_new_duplicate || is_new_mix_up) && self.fails_in_turn(defect).await {
             return;
         }
+
+        // If another check has shown this defect already, a short history adds less.
+        let budget = SHRINK_TIME + SHRINK_LATENCIES * self.observations.latency;
         let deadline = Instant::now() + if is_known { budget / 2 } else { budget };
         let failed = &self.observations.of(check)[0];
         let mut last_run = failed.last().ended.saturating_sub(failed.first().sent);
+
         let mut steps = self.plan();
         // Keys appear in a trial in the order in which the plan first uses its operations.
         let position = judge::suspect_operation(failed, &self.observations);
@@ -86,7 +89,8 @@ impl<'a> Runner<'a> {
         self.keep_failing_history(longer, defect)
     }
 
-    /// Keeps the latest trial if it shows `defect`, and otherwise restores `longer`. Returns whether it kept the latest.
+    /// Keeps the latest trial if it shows `defect`, and otherwise restores `longer`. Returns whether it kept the
+    /// latest.
     fn keep_failing_history(&mut self, longer: Vec<Trial>, defect: Defect) -> bool {
         let check = Check::History;
         let fails = judge::check(check, &self.observations).defect == Some(defect);
@@ -108,7 +112,7 @@ impl<'a> Runner<'a> {
             self.send(Role::First, request).await;
         }
         self.await_effects(OPERATIONS as u64).await;
-        self.retry(&requests[0], |_| false).await;
+        self.retry(&requests[0]).await;
         self.finish_trial(check, OPERATIONS as u64).await;
         self.keep_failing_history(longer, defect)
     }
@@ -139,6 +143,7 @@ impl<'a> Runner<'a> {
             let request = template.request(&operations[step.operation]);
             Scheduled { role, request, delivery, delay: time(step.at - steps[0].at) }
         };
+
         self.send_batch(steps.iter().map(schedule).collect()).await;
         assign_roles(&mut self.trial.exchanges);
         // An abandoned handler may still be running.
@@ -148,7 +153,7 @@ impl<'a> Runner<'a> {
         let used = history::operations(steps);
         for operation in used.iter().map(|index| &operations[*index]) {
             let template = if self.has_changed_for_good(operation) { changed } else { original };
-            self.retry(&template.request(operation), |_| false).await;
+            self.retry(&template.request(operation)).await;
             if !self.observations.is_answered(self.trial.last()) {
                 return self.finish_trial(Check::History, 0).await;
             }

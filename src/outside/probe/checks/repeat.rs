@@ -8,6 +8,7 @@ use super::STORE_WAIT;
 use crate::probe::catalog::{COPIES, HANG_UPS, INTERRUPTION_WAITS_MAX, INTERRUPTIONS, REPLAYS, ROUNDS, SPLIT_ROUNDS};
 use crate::probe::observations::{is_final_refusal, is_interim};
 use crate::probe::reorder::reorder;
+use crate::probe::reply::Reply;
 use crate::probe::runner::{POLL_INTERVAL, Runner};
 use crate::probe::target::duration;
 use crate::probe::template::Template;
@@ -22,33 +23,42 @@ enum RetryTime {
     AfterHandler,
 }
 
+/// The plan for one trial of `disconnect`.
+struct HangUp {
+    role: Role,
+    delivery: Delivery,
+    retry: RetryTime,
+}
+
 impl Runner<'_> {
+    /// Sends the very first request, which also calibrates the latency and the count, and then retries it.
     pub(super) async fn replay(&mut self) -> Result<(), Error> {
         let request = self.target.template.new_request();
         self.send(Role::First, &request).await;
         let first = self.trial.first().clone();
-        let rejected = || Error::FirstRequest { response: first.ending.to_string() };
-        let original = first.success().ok_or_else(rejected)?;
+        let Some(original) = first.success() else {
+            return Err(Error::FirstRequest { response: first.ending.to_string() });
+        };
+
         self.observations.latency = first.duration();
         self.calibrate_count().await;
         // A redirect may lead to the result or to a login page. Only a counted effect shows which.
         if matches!(original.status, Some(301 | 302)) && !self.is_counting() {
-            return Err(rejected());
+            return Err(Error::FirstRequest { response: first.ending.to_string() });
         }
-        let has_result = |retry: &Exchange| {
-            retry.reply().is_some_and(|reply| {
-                reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
-            })
-        };
-        let is_refused = |retry: &Exchange| retry.reply().is_some_and(|reply| is_final_refusal(reply, original));
+
         for replay in 0..REPLAYS {
             // The first refusal may be a lock that expires, so it is retried for the whole lock wait.
-            self.retry(&request, |retry| has_result(retry) || (replay > 0 && is_refused(retry))).await;
+            let is_final = if replay == 0 { got_result } else { got_result_or_final_refusal };
+            self.retry_until(&request, |retry| is_final(retry, original)).await;
             self.await_effects(1).await;
-            if self.effects() > Some(1) || !(has_result(self.trial.last()) || is_refused(self.trial.last())) {
+
+            let has_duplicate = self.effects() > Some(1);
+            if has_duplicate || !got_result_or_final_refusal(self.trial.last(), original) {
                 break;
             }
         }
+
         self.await_late_effects().await;
         self.finish(Check::Replay).await;
         Ok(())
@@ -60,22 +70,26 @@ impl Runner<'_> {
 
     /// Sends rounds of simultaneous copies, half of them to `other`, and alternates the release point.
     async fn race(&mut self, check: Check, rounds: usize, other: &Template) {
-        for (release, round) in [Release::FirstByte, Release::LastByte].into_iter().cycle().zip(0..rounds) {
+        for round in 0..rounds {
             // Each round costs a rate-limited service a whole period.
             if self.rate_limited > 0 && round == SPLIT_ROUNDS {
                 return;
             }
+
+            let release = if round.is_multiple_of(2) { Release::FirstByte } else { Release::LastByte };
             let operation = self.target.template.new_operation();
             let requests = [self.target.template.request(&operation), other.request(&operation)];
             self.send_copies(requests.iter().cycle().take(COPIES).cloned().collect(), release).await;
+
             // One of the successes ran the handler, so the slowest bounds its time. By now the service is warm.
             let successes = self.trial.exchanges.iter().filter(|copy| copy.success().is_some());
             if let Some(slowest) = successes.map(Exchange::duration).max() {
                 self.observations.latency = self.observations.latency.min(slowest);
             }
             self.await_effects(0).await;
+
             // A refused copy may have released the lock or overwritten the stored response.
-            self.retry(&requests[1], |_| false).await;
+            self.retry(&requests[1]).await;
             self.finish(check).await;
             if self.has_failed(check) {
                 return;
@@ -83,22 +97,16 @@ impl Runner<'_> {
         }
     }
 
+    /// Hangs up at several points of a request and retries it, until a trial fails.
     pub(super) async fn disconnect(&mut self) {
-        let latency = self.observations.latency;
-        let abandon = |percent: u32, retry| (Role::Abandoned, Delivery::Abandon(latency * percent / 100), retry);
-        let mut hang_ups: Vec<_> = INTERRUPTIONS.map(|percent| abandon(percent, RetryTime::DuringHandler)).into();
-        hang_ups.extend(HANG_UPS.map(|percent| abandon(percent, RetryTime::AfterHandler)));
-        if self.target.template.can_truncate() {
-            hang_ups.push((Role::Truncated, Delivery::Truncate(POLL_INTERVAL), RetryTime::AfterHandler));
-        }
-        for (role, delivery, retry) in hang_ups {
-            let has_waited = |trial: &&Trial| {
-                trial.resent > 0 || trial.exchanges.iter().any(|exchange| exchange.retry_after().is_some())
-            };
-            let waits = self.observations.of(Check::Disconnect).iter().filter(has_waited).count();
+        for HangUp { role, delivery, retry } in self.planned_hang_ups() {
+            // A retry that meets the running handler may be told to wait, which makes the check slow.
+            let waits = self.observations.of(Check::Disconnect).iter().filter(|trial| was_told_to_wait(trial)).count();
             if retry == RetryTime::DuringHandler && waits >= INTERRUPTION_WAITS_MAX {
                 continue;
             }
+
+            // A rate limit can keep a trial from testing anything. It then gets a second try.
             let is_tested = self.hang_up(role, delivery.clone(), retry).await;
             if !is_tested && !self.has_failed(Check::Disconnect) {
                 self.hang_up(role, delivery, retry).await;
@@ -107,6 +115,22 @@ impl Runner<'_> {
                 return;
             }
         }
+    }
+
+    fn planned_hang_ups(&self) -> Vec<HangUp> {
+        let abandon = |percent: u32, retry| {
+            let delivery = Delivery::Abandon(self.observations.latency * percent / 100);
+            HangUp { role: Role::Abandoned, delivery, retry }
+        };
+
+        let mut hang_ups = Vec::new();
+        hang_ups.extend(INTERRUPTIONS.map(|percent| abandon(percent, RetryTime::DuringHandler)));
+        hang_ups.extend(HANG_UPS.map(|percent| abandon(percent, RetryTime::AfterHandler)));
+        if self.target.template.can_truncate() {
+            let delivery = Delivery::Truncate(POLL_INTERVAL);
+            hang_ups.push(HangUp { role: Role::Truncated, delivery, retry: RetryTime::AfterHandler });
+        }
+        hang_ups
     }
 
     /// Returns `false` if a rate limit may have turned the abandoned request away unseen.
@@ -126,11 +150,12 @@ impl Runner<'_> {
                 self.await_effects(0).await;
             }
         }
-        self.retry(&request, |_| false).await;
+        self.retry(&request).await;
         if retry == RetryTime::DuringHandler {
             // The abandoned handler may still be running.
             sleep(latency).await;
         }
+
         let is_tested = self.trial.resent == 0 || self.trial.first().counted > Some(0);
         self.finish_trial(Check::Disconnect, self.observations.is_answered(self.trial.last()).into()).await;
         is_tested
@@ -140,7 +165,7 @@ impl Runner<'_> {
         let template = &self.target.template;
         let operation = template.new_operation();
         if self.begin(&template.traced_request(&operation)).await {
-            self.retry(&template.traced_request(&operation).in_new_session(), |_| false).await;
+            self.retry(&template.traced_request(&operation).in_new_session()).await;
         }
         self.finish(Check::VolatileHeaders).await;
     }
@@ -150,7 +175,7 @@ impl Runner<'_> {
         if self.begin(&request).await {
             sleep(STORE_WAIT).await;
             *request.http.body_mut() = reorder(request.http.body());
-            self.retry(&request, |retry| retry.is_refused() && !retry.is_temporary()).await;
+            self.retry_until(&request, |retry| retry.is_refused() && !retry.is_temporary()).await;
         }
         self.finish(Check::ReorderedJson).await;
     }
@@ -160,7 +185,7 @@ impl Runner<'_> {
         let second = &self.target.variants[&check];
         let request = self.target.template.new_request();
         if self.begin(&request).await {
-            self.retry(&second.request(&request.operation), |_| false).await;
+            self.retry(&second.request(&request.operation)).await;
         }
         self.finish(check).await;
         self.send(Role::Control, &second.new_request()).await;
@@ -181,7 +206,7 @@ impl Runner<'_> {
                     && retry.is_temporary() == first.is_temporary()
                     && !retry.is_locked_after(&first)
             };
-            self.retry(&request, fails_alike).await;
+            self.retry_until(&request, fails_alike).await;
         }
         self.finish(Check::AfterError).await;
     }
@@ -190,8 +215,23 @@ impl Runner<'_> {
         let request = self.target.template.new_request();
         if self.begin(&request).await {
             self.stay_idle(duration(self.target.options.retention.unwrap_or_default())).await;
-            self.retry(&request, |_| false).await;
+            self.retry(&request).await;
         }
         self.finish(Check::Retention).await;
     }
+}
+
+/// Whether a retry got the original content, or any success that does not just ask it to wait.
+fn got_result(retry: &Exchange, original: &Reply) -> bool {
+    let Some(reply) = retry.reply() else { return false };
+    reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
+}
+
+fn got_result_or_final_refusal(retry: &Exchange, original: &Reply) -> bool {
+    got_result(retry, original) || retry.reply().is_some_and(|reply| is_final_refusal(reply, original))
+}
+
+/// Whether a request of the trial got 429 or a `Retry-After`.
+fn was_told_to_wait(trial: &Trial) -> bool {
+    trial.resent > 0 || trial.exchanges.iter().any(|exchange| exchange.retry_after().is_some())
 }

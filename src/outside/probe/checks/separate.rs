@@ -20,7 +20,8 @@ impl Runner<'_> {
         self.finish_trial(Check::NewKey, expected).await;
     }
 
-    /// If a request without a key is accepted, sends `--other-data` without one too, and then under a fresh key as a control.
+    /// If a request without a key is accepted, sends `--other-data` without one too, and then under a fresh key as a
+    /// control.
     pub(super) async fn missing_key(&mut self) {
         let template = &self.target.template;
         self.send(Role::First, &template.request(&template.new_operation().without_key())).await;

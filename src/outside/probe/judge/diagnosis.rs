@@ -48,8 +48,8 @@ pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
         && observations.of(Check::Concurrent).iter().any(has_run_all)
 }
 
-/// Whether the cause of a race is still open. Copies that run beside refused ones may have passed the check together, or
-/// may have found the key freed by a refusal.
+/// Whether the cause of a race is still open. Copies that run beside refused ones may have passed the check together,
+/// or may have found the key freed by a refusal.
 pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bool {
     let finding = check(Check::Concurrent, observations);
     let is_race = finding.defect == Some(Defect::Duplicate) && finding.cause.is_none();
@@ -60,7 +60,7 @@ pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bo
 
 /// The cause of a duplicate among simultaneous copies.
 fn race_cause(race: &Trial, observations: &Observations) -> Cause {
-    if !race.exchanges.iter().any(|exchange| exchange.role == Role::Copy && is_error(exchange)) {
+    if !race.with_role(Role::Copy).any(is_error) {
         return Cause::ClaimNotAtomic;
     }
     let shown = observations.staggered.iter().find_map(|trial| staggered_cause(trial, observations));
@@ -104,7 +104,7 @@ impl Diagnosis<'_> {
         if defect == Defect::Duplicate && self.repeats == Some(Repeats::OnePerStore) {
             return Cause::SeparateStores;
         }
-        if let Some(source) = self.source(check, defect)
+        if let Some(source) = self.underlying_check(check, defect)
             && let Some(defect) = self.findings[&source].defect
         {
             return self.cause(source, defect);
@@ -172,7 +172,7 @@ impl Diagnosis<'_> {
     fn replays_to_every_request(&self) -> bool {
         let [trial, control, ..] = self.observations.of(Check::ChangedBody) else { return false };
         let results = trial.first().success().zip(control.first().success());
-        results.is_some_and(|(original, fresh)| fresh.evidence.same_object(&original.evidence) == Some(true))
+        results.is_some_and(|(original, fresh)| fresh.names_same_object(original))
     }
 
     fn own_cause(&self, check: Check, defect: Defect) -> Cause {
@@ -180,31 +180,53 @@ impl Diagnosis<'_> {
     }
 
     /// Another check whose failure explains this one.
-    fn source(&self, check: Check, defect: Defect) -> Option<Check> {
-        let has = |other: Check, defect| (self.findings[&other].defect == Some(defect)).then_some(other);
-        let with_cause = |other, cause| has(other, defect).filter(|other| self.own_cause(*other, defect) == cause);
-        let is_unanswered = |defect| matches!(defect, Defect::StuckKey | Defect::RetryFails);
+    fn underlying_check(&self, check: Check, defect: Defect) -> Option<Check> {
         // If even a plain retry fails in this way, so does every other.
-        let plain = self.findings[&Check::Replay].defect;
-        if plain.is_some_and(|plain| plain == defect || (is_unanswered(plain) && is_unanswered(defect))) {
-            return (check != Check::Replay).then_some(Check::Replay);
+        if check != Check::Replay && self.plain_retry_fails_like(defect) {
+            return Some(Check::Replay);
         }
-        let keyed_by_payload = has(Check::NewKey, Defect::WrongReplay);
+
         match (check, defect) {
             (Check::Disconnect | Check::SecondInstance, Defect::Duplicate) if self.is_race(check) => {
-                has(Check::Concurrent, defect)
+                self.first_to_find(defect, &[Check::Concurrent])
             }
-            // The body is part of the key.
-            (Check::ChangedBody, Defect::Duplicate) => keyed_by_payload.or(has(Check::ReorderedJson, defect)),
-            (Check::ReorderedJson, Defect::Duplicate) => keyed_by_payload,
-            (Check::History, _) => match self.own_cause(check, defect) {
-                Cause::KeysEvicted => with_cause(Check::Retention, Cause::ShortRetention),
-                Cause::SharedState => None,
-                Cause::RefusalChangesKey => with_cause(Check::Concurrent, Cause::RefusalChangesKey),
-                _ => has(Check::Concurrent, defect).or(has(Check::Disconnect, defect)),
-            },
+            // In these two cases, the body is the key or a part of it.
+            (Check::ChangedBody | Check::ReorderedJson, Defect::Duplicate)
+                if self.found(Check::NewKey, Defect::WrongReplay) =>
+            {
+                Some(Check::NewKey)
+            }
+            (Check::ChangedBody, Defect::Duplicate) => self.first_to_find(defect, &[Check::ReorderedJson]),
+            (Check::History, _) => self.check_underlying_history(defect),
             _ => None,
         }
+    }
+
+    /// A history mixes the conditions of simpler checks, so one of those may have found the same mistake.
+    fn check_underlying_history(&self, defect: Defect) -> Option<Check> {
+        let (check, cause) = match self.own_cause(Check::History, defect) {
+            Cause::KeysEvicted => (Check::Retention, Cause::ShortRetention),
+            Cause::RefusalChangesKey => (Check::Concurrent, Cause::RefusalChangesKey),
+            Cause::SharedState => return None,
+            _ => return self.first_to_find(defect, &[Check::Concurrent, Check::Disconnect]),
+        };
+        if self.found(check, defect) && self.own_cause(check, defect) == cause { Some(check) } else { None }
+    }
+
+    fn plain_retry_fails_like(&self, defect: Defect) -> bool {
+        match self.findings[&Check::Replay].defect {
+            // Either way, the retry gets no result.
+            Some(Defect::StuckKey | Defect::RetryFails) => matches!(defect, Defect::StuckKey | Defect::RetryFails),
+            other => other == Some(defect),
+        }
+    }
+
+    fn found(&self, check: Check, defect: Defect) -> bool {
+        self.findings[&check].defect == Some(defect)
+    }
+
+    fn first_to_find(&self, defect: Defect, checks: &[Check]) -> Option<Check> {
+        checks.iter().copied().find(|check| self.found(*check, defect))
     }
 
     /// Whether a check failed on requests that ran at the same time.
@@ -217,31 +239,42 @@ impl Diagnosis<'_> {
     }
 }
 
+/// Reads the diagnosis trial, which repeats a completed request as simultaneous copies, and then as retries in a row.
+///
+/// `None` if that trial is missing, or cannot show which repeats ran.
 fn repeats(observations: &Observations) -> Option<Repeats> {
-    let trial = observations.diagnosis.as_ref().filter(|trial| trial.problem.is_none())?;
-    let with_role = |role| trial.exchanges.iter().filter(move |exchange| exchange.role == role);
-    let retries = with_role(Role::Retry).count() as u64;
-    let comparison = observations.comparison();
-    // Without a count, responses that are all alike show nothing.
-    if retries == 0
-        || (observations.effects(trial).is_none()
-            && !comparison.has_identifiers()
-            && !has_two_results(trial, &comparison))
-    {
+    let trial = observations.diagnosis.as_ref()?;
+    let retries_sent = trial.with_role(Role::Retry).count() as u64;
+    if trial.problem.is_some() || retries_sent == 0 {
         return None;
     }
-    let [by_copies, by_retries] =
-        [Role::Copy, Role::Retry].map(|role| executions(trial, observations, |exchange| exchange.role == role));
-    Some(match (by_copies, by_retries) {
-        (0, 0) => Repeats::NoneRuns,
-        (_, 0) if has_lost_first_result(trial, &comparison) => Repeats::FewRun,
-        (_, 0) => Repeats::OnePerStore,
-        _ if by_retries < retries && has_surviving_result(trial, &comparison) => Repeats::OnePerStore,
-        (_, 1) => Repeats::FewRun,
-        _ if by_retries < retries => Repeats::SomeRun,
-        _ if with_role(Role::Copy).any(|copy| copy.is_refused_with(409)) => Repeats::AllRunInTurn,
-        _ => Repeats::AllRun,
-    })
+
+    // Without a count, responses that are all alike show nothing.
+    let comparison = observations.comparison();
+    let shows_executions =
+        observations.effects(trial).is_some() || comparison.has_identifiers() || has_two_results(trial, &comparison);
+    if !shows_executions {
+        return None;
+    }
+
+    let copies_run = executions(trial, observations, |exchange| exchange.role == Role::Copy);
+    let retries_run = executions(trial, observations, |exchange| exchange.role == Role::Retry);
+    let repeats = if copies_run == 0 && retries_run == 0 {
+        Repeats::NoneRuns
+    } else if retries_run == 0 {
+        if has_lost_first_result(trial, &comparison) { Repeats::FewRun } else { Repeats::OnePerStore }
+    } else if retries_run < retries_sent && has_surviving_result(trial, &comparison) {
+        Repeats::OnePerStore
+    } else if retries_run == 1 {
+        Repeats::FewRun
+    } else if retries_run < retries_sent {
+        Repeats::SomeRun
+    } else if trial.with_role(Role::Copy).any(|copy| copy.is_refused_with(409)) {
+        Repeats::AllRunInTurn
+    } else {
+        Repeats::AllRun
+    };
+    Some(repeats)
 }
 
 /// How often the handler ran for the selected requests of a trial: by the count, or else by their new results.
@@ -250,11 +283,17 @@ fn executions(trial: &Trial, observations: &Observations, select: impl Fn(&Excha
     if observations.effects(trial).is_some() {
         return selected.filter_map(|(_, exchange)| exchange.counted).sum::<u64>().div_ceil(observations.unit());
     }
+
     let comparison = observations.comparison();
-    let is_new = |index: usize, reply| {
-        trial.exchanges[..index].iter().filter_map(Exchange::success).all(|earlier| differ(&comparison, reply, earlier))
-    };
-    selected.filter(|(index, exchange)| exchange.success().is_some_and(|reply| is_new(*index, reply))).count() as u64
+    let mut new_results = 0;
+    for (index, exchange) in selected {
+        let Some(reply) = exchange.success() else { continue };
+        let mut earlier = trial.exchanges[..index].iter().filter_map(Exchange::success);
+        if earlier.all(|other| differ(&comparison, reply, other)) {
+            new_results += 1;
+        }
+    }
+    new_results
 }
 
 fn has_two_results(trial: &Trial, comparison: &Comparison) -> bool {
@@ -277,14 +316,19 @@ fn has_lost_first_result(trial: &Trial, comparison: &Comparison) -> bool {
 fn has_surviving_result(trial: &Trial, comparison: &Comparison) -> bool {
     let results: Vec<(&Exchange, &Reply)> =
         trial.exchanges.iter().filter_map(|exchange| Some((exchange, exchange.success()?))).collect();
-    let after = |earlier: &Exchange| {
-        let ended = earlier.ended;
-        results.iter().filter(move |(later, _)| later.sent >= ended)
-    };
-    results.iter().any(|(first, result)| {
-        let mut others = after(first).filter(|(_, other)| differ(comparison, other, result));
-        others.any(|(other, _)| after(other).any(|(_, again)| !differ(comparison, again, result)))
-    })
+
+    // Look for three requests, one after another, with the results A, B and A.
+    for (first, result) in &results {
+        for (second, other_result) in &results {
+            if second.sent < first.ended || !differ(comparison, other_result, result) {
+                continue;
+            }
+            if results.iter().any(|(third, again)| third.sent >= second.ended && !differ(comparison, again, result)) {
+                return true;
+            }
+        }
+    }
+    false
 }
 
 fn differ(comparison: &Comparison, one: &Reply, other: &Reply) -> bool {

@@ -105,35 +105,43 @@ impl Judge<'_> {
 
     /// Whether two operations got the same result.
     fn shares_a_result(&self, operations: &[Trial]) -> bool {
-        let is_shared = |one: &Trial, other: &Trial| {
-            let is_same = |reply| {
-                self.observations.results(other).any(|theirs| self.comparison.relation(reply, theirs) == Relation::Same)
-            };
-            self.observations.results(one).any(is_same)
-        };
-        let mut indexed = operations.iter().enumerate();
-        self.comparison.has_identifiers()
-            && indexed.any(|(index, one)| operations[..index].iter().any(|other| is_shared(one, other)))
+        if !self.comparison.has_identifiers() {
+            return false;
+        }
+
+        for (index, operation) in operations.iter().enumerate() {
+            for reply in self.observations.results(operation) {
+                let mut earlier = operations[..index].iter().flat_map(|other| self.observations.results(other));
+                if earlier.any(|other| self.comparison.relation(reply, other) == Relation::Same) {
+                    return true;
+                }
+            }
+        }
+        false
     }
 
-    /// The probe has shortened the history as far as it still fails. A cause is named only if one kind of disturbance is
-    /// left: other keys, a changed body, a hang-up or simultaneous copies.
+    /// The probe has shortened the history as far as it still fails. A cause is named only if one kind of disturbance
+    /// is left: other keys, a changed body, a hang-up or simultaneous copies.
     fn history_cause(&self, defect: Defect, operations: usize) -> Cause {
-        let has = |role| self.trial.has_role(role);
+        let has_changed_body = self.trial.has_role(Role::OtherBody);
+        let has_hang_up = self.trial.has_role(Role::Abandoned);
+        let has_copies = self.trial.has_role(Role::Copy);
+
         if operations > 1 {
-            let is_plain = !(has(Role::OtherBody) || has(Role::Abandoned) || has(Role::Copy));
-            return match defect {
-                _ if !is_plain => Cause::Unidentified,
-                Defect::Duplicate => Cause::KeysEvicted,
-                _ => Cause::SharedState,
-            };
+            if has_changed_body || has_hang_up || has_copies {
+                return Cause::Unidentified;
+            }
+            return if defect == Defect::Duplicate { Cause::KeysEvicted } else { Cause::SharedState };
         }
-        match (defect, has(Role::OtherBody), has(Role::Abandoned)) {
-            (_, true, false) => Cause::RefusalChangesKey,
-            (Defect::Duplicate, false, true) => Cause::HangUpReleasesKey,
-            (Defect::StuckKey, false, true) => Cause::LockNotReleased,
-            (Defect::LostWrite, false, true) => Cause::RecordedBeforeCommit,
-            (Defect::Duplicate, false, false) if has(Role::Copy) => Cause::GapInLock,
+        if has_changed_body {
+            return if has_hang_up { Cause::Unidentified } else { Cause::RefusalChangesKey };
+        }
+
+        match defect {
+            Defect::Duplicate if has_hang_up => Cause::HangUpReleasesKey,
+            Defect::StuckKey if has_hang_up => Cause::LockNotReleased,
+            Defect::LostWrite if has_hang_up => Cause::RecordedBeforeCommit,
+            Defect::Duplicate if has_copies => Cause::GapInLock,
             _ => Cause::Unidentified,
         }
     }

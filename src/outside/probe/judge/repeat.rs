@@ -17,7 +17,9 @@ impl Judge<'_> {
         }
         self.one_effect_is_proven()?;
         self.keeps_its_id()?;
-        self.observations.results(self.trial).skip(1).try_for_each(|reply| self.is_equivalent(reply, original))?;
+        for reply in self.observations.results(self.trial).skip(1) {
+            self.is_equivalent(reply, original)?;
+        }
         Ok(pass("1 effect, and each retry got the same response"))
     }
 
@@ -25,7 +27,7 @@ impl Judge<'_> {
     fn refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
         let status = refusal.brief();
         let has_result = refusal.has_same_content(original);
-        let names_result = refusal.evidence.same_object(&original.evidence) == Some(true);
+        let names_result = refusal.names_same_object(original);
         let is_like_mismatch = !has_result && self.is_usual_mismatch(refusal);
         let likeness = if is_like_mismatch { ", exactly as a changed payload does" } else { "" };
 
@@ -55,35 +57,46 @@ impl Judge<'_> {
         refusal.may_be_lock && !copies.filter_map(Exchange::reply).any(is_other_lock)
     }
 
-    /// Tells the causes of a duplicate apart by the retries that came before it.
+    /// Adds the cause to a duplicate, if the retries show it.
     pub(super) fn explain_replay(&self, finding: Finding) -> Finding {
-        let retries = &self.trial.exchanges[1..];
-        let is_replayed = |retry: &Exchange| {
-            let results = retry.success().zip(self.trial.first().success());
-            retry.is_marked_replay()
-                || results.is_some_and(|(reply, original)| reply.evidence.same_object(&original.evidence) == Some(true))
-        };
-        // An effect may be counted late, so a response with a new result outweighs the count.
-        let may_be_unmarked_replay = |retry: &Exchange| {
-            let results = retry.success().zip(self.trial.first().success());
-            retry.counted == Some(0) && results.is_some_and(|(reply, original)| !reply.names_other_object(original))
-        };
-        if finding.defect != Some(Defect::Duplicate) {
-            finding
-        } else if !retries.is_empty() && retries.iter().all(Exchange::is_marked_replay) {
-            finding.because(Cause::HandlerRunsOnReplay)
-        } else if !retries.is_empty() && retries.iter().all(Exchange::is_refused) {
-            finding.because(Cause::HandlerRunsOnRefusal)
-        } else if retries.first().is_some_and(|retry| retry.success().is_none()) {
-            finding.because(Cause::ResponseNeverStored)
-        } else if retries.first().is_some_and(is_replayed) {
-            let is_forgotten = !is_replayed(self.trial.last());
-            finding.because(if is_forgotten { Cause::ReplayDeletesKey } else { Cause::HandlerRunsOnReplay })
-        } else if self.effects.is_some() && retries.first().is_some_and(may_be_unmarked_replay) {
-            finding.because(Cause::ReplayDeletesKey)
-        } else {
-            finding
+        if finding.defect == Some(Defect::Duplicate)
+            && let Some(cause) = self.cause_shown_by_retries()
+        {
+            return finding.because(cause);
         }
+        finding
+    }
+
+    fn cause_shown_by_retries(&self) -> Option<Cause> {
+        let retries = &self.trial.exchanges[1..];
+        let first_retry = retries.first()?;
+        if retries.iter().all(Exchange::is_marked_replay) {
+            return Some(Cause::HandlerRunsOnReplay);
+        }
+        if retries.iter().all(Exchange::is_refused) {
+            return Some(Cause::HandlerRunsOnRefusal);
+        }
+        let Some(reply) = first_retry.success() else { return Some(Cause::ResponseNeverStored) };
+
+        if self.is_replayed(first_retry) {
+            let is_key_kept = self.is_replayed(self.trial.last());
+            return Some(if is_key_kept { Cause::HandlerRunsOnReplay } else { Cause::ReplayDeletesKey });
+        }
+
+        // A first retry without an effect was replayed too. But an effect may be counted late, so a response with a new
+        // result outweighs the count.
+        let original = self.trial.first().success()?;
+        let had_no_effect = self.effects.is_some() && first_retry.counted == Some(0);
+        if had_no_effect && !reply.names_other_object(original) {
+            return Some(Cause::ReplayDeletesKey);
+        }
+        None
+    }
+
+    /// Whether a retry is marked as a replay, or names the result of the first request.
+    fn is_replayed(&self, retry: &Exchange) -> bool {
+        let results = retry.success().zip(self.trial.first().success());
+        retry.is_marked_replay() || results.is_some_and(|(reply, original)| reply.names_same_object(original))
     }
 
     /// A retry of a completed request under changed `circumstances`. Only `replay` reports the usual deviations.
@@ -128,43 +141,51 @@ impl Judge<'_> {
         Ok(pass("1 effect for a retry and for simultaneous copies across both instances"))
     }
 
+    /// Judges one round of simultaneous copies, and the retry that follows them.
     pub(super) fn concurrent(&self) -> Rule<Finding> {
-        let copies = || self.trial.exchanges.iter().filter(|exchange| exchange.role == Role::Copy);
-        self.no_duplicate().map_err(|finding| {
-            // The copies made one result between them, so it was the retry that found the key gone.
-            let mut results = copies().filter_map(Exchange::success);
-            let has_one_result = results.next().is_some() && results.next().is_none();
-            let copies_wrote_once = copies().filter_map(|copy| copy.counted).sum::<u64>() <= self.observations.unit();
-            if has_one_result && copies_wrote_once && finding.defect == Some(Defect::Duplicate) {
-                finding.because(Cause::RefusalChangesKey)
-            } else {
-                finding
-            }
-        })?;
+        self.no_duplicate().map_err(|finding| self.explain_race(finding))?;
         let original = self.observations.results(self.trial).next().ok_or_else(|| self.not_accepted())?;
         if !self.retry_is_answered() {
             return Ok(self.stuck());
         }
         self.one_effect_is_proven()?;
-        if copies().any(|copy| matches!(copy.ending, Ending::TimedOut)) {
+
+        // The round proves something only if at least two copies reached the service, and all have ended.
+        let copies: Vec<_> = self.trial.with_role(Role::Copy).collect();
+        if copies.iter().any(|copy| matches!(copy.ending, Ending::TimedOut)) {
             return Ok(unknown("a copy timed out and may still take effect; raise --timeout"));
         }
-        if copies().filter(|copy| copy.reply().is_some()).count() < 2 {
+        if copies.iter().filter(|copy| copy.reply().is_some()).count() < 2 {
             return Ok(unknown("the service did not accept simultaneous connections; allow them, or use --skip"));
         }
-        let admitted = || copies().filter(|copy| !copy.is_rate_limited());
-        if admitted().count() < 2 {
+        let admitted: Vec<_> = copies.into_iter().filter(|copy| !copy.is_rate_limited()).collect();
+        if admitted.len() < 2 {
             return Ok(warn("1 effect, but simultaneous copies got 429; if that is a rate limit, no race was tested"));
         }
-        if let Some(copy) = admitted().find(|copy| copy.success().is_none() && !copy.is_refused_with(409)) {
+
+        // Each copy should get either 409 or the result.
+        if let Some(copy) = admitted.iter().find(|copy| copy.success().is_none() && !copy.is_refused_with(409)) {
             return Ok(warn(format!("1 effect, but a simultaneous copy got {} instead of 409", copy.brief())));
         }
-        let lacks_result = |reply| self.comparison.relation(reply, original) != Relation::Same;
-        if self.comparison.has_unique_ids() && self.trial.successes().any(lacks_result) {
+        let all_have_result =
+            self.trial.successes().all(|reply| self.comparison.relation(reply, original) == Relation::Same);
+        if self.comparison.has_unique_ids() && !all_have_result {
             return Ok(warn("1 effect, but a simultaneous copy succeeded without the result"));
         }
+
         let rounds = self.observations.of(Check::Concurrent).len();
         Ok(pass(format!("1 effect in each of {rounds} rounds of {COPIES} simultaneous copies")))
+    }
+
+    /// If only one copy ran, a duplicate came from the retry after them. A refused copy must have freed the key.
+    fn explain_race(&self, finding: Finding) -> Finding {
+        let results = self.trial.with_role(Role::Copy).filter_map(Exchange::success).count();
+        let counted: u64 = self.trial.with_role(Role::Copy).filter_map(|copy| copy.counted).sum();
+        let only_one_copy_ran = results == 1 && counted <= self.observations.unit();
+        if finding.defect == Some(Defect::Duplicate) && only_one_copy_ran {
+            return finding.because(Cause::RefusalChangesKey);
+        }
+        finding
     }
 
     pub(super) fn disconnect(&self) -> Rule<Finding> {
@@ -173,12 +194,13 @@ impl Judge<'_> {
         }
         let explain = |finding: Finding| finding.because(Cause::IncompleteBody);
         self.no_duplicate().map_err(explain)?;
+
+        // The service may have carried out the incomplete request.
         let retry = self.trial.last();
-        let was_carried_out = match self.effects {
-            Some(effects) => effects > 0 && (self.trial.first().counted > Some(0) || retry.success().is_none()),
-            None => false,
-        };
-        if was_carried_out || (self.effects != Some(0) && retry.is_marked_replay() && retry.success().is_some()) {
+        let is_shown_by_count =
+            self.effects > Some(0) && (self.trial.first().counted > Some(0) || retry.success().is_none());
+        let is_shown_by_replay = self.effects != Some(0) && retry.is_marked_replay() && retry.success().is_some();
+        if is_shown_by_count || is_shown_by_replay {
             return Ok(warn(format!("1 effect, but from an incomplete body; the full retry got {}", retry.brief())));
         }
         self.hang_up().map(explain)
@@ -204,48 +226,77 @@ impl Judge<'_> {
         })
     }
 
+    /// Judges a request that makes the handler fail, and its retry.
     pub(super) fn after_error(&self) -> Rule<Finding> {
         let first = self.trial.first();
         let retry = self.trial.last();
         if first.success().is_some() || matches!(first.ending, Ending::TimedOut) {
             return Ok(unknown(format!("--failing-data must make the handler fail, but it got {}", first.brief())));
         }
+
         self.no_duplicate()?;
         // A failing handler may write only a part of an operation each time.
         if self.effects.is_some() && first.counted > Some(0) && retry.counted > Some(0) && retry.success().is_none() {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
         }
-        let has_same_error =
-            retry.reply().zip(first.reply()).is_some_and(|(reply, error)| reply.has_same_content(error));
-        let has_other_error = retry
-            .reply()
-            .zip(first.reply())
-            .is_some_and(|(reply, error)| !reply.is_success() && !reply.is_marked_replay && !reply.resembles(error));
-        let is_locked = retry.is_locked_after(first);
-        let failed_again = (has_same_error && retry.is_marked_replay())
-            || (retry.status() == first.status() && !is_locked && !matches!(retry.ending, Ending::TimedOut))
-            || (retry.status().is_some_and(|status| status >= 500 && status != 503) && !is_locked);
-        let is_refused_as_done = retry.success().is_none() && !failed_again && self.retry_is_answered();
-        if !(failed_again || self.retry_is_answered()) || (is_refused_as_done && self.effects == Some(0)) {
+
+        let failed_again = has_failed_again(first, retry);
+        if !failed_again && !self.retry_is_answered() {
             return Ok(self.stuck());
         }
-        let is_invalid = matches!(first.status(), Some(400 | 401 | 403 | 404 | 413 | 415 | 422))
-            || first.reply().is_some_and(|error| error.is_tool_result && error.is_rejection());
-        let is_stored = retry.success().is_none() && retry.is_marked_replay();
-        Ok(match self.effects {
-            Some(0) if retry.success().is_some() => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
-            None if !retry.is_marked_replay() => warn(DUPLICATES_UNTESTED),
-            _ if has_other_error && !is_refused_as_done => {
-                warn("no duplicate, but the retry got a different error; check that it is not a lock")
-            }
-            _ if is_invalid => {
-                warn(format!("--failing-data got {}, so it may not have reached the handler", first.brief()))
-            }
-            Some(0) if is_stored => warn("the error had no effect but is replayed, so no retry can succeed"),
-            None if is_stored && (first.is_temporary() || first.status() == Some(503)) => {
-                warn("a temporary error is replayed, so no retry can succeed")
-            }
-            _ => pass(format!("no duplicate and no stuck key after {}", first.brief())),
-        })
+
+        // The service must not treat the operation as done if it had no effect.
+        let is_refused_as_done = !failed_again && retry.success().is_none();
+        if self.effects == Some(0) && is_refused_as_done {
+            return Ok(self.stuck());
+        }
+        if self.effects == Some(0) && retry.success().is_some() {
+            return Ok(fail(Defect::LostWrite, "the retry succeeded, with no effect"));
+        }
+
+        // There was no harm, but the trial may have proved too little.
+        if self.effects.is_none() && !retry.is_marked_replay() {
+            return Ok(warn(DUPLICATES_UNTESTED));
+        }
+        if !is_refused_as_done && got_other_error(first, retry) {
+            return Ok(warn("no duplicate, but the retry got a different error; check that it is not a lock"));
+        }
+        if is_rejected_as_invalid(first) {
+            return Ok(warn(format!("--failing-data got {}, so it may not have reached the handler", first.brief())));
+        }
+
+        let is_error_replayed = retry.success().is_none() && retry.is_marked_replay();
+        let is_error_temporary = first.is_temporary() || first.status() == Some(503);
+        if is_error_replayed && self.effects == Some(0) {
+            return Ok(warn("the error had no effect but is replayed, so no retry can succeed"));
+        }
+        if is_error_replayed && self.effects.is_none() && is_error_temporary {
+            return Ok(warn("a temporary error is replayed, so no retry can succeed"));
+        }
+        Ok(pass(format!("no duplicate and no stuck key after {}", first.brief())))
     }
+}
+
+/// Whether the retry got the stored error or failed in the handler again, rather than meeting a lock.
+fn has_failed_again(first: &Exchange, retry: &Exchange) -> bool {
+    if let (Some(error), Some(reply)) = (first.reply(), retry.reply())
+        && reply.is_marked_replay
+        && reply.has_same_content(error)
+    {
+        return true;
+    }
+
+    let has_same_status = retry.status() == first.status() && !matches!(retry.ending, Ending::TimedOut);
+    let is_server_error = retry.status().is_some_and(|status| status >= 500 && status != 503);
+    (has_same_status || is_server_error) && !retry.is_locked_after(first)
+}
+
+fn got_other_error(first: &Exchange, retry: &Exchange) -> bool {
+    let (Some(error), Some(reply)) = (first.reply(), retry.reply()) else { return false };
+    !reply.is_success() && !reply.is_marked_replay && !reply.resembles(error)
+}
+
+fn is_rejected_as_invalid(request: &Exchange) -> bool {
+    matches!(request.status(), Some(400 | 401 | 403 | 404 | 413 | 415 | 422))
+        || request.reply().is_some_and(|error| error.is_tool_result && error.is_rejection())
 }

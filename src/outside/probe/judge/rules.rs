@@ -8,31 +8,40 @@ use crate::probe::reply::Reply;
 use crate::probe::trial::{Ending, Exchange};
 
 impl Judge<'_> {
+    /// One key must have at most one effect and one result. Without a count, a second result shows a second effect.
     pub(super) fn no_duplicate(&self) -> Rule {
         let requests = self.trial.exchanges.len();
-        let is_different = |one: &Reply, other: &Reply| self.comparison.relation(one, other) == Relation::Different;
-        // Without a field that is named like an id, only responses of one form can be compared.
-        let are_alike =
-            |one: &Reply, other: &Reply| one.names_other_object(other) || one.evidence.same_wording(&other.evidence);
-        let is_doubtful = |one: &Reply, other: &Reply| self.comparison.relation(one, other) != Relation::Same;
-        let is_renumbered = || {
-            evidence::estimate(self.observations.results(self.trial).map(|reply| &reply.evidence)).min > 1
-                && self.any_two_results(|one, other| {
-                    is_doubtful(one, other) && one.evidence.is_distinct_from(&other.evidence)
-                })
-        };
         match self.effects {
             Some(effects @ 2..) => {
                 Err(fail(Defect::Duplicate, format!("{effects} effects from {requests} requests with one key")))
             }
-            Some(_) if self.any_two_results(|one, other| is_different(one, other) && are_alike(one, other)) => {
+            Some(_) if self.has_different_ids() => {
                 Err(fail(Defect::OtherResult, "requests with one key got different ids"))
             }
-            None if self.has_different_results() || is_renumbered() => {
+            None if self.has_different_results() || self.has_renumbered_results() => {
                 Err(fail(Defect::Duplicate, format!("{requests} requests with one key got different results")))
             }
             _ => Ok(()),
         }
+    }
+
+    fn has_different_ids(&self) -> bool {
+        self.any_two_results(|one, other| {
+            // Without a field that is named like an id, only responses of one form can be compared.
+            let are_comparable = one.names_other_object(other) || one.evidence.same_wording(&other.evidence);
+            are_comparable && self.comparison.relation(one, other) == Relation::Different
+        })
+    }
+
+    /// Whether two results differ as "order 1" and "order 2" do, and no identifier shows that they are the same.
+    fn has_renumbered_results(&self) -> bool {
+        let responses = self.observations.results(self.trial).map(|reply| &reply.evidence);
+        if evidence::estimate(responses).min <= 1 {
+            return false;
+        }
+        self.any_two_results(|one, other| {
+            self.comparison.relation(one, other) != Relation::Same && one.evidence.is_distinct_from(&other.evidence)
+        })
     }
 
     pub(super) fn has_different_results(&self) -> bool {
@@ -49,10 +58,19 @@ impl Judge<'_> {
         if let Some(effects) = self.effects {
             return if effects == 0 { Err(unknown(NO_EFFECT)) } else { Ok(()) };
         }
+
         let mut executed = self.trial.successes().filter(|reply| !reply.is_marked_replay);
-        let original = executed.next().filter(|reply| reply.is_readable());
-        let all_match = original.is_some_and(|original| executed.all(|reply| self.is_same_result(reply, original)));
-        let may_hide_effect = |exchange: &Exchange| match &exchange.ending {
+        let Some(original) = executed.next() else { return Err(unknown(NEEDS_COUNT)) };
+        let has_one_result = original.is_readable() && executed.all(|reply| self.is_same_result(reply, original));
+        if !has_one_result || self.trial.exchanges.iter().any(|exchange| self.may_hide_effect(exchange)) {
+            return Err(unknown(NEEDS_COUNT));
+        }
+        Ok(())
+    }
+
+    /// Whether a request may have taken effect although it got no success.
+    fn may_hide_effect(&self, exchange: &Exchange) -> bool {
+        match &exchange.ending {
             // The request that holds the lock is in this trial too, so a refusal because of it hides nothing.
             Ending::Reply(reply) => {
                 reply.may_hide_effect()
@@ -62,8 +80,7 @@ impl Judge<'_> {
             }
             Ending::NotSent(_) => false,
             Ending::HungUp | Ending::TimedOut | Ending::Broken(_) => true,
-        };
-        if all_match && !self.trial.exchanges.iter().any(may_hide_effect) { Ok(()) } else { Err(unknown(NEEDS_COUNT)) }
+        }
     }
 
     /// Whether this is the refusal that `changed-body` has already judged.
@@ -74,10 +91,11 @@ impl Judge<'_> {
 
     /// The last retry must name the result, if the first success did.
     pub(super) fn keeps_its_id(&self) -> Rule {
-        let has_id = |reply: &&Reply| reply.evidence.same_object(&reply.evidence).is_some();
-        let all = || self.observations.results(self.trial);
-        let results = self.trial.last().success().zip(all().find(has_id).or_else(|| all().next()));
-        let is_lost = results.is_some_and(|(reply, original)| reply.evidence.same_object(&original.evidence).is_none());
+        let Some(retry) = self.trial.last().success() else { return Ok(()) };
+        let Some(first) = self.observations.results(self.trial).next() else { return Ok(()) };
+        let original = self.observations.results(self.trial).find(|reply| reply.names_object()).unwrap_or(first);
+
+        let is_lost = retry.evidence.same_object(&original.evidence).is_none();
         if is_lost && self.comparison.has_unique_ids() {
             return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
         }

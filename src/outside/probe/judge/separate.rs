@@ -1,8 +1,8 @@
 //! Checks in which a request is a separate operation, so it must not get an earlier one's response.
 //!
-//! Each trial has a first request, whose response is the *original*, and then a second one that differs in one part: the
-//! key, the payload, the user or the endpoint. A *control* sends that second request under a fresh key, which shows how
-//! the service responds when it does carry it out.
+//! Each trial has a first request, whose response is the *original*, and then a second one that differs in one part:
+//! the key, the payload, the user or the endpoint. A *control* sends that second request under a fresh key, which shows
+//! how the service responds when it does carry it out.
 //!
 //! For example, Ann orders under the key K and gets order 1. Bob then sends K. If he gets order 1 too, the service has
 //! replayed. If he gets 403, that is a refusal of the key only if his control succeeds.
@@ -31,12 +31,14 @@ impl Judge<'_> {
         }
         let (original, reply) =
             self.trial.first().success().zip(second.success()).ok_or_else(|| self.not_accepted())?;
+
         let is_distinct = reply.evidence.is_distinct_from(&original.evidence);
         let swallowed = || fail(Defect::WrongReplay, "a new key with the same payload was treated as a repeat");
         // A service that deduplicates by payload stalls the count, unless the payloads differ.
         let is_stored_result = self.observations.counting == Counting::Stalled
             && reply.status != Some(202)
-            && reply.evidence.same_object(&original.evidence) == Some(true);
+            && reply.names_same_object(original);
+
         let keys = if self.observations.has_unique_paths { "2 keys and paths" } else { "2 keys" };
         match self.effects {
             Some(2) => Ok(pass(format!("2 effects for one payload under {keys}"))),
@@ -175,8 +177,8 @@ impl Judge<'_> {
         self.effects > Some(1) || (self.effects.is_some() && self.trial.counted_as_other_user > Some(0))
     }
 
-    /// Separate tables can issue the same id, so an id alone does not prove a replay. A new effect disproves one, unless
-    /// this service also writes when it replays.
+    /// Separate tables can issue the same id, so an id alone does not prove a replay. A new effect disproves one,
+    /// unless this service also writes when it replays.
     fn is_replay_of(&self, original: &Reply, reply: &Reply) -> bool {
         if reply.is_marked_replay && reply.is_success() {
             return true;

@@ -1,5 +1,7 @@
 //! The output of `--dry-run`.
 
+use std::fmt::Display;
+
 use serde_json::{Value, json};
 
 use super::Format;
@@ -9,47 +11,68 @@ use crate::probe::target::Target;
 use crate::report::json::pretty;
 use crate::report::junit::{Skipped, suite_with_skipped};
 
-fn key_form(target: &Target) -> &str {
-    if target.template.key_pattern == "{{uuid}}" { "UUID" } else { &target.template.key_pattern }
+pub(in crate::probe) fn plan(target: &Target, format: Format) -> String {
+    match format {
+        Format::Text => text_lines(target).join("\n") + "\n",
+        Format::Markdown => format!("    {}\n", text_lines(target).join("\n    ")),
+        Format::Junit => junit(target),
+        Format::Json => json(target),
+    }
 }
 
-pub(in crate::probe) fn plan(target: &Target, format: Format) -> String {
-    let requests_max = |check: Check| if target.checks().any(|sent| sent == check) { check.requests_max() } else { 0 };
-    let summary = |check: Check| match check.skip_reason(&target.options) {
-        Some(reason) if !check.calibrates() => format!("skipped: {reason}"),
-        _ => check.requests(),
-    };
+fn text_lines(target: &Target) -> Vec<String> {
+    let Target { template, redactor, .. } = target;
+    let key_form = if template.key_pattern == "{{uuid}}" { "UUID" } else { &template.key_pattern };
     let mut lines = vec![
         format!("Dry run: nothing is sent. The probe would send at most {} write requests.", target.requests_max()),
         format!("Request: {}", target.name()),
-        format!("Body:    {}", target.redactor.body(target.template.new_request().http.body())),
-        format!(
-            "Key:     a new {} per operation, in {}",
-            key_form(target),
-            target.redactor.text(&target.template.key.describe())
-        ),
+        format!("Body:    {}", redactor.body(template.new_request().http.body())),
+        format!("Key:     a new {key_form} per operation, in {}", redactor.text(&template.key.describe())),
         String::new(),
-        format!("{:<18}at most  requests (a retry is repeated while its key is locked)", "check"),
     ];
-    lines.extend(Check::all().map(|check| format!("{check:<18}{:>7}  {}", requests_max(check), summary(check))));
-    lines.push(format!(
-        "{:<18}{RESERVE:>7}  tests of the count, resends after 429, second tries and diagnosis",
-        "(reserve)"
-    ));
-    match format {
-        Format::Text => lines.join("\n") + "\n",
-        Format::Markdown => format!("    {}\n", lines.join("\n    ")),
-        Format::Junit => {
-            let case =
-                |check: Check| Skipped { name: check.to_string(), reason: format!("--dry-run: {}", summary(check)) };
-            suite_with_skipped("retryscope probe", &[], &Check::all().map(case).collect::<Vec<_>>())
-        }
-        Format::Json => {
-            let entry = |id: Check| json!({ "id": id.to_string(), "status": "skipped", "summary": summary(id), "requestsMax": requests_max(id) });
-            let checks: Value = Check::all().map(entry).collect();
-            pretty(
-                &json!({ "target": target.name(), "dryRun": true, "requestsMax": target.requests_max(), "checks": checks }),
-            )
-        }
+
+    lines.push(table_row("check", "at most", "requests (a retry is repeated while its key is locked)"));
+    lines.extend(Check::all().map(|check| table_row(check, requests_max(check, target), &summary(check, target))));
+    lines.push(table_row("(reserve)", RESERVE, "tests of the count, resends after 429, second tries and diagnosis"));
+    lines
+}
+
+fn table_row(name: impl Display, limit: impl Display, requests: &str) -> String {
+    format!("{name:<18}{limit:>7}  {requests}")
+}
+
+fn junit(target: &Target) -> String {
+    let cases: Vec<_> = Check::all()
+        .map(|check| Skipped { name: check.to_string(), reason: format!("--dry-run: {}", summary(check, target)) })
+        .collect();
+    suite_with_skipped("retryscope probe", &[], &cases)
+}
+
+fn json(target: &Target) -> String {
+    let checks = Check::all().map(|check| {
+        json!({
+            "id": check.to_string(),
+            "status": "skipped",
+            "summary": summary(check, target),
+            "requestsMax": requests_max(check, target),
+        })
+    });
+    pretty(&json!({
+        "target": target.name(),
+        "dryRun": true,
+        "requestsMax": target.requests_max(),
+        "checks": checks.collect::<Value>(),
+    }))
+}
+
+fn requests_max(check: Check, target: &Target) -> usize {
+    if target.checks().any(|sent| sent == check) { check.requests_max() } else { 0 }
+}
+
+/// The requests of a check, or why it sends none. A check that calibrates the others is sent even if it is skipped.
+fn summary(check: Check, target: &Target) -> String {
+    match check.skip_reason(&target.options) {
+        Some(reason) if !check.calibrates() => format!("skipped: {reason}"),
+        _ => check.requests(),
     }
 }

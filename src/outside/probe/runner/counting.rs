@@ -1,7 +1,7 @@
 //! Counts effects and attributes them to trials.
 //!
-//! A count proves something only while it follows the writes. Whenever an effect is missing, and once more at the end, a
-//! plain request must therefore raise it by exactly one operation.
+//! A count proves something only while it follows the writes. Whenever an effect is missing, and once more at the end,
+//! a plain request must therefore raise it by exactly one operation.
 
 use std::mem;
 use std::time::{Duration, Instant};
@@ -166,9 +166,13 @@ impl Runner<'_> {
     /// The same for a given time.
     pub(in crate::probe) async fn stay_idle(&mut self, wait: Duration) {
         sleep(wait).await;
+        if !self.is_counting() {
+            return;
+        }
+
         let before = self.meter.last_count;
-        if self.is_counting() && self.reset_count().await.is_ok() && before.is_some() && self.meter.last_count != before
-        {
+        let has_new_count = self.reset_count().await.is_ok();
+        if has_new_count && before.is_some() && self.meter.last_count != before {
             self.observations.counting = Counting::Noisy;
         }
     }

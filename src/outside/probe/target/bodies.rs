@@ -37,8 +37,11 @@ fn problem(body: &str, syntax: Syntax, base: &Template, options: &Options) -> Op
         let (line, column) = syntax_error.map_or((1, 1), |error| (error.line(), error.column()));
         return Some(format!("expected the tool's arguments as a JSON object (line {line}, column {column})"));
     }
+
     let field = base.key.unreachable_field(body);
-    if let Some(error) = syntax_error.filter(|_| looks_like_json(body)) {
+    if let Some(error) = syntax_error
+        && looks_like_json(body)
+    {
         if field.is_some() || mentions_key(body, options) {
             return Some(format!("invalid JSON: {error}. The probe must parse this body to put the key into it"));
         }

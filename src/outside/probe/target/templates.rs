@@ -44,13 +44,21 @@ fn validate_tool_name(name: &str) -> Result<(), Error> {
     Ok(())
 }
 
+fn write_method(options: &Options) -> Result<Method, Error> {
+    let name = options.method.as_deref().unwrap_or("POST").to_ascii_uppercase();
+    match name.parse::<Method>() {
+        Ok(method) if !method.is_safe() && method != Method::CONNECT => Ok(method),
+        _ => Err(Error::invalid("--request", "expected a method that writes, such as POST or PUT")),
+    }
+}
+
 pub(super) fn template(options: &Options) -> Result<Template, Error> {
     let endpoint = endpoint(options)?;
-    let method = options.method.as_deref().unwrap_or("POST").to_ascii_uppercase().parse::<Method>().ok();
-    let method = method.filter(|method| !method.is_safe() && method != Method::CONNECT);
-    let method =
-        method.ok_or_else(|| Error::invalid("--request", "expected a method that writes, such as POST or PUT"))?;
-    let body = options.data.clone().unwrap_or_else(|| if options.tool.is_some() { "{}" } else { "" }.to_owned());
+    let method = write_method(options)?;
+    let default_body = if options.tool.is_some() { "{}" } else { "" };
+    let body = options.data.as_deref().unwrap_or(default_body).to_owned();
+
+    // The key is looked for in a sample request, because a body with placeholders may not parse.
     let sample = Operation::new();
     let sample_body = sample.fill(&body);
     let query = endpoint.url().and_then(Uri::query).unwrap_or_default();
@@ -65,6 +73,7 @@ pub(super) fn template(options: &Options) -> Result<Template, Error> {
         let framing = if is_tool_call { Framing::JsonRpc { renumber: key.header.is_none() } } else { Framing::Plain };
         (key, framing)
     };
+
     let accept = if framing == Framing::Plain { "*/*" } else { "application/json, text/event-stream" };
     headers.entry(USER_AGENT).or_insert(HeaderValue::from_static("retryscope-probe"));
     headers.entry(ACCEPT).or_insert(HeaderValue::from_static(accept));
@@ -73,6 +82,7 @@ pub(super) fn template(options: &Options) -> Result<Template, Error> {
         let content_type = if is_json { "application/json" } else { "application/x-www-form-urlencoded" };
         headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static(content_type));
     }
+
     let key_pattern = key_pattern(&key.values(&headers, query, &sample_body), &sample)?;
     let template = Template { endpoint, peer: Peer::Main, framing, method, headers, body, key, key_pattern };
     bodies::validate(&template, options)?;
@@ -98,14 +108,9 @@ fn long_numbers(body: &str) -> BTreeSet<String> {
 
 pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Check, Template>, Error> {
     let mut variants = BTreeMap::new();
-    let with_body = |body: &String| Template { body: body.clone(), ..base.clone() };
-    if let Some(other) = options.other_data.as_ref().map(with_body) {
-        let operation = base.new_operation();
-        let content = |template: &Template| {
-            let body = template.request(&operation).http.into_body();
-            (long_numbers(&body), payload::parse(body.as_bytes()).unwrap_or_else(|| body.into()))
-        };
-        if content(&other) == content(base) {
+    if let Some(body) = &options.other_data {
+        let other = Template { body: body.clone(), ..base.clone() };
+        if have_same_payload(&other, base) {
             return Err(Error::invalid("--other-data", "must differ from --data"));
         }
         variants.insert(Check::ChangedBody, other);
@@ -118,25 +123,41 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
         }
         variants.insert(Check::UserScope, other);
     }
-    if let Some(own) = base.endpoint.url() {
-        let mut add = |check, peer, option, url: String| {
-            let client = client(option, &url, options)?;
-            if client.url() == own {
-                return Err(Error::invalid(option, "must differ from the URL under test"));
-            }
-            variants.insert(check, Template { endpoint: Endpoint::Http(client), peer, ..base.clone() });
-            Ok(())
-        };
-        if let Some(url) = &options.other_url {
-            let url = if url.starts_with('/') { origin(own) + url } else { url.clone() };
-            add(Check::RouteScope, Peer::OtherUrl, "--other-url", url)?;
-        }
-        if let Some(url) = &options.second_url {
-            let pathless = parse_url(url).ok().filter(|url| url.path() == "/" && url.query().is_none());
-            let url = pathless.map_or_else(|| url.clone(), |pathless| origin(&pathless) + &path_and_query(own));
-            add(Check::SecondInstance, Peer::SecondInstance, "--second-url", url)?;
-        }
+    if let Some(body) = &options.failing_data {
+        variants.insert(Check::AfterError, Template { body: body.clone(), ..base.clone() });
     }
-    variants.extend(options.failing_data.as_ref().map(|body| (Check::AfterError, with_body(body))));
+
+    let Some(own) = base.endpoint.url() else { return Ok(variants) };
+    if let Some(url) = &options.other_url {
+        let url = if url.starts_with('/') { origin(own) + url } else { url.clone() };
+        let endpoint = other_endpoint("--other-url", &url, own, options)?;
+        variants.insert(Check::RouteScope, Template { endpoint, peer: Peer::OtherUrl, ..base.clone() });
+    }
+    if let Some(url) = &options.second_url {
+        let url = match parse_url(url) {
+            Ok(host) if host.path() == "/" && host.query().is_none() => origin(&host) + &path_and_query(own),
+            _ => url.clone(),
+        };
+        let endpoint = other_endpoint("--second-url", &url, own, options)?;
+        variants.insert(Check::SecondInstance, Template { endpoint, peer: Peer::SecondInstance, ..base.clone() });
+    }
     Ok(variants)
+}
+
+/// Whether two bodies have the same value once they are filled in, whatever their spelling.
+fn have_same_payload(one: &Template, other: &Template) -> bool {
+    let operation = one.new_operation();
+    let content = |template: &Template| {
+        let body = template.request(&operation).http.into_body();
+        (long_numbers(&body), payload::parse(body.as_bytes()).unwrap_or_else(|| body.into()))
+    };
+    content(one) == content(other)
+}
+
+fn other_endpoint(option: &'static str, url: &str, own: &Uri, options: &Options) -> Result<Endpoint, Error> {
+    let client = client(option, url, options)?;
+    if client.url() == own {
+        return Err(Error::invalid(option, "must differ from the URL under test"));
+    }
+    Ok(Endpoint::Http(client))
 }

@@ -69,8 +69,8 @@ impl Outgoing {
         }
     }
 
-    /// Lets hyper parse the response. It only accepts one after it has written a request, so it writes a placeholder into
-    /// an in-memory pipe, and the service's bytes are then copied into that pipe.
+    /// Lets hyper parse the response. It only accepts one after it has written a request, so it writes a placeholder
+    /// into an in-memory pipe, and the service's bytes are then copied into that pipe.
     async fn read_response(&self, mut stream: Box<dyn Stream>) -> Result<Response<Bytes>, ClientError> {
         let (parser_end, mut service_end) = duplex(64 * 1024);
         let copy = async move {

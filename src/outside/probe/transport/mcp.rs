@@ -81,10 +81,13 @@ impl Transport {
             };
             return Ok(Outgoing::Stdio(server.outgoing(message, cancellation)));
         };
+
         let as_http = |message: client::Request| {
             let mut http = base.http.clone();
             // Only the call under test carries the idempotency key.
-            if let Some(name) = base.key_header.as_ref().filter(|_| message.tool.as_deref() != base.framing.tool()) {
+            if let Some(name) = &base.key_header
+                && message.tool.as_deref() != base.framing.tool()
+            {
                 http.headers_mut().remove(name);
             }
             http.headers_mut().extend(message.headers);
