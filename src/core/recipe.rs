@@ -7,7 +7,7 @@ pub(crate) mod lifetime;
 pub const STEPS: [&str; 4] = [
     "Name the operation with an ID from your own data.",
     "Pin a key and the first arguments to that ID, before sending.",
-    "Resend exactly those, however the model rewords its call.",
+    "Resend the saved key and arguments, even if the model rewords its call.",
     "Ask a person if no response settles the outcome.",
 ];
 

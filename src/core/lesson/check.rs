@@ -92,7 +92,8 @@ fn resolve(lesson: &Outline, document: &json::Document<'_>) -> Resolver {
     }
     resolver.check_advanced_chapters(&lesson.chapters);
     for (chapter, outline @ ChapterOutline { title, beats, .. }) in lesson.chapters.iter().enumerate() {
-        resolver.check_text(format!("chapters[{chapter}].title"), title, limits::CHAPTER);
+        let limit = if outline.advanced { limits::ADVANCED_CHAPTER } else { limits::CHAPTER };
+        resolver.check_text(format!("chapters[{chapter}].title"), title, limit);
         if *beats == 0 {
             resolver.error(format!("chapters[{chapter}].beats"), "found no beats, allowed: at least one");
         }

@@ -14,6 +14,8 @@ pub struct Limit {
 pub const TITLE: Limit = Limit { rows: 1, columns: 40 };
 pub const ABOUT: Limit = Limit { rows: 3, columns: 58 };
 pub const CHAPTER: Limit = Limit { rows: 1, columns: 34 };
+/// The title of an advanced chapter, which is often a whole question.
+pub(super) const ADVANCED_CHAPTER: Limit = Limit { rows: 1, columns: 41 };
 /// The sentences of a beat, or of a reveal, together.
 pub const SAY: Limit = Limit { rows: 3, columns: 58 };
 pub const NOTE: Limit = Limit { rows: 3, columns: 58 };

@@ -15,15 +15,11 @@ pub fn outline() -> &'static Listing {
             _ => None,
         });
         let mut listing = listing.expect("the built-in lesson has a page for the recipe");
-        // It is shown for any task, so it loses the lesson's examples: an ID in a step, and an amount in a comment.
+        // It is shown for any task, so its steps lose the lesson's example of an ID.
         for (step, sentence) in listing.steps.iter_mut().zip(STEPS) {
             let (verb, text) = sentence.split_once(' ').expect("a step starts with its verb");
             step.verb = Some(Text::new(verb));
             step.text = Text::new(text);
-        }
-        if let Some(index) = listing.lines.iter().position(|line| line.trim_start().starts_with('#')) {
-            listing.lines[index] = Text::new("");
-            listing.lines.swap(index, index + 1);
         }
         listing
     });

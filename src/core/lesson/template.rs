@@ -1,14 +1,17 @@
 //! The built-in lesson about any task.
 //!
 //! `assets/lesson.json` is a lesson file with `{{placeholders}}`. They are filled in as text, which keeps the file's
-//! layout for the speaker who edits the result.
+//! layout for the speaker who edits the result. Pages that are untrue of the task are left out first.
 
+mod conditions;
 mod placeholders;
+mod subject;
 
 use std::borrow::Cow;
 
 use placeholders::{Filling, Placeholders, placeholders};
 use serde_json::{Map, Value};
+use subject::Subject;
 
 use super::Finding;
 use crate::model::Task;
@@ -36,13 +39,16 @@ pub struct OwnLesson {
 pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> OwnLesson {
     let own = Wordings::in_drift(task, drift);
     let unused = drift.keys().filter(|name| own.as_ref().is_none_or(|own| own.name != **name)).cloned().collect();
-    let text = fill(TEMPLATE, &placeholders(task, own), printable);
+
+    let subject = Subject::new(task, own);
+    let text = fill(&conditions::pages_about(TEMPLATE, &subject), &placeholders(&subject), printable);
     OwnLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused }
 }
 
 /// A built-in file, with `task` in its placeholders.
 pub(super) fn filled(template: &str, task: &Task) -> String {
-    fill(template, &placeholders(task, None), printable).expect("every placeholder of a built-in file has a value")
+    let values = placeholders(&Subject::new(task, None));
+    fill(template, &values, printable).expect("every placeholder of a built-in file has a value")
 }
 
 /// The text of a lesson file. If the file is the template, or a copy of it, the default task is filled in. Every line
@@ -51,7 +57,9 @@ pub(super) fn expanded(text: &str) -> Result<Cow<'_, str>, Errors> {
     const TASK: &str = "{{task}}";
     let is_template = text.contains(TASK) && Document::parse(text)?.read_at::<Value>("task")? == TASK;
     if is_template {
-        fill(text, &placeholders(&Task::default(), None), compact).map(Cow::Owned)
+        let mut values = placeholders(&Subject::new(&Task::default(), None));
+        values.extend(placeholders::retired());
+        fill(&conditions::all_pages(text), &values, compact).map(Cow::Owned)
     } else {
         Ok(text.into())
     }

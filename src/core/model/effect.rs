@@ -179,12 +179,16 @@ impl Effect {
 
     /// The start of an argument. Every frame asks for it, so a long argument is not read to its end.
     fn part(name: &str, args: &Args) -> String {
+        Self::part_within(name, args, SHOWN_COLUMNS)
+    }
+
+    fn part_within(name: &str, args: &Args, columns: usize) -> String {
         let text = match (&args.map()[name], args.amount_cents()) {
             (_, Some(amount)) if name == "amountCents" => Currency::of(args).format(amount),
             (value @ Value::Number(_), _) => Self::whole(name, value),
-            (value, _) => excerpt::start(value, SHOWN_COLUMNS),
+            (value, _) => excerpt::start(value, columns),
         };
-        fit(&text, SHOWN_COLUMNS, "...")
+        fit(&text, columns, "...")
     }
 
     /// The arguments that a look-alike lookup compares.

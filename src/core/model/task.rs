@@ -1,5 +1,7 @@
 //! The task: the intent that should take effect exactly once.
 
+use std::ops::Range;
+
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
@@ -96,8 +98,8 @@ impl Default for Task {
 pub(crate) fn successor(name: &str) -> String {
     let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
     let digits = &name[stem.len()..];
-    match digits.parse::<u32>() {
-        Ok(number) => format!("{stem}{:01$}", u64::from(number) + 1, digits.len()),
+    match digits.parse::<u64>() {
+        Ok(number) => format!("{stem}{:01$}", u128::from(number) + 1, digits.len()),
         Err(_) => format!("{name}-2"),
     }
 }
@@ -111,9 +113,53 @@ impl Task {
         Self { args: self.args.patched(&changes).unwrap_or_else(|_| self.args.clone()), id, ..self.clone() }
     }
 
+    /// Like [`Self::next_operation`], but a text that only mentions the ID, such as `/orders/5521/ship`, changes too.
+    /// That is a guess, which suits a lesson. A check must not make it, because equal arguments are the harder case.
+    pub(crate) fn next_operation_with_mentions(&self) -> Self {
+        let next = self.next_operation();
+        let mut args = next.args.map().clone();
+        for value in args.values_mut() {
+            self.advance_mentions(value);
+        }
+        args.retain(|name, value| next.args.map()[name] != *value);
+        Self { args: next.args.patched(&args).unwrap_or(next.args), ..next }
+    }
+
+    fn advance_mentions(&self, value: &mut Value) {
+        match value {
+            Value::String(text) => {
+                if let Some(mention) = self.mention_in(text) {
+                    let next = successor(&text[mention.clone()]);
+                    text.replace_range(mention, &next);
+                }
+            }
+            Value::Array(items) => items.iter_mut().for_each(|item| self.advance_mentions(item)),
+            Value::Object(fields) => fields.values_mut().for_each(|field| self.advance_mentions(field)),
+            Value::Null | Value::Bool(_) | Value::Number(_) => {}
+        }
+    }
+
+    /// Where a text has the ID, or its last part, as a whole word. Without a digit, that could be an ordinary word.
+    fn mention_in(&self, text: &str) -> Option<Range<usize>> {
+        let endings = self.id.char_indices().map(|(start, _)| &self.id[start..]);
+        for part in endings.filter(|part| self.is_id(part) && part.contains(|c: char| c.is_ascii_digit())) {
+            for (start, _) in text.match_indices(part) {
+                let end = start + part.len();
+                let is_inside_word =
+                    text[..start].ends_with(char::is_alphanumeric) || text[end..].starts_with(char::is_alphanumeric);
+                if !is_inside_word && text != successor(part) {
+                    return Some(start..end);
+                }
+            }
+        }
+        None
+    }
+
     /// Whether this is another operation with the arguments of `first`, or those of the operation after it.
     pub(crate) fn is_second_operation_of(&self, first: &Self) -> bool {
-        let has_same_arguments = self.args == first.args || self.args == first.next_operation().args;
+        let has_same_arguments = self.args == first.args
+            || self.args == first.next_operation().args
+            || self.args == first.next_operation_with_mentions().args;
         self.id != first.id && self.tool == first.tool && has_same_arguments
     }
 

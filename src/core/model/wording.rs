@@ -28,19 +28,20 @@ const HEADINGS: [&str; 12] = [
 /// The argument that a task without free text gets.
 const ADDED_NAME: &str = "description";
 
-/// Opening words that can be exchanged without changing the meaning.
+/// Opening words that can be exchanged without changing the meaning. Each pair differs in its first letter and in its
+/// length, so that the back row sees two texts.
 const OPENINGS: [(&str, &str); 13] = [
-    ("Your", "The"),
-    ("The", "This"),
-    ("This", "The"),
-    ("Our", "The"),
-    ("Please", "Kindly"),
-    ("Hi", "Hello"),
-    ("Hello", "Hi"),
-    ("Dear", "Hello"),
-    ("Thanks", "Thank you"),
-    ("Reminder:", "Remember:"),
-    ("Here", "Below"),
+    ("Your", "Please note: your"),
+    ("The", "Please note: the"),
+    ("This", "Please note: this"),
+    ("Our", "Please note: our"),
+    ("Please", "We ask that you"),
+    ("Hi", "Greetings"),
+    ("Hello", "Greetings"),
+    ("Dear", "Greetings,"),
+    ("Thanks", "Many thanks"),
+    ("Reminder:", "Don't forget:"),
+    ("Here", "Please note: here"),
     ("Cannot", "Unable to"),
     ("Can't", "Unable to"),
 ];
@@ -150,14 +151,21 @@ fn ends_with_any(name: &str, endings: &[&str]) -> bool {
 
 /// The same text in other words, or with a greeting or a label in front of it.
 fn reworded(name: &str, text: &str, noun: &str) -> String {
-    let rephrased = with_other_opening(text).or_else(|| with_sentences_swapped(text));
-    rephrased.unwrap_or_else(|| {
-        if ends_with_any(name, &MESSAGES) {
-            return format!("Hello! {text}");
-        }
+    let mut candidates = vec![with_other_opening(text), with_sentences_swapped(text)];
+    if ends_with_any(name, &MESSAGES) {
+        candidates.push(Some(format!("Hello! {text}")));
+    } else {
         let label = if ends_with_any(name, &["subject"]) { "Regarding".to_owned() } else { capital(noun) };
-        as_noun_phrase(text).or_else(|| with_parts_swapped(text)).unwrap_or_else(|| format!("{label}: {text}"))
-    })
+        candidates.extend([as_noun_phrase(text), with_parts_swapped(text), Some(format!("{label}: {text}"))]);
+    }
+
+    let distinct = candidates.into_iter().flatten().find(|other| !starts_alike(text, other));
+    distinct.unwrap_or_else(|| format!("FYI: {text}"))
+}
+
+/// Whether two texts look the same from a distance, as `Reminder` and `Remember` do.
+fn starts_alike(text: &str, other: &str) -> bool {
+    text.chars().take(2).eq(other.chars().take(2))
 }
 
 fn with_other_opening(text: &str) -> Option<String> {

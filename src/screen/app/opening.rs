@@ -246,6 +246,8 @@ impl App {
     }
 
     pub(super) fn open_modal(&mut self, modal: Modal) {
+        // Both lists name chapters of the lesson, which depend on its task.
+        self.adapt_lesson();
         self.pause_for_overlay();
         self.modal = Some(modal);
     }

@@ -67,7 +67,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
                 return recipe::draw(frame, body, input, steps, decisions(input.lesson.staging()));
             }
             let listing = Listing::new(input.view.appearance, &code, steps, body.width);
-            let area = draw_narration(frame, body, input, listing.boxed_rows());
+            // Steps need a blank row between them and the key bar.
+            let area = draw_narration(frame, body, input, listing.boxed_rows() + u16::from(!steps.is_empty()));
             listing.draw(frame, area);
         }
     }

@@ -24,6 +24,9 @@ pub(crate) const GENERATED_COLUMNS: u16 = 49;
 pub(crate) const MARKER_COLUMNS: usize = 4;
 /// The columns around the words of a flaw.
 const FLAW_MARGINS: usize = 6;
+/// The words that are coloured as keywords.
+const KEYWORDS: [&str; 15] =
+    ["and", "def", "elif", "else", "else:", "for", "if", "in", "is", "not", "or", "return", "to", "while", "with"];
 
 /// The size of the whole listing.
 pub(crate) fn size(code: &CodeView, is_generated: bool) -> Size {
@@ -192,7 +195,7 @@ fn highlight(words: LineBuilder, line: &CodeLine) -> LineBuilder {
         _ if line.is_marked => words.styled_text(token.to_owned(), appearance.code()),
         _ if is_in_string => words.text(role, token.to_owned()),
         "key " | "key, " | "op " => words.styled_text(token.to_owned(), appearance.code()),
-        "def " | "for " | "in " | "to " | "if " | "or " | "return " if role == StyleRole::Text => {
+        _ if role == StyleRole::Text && KEYWORDS.contains(&token.trim_end()) => {
             words.text(StyleRole::Request, token.to_owned())
         }
         _ => words.text(role, token.to_owned()),

@@ -51,6 +51,35 @@ impl<'a> Listing<'a> {
     }
 
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, area: Rect) {
+        if self.plain_rows() > area.height
+            && let Some(verbs) = self.verbs()
+        {
+            return Self { explanations: vec![vec![verbs]], ..*self }.draw_with_explanations(frame, area);
+        }
+        self.draw_with_explanations(frame, area);
+    }
+
+    /// The rows of the code below its title, and of the steps.
+    fn plain_rows(&self) -> u16 {
+        let code_rows = self.code.lines.iter().filter(|line| !line.text.trim().is_empty()).count();
+        extent(1 + code_rows + self.explanation_rows())
+    }
+
+    /// The steps in one row, such as `1 Name  2 Pin`, which leaves a small page to the code. Every step needs a verb.
+    fn verbs(&self) -> Option<Line<'static>> {
+        if self.steps.is_empty() {
+            return None;
+        }
+
+        let mut row = LineBuilder::new(self.appearance);
+        for (index, step) in self.steps.iter().enumerate() {
+            let verb = step.verb.as_ref()?;
+            row = row.append(number(self.appearance, Some(index))).text(StyleRole::Title, format!("{verb} "));
+        }
+        Some(row.line())
+    }
+
+    fn draw_with_explanations(&self, frame: &mut Frame<'_>, area: Rect) {
         let has_box = self.boxed_rows() <= area.height && self.fits(area.width.saturating_sub(CODE_INDENT + 2));
         let spacing = Spacing::within(area.height.saturating_sub(self.boxed_rows()), self);
         let code_rows = if has_box {

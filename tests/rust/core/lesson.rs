@@ -1,5 +1,7 @@
 //! The built-in lesson: its statements are true of the runs that it shows.
 
+mod adapted;
+
 use std::collections::BTreeSet;
 
 use regex_lite::Regex;
@@ -15,6 +17,7 @@ use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
 use retryscope_core::internal::lesson::{Bar, bars};
 use retryscope_core::internal::lesson::{answer_note, has_lanes, idle_marks, setup, steps, stop};
 use retryscope_core::internal::recipe;
+use retryscope_core::internal::spec::RunSpec;
 use serde_json::json;
 
 const TEMPLATE: &str = include_str!("../../../src/core/assets/lesson.json");
@@ -94,12 +97,12 @@ fn each_page_that_plays_has_a_setup_that_names_no_result() {
 }
 
 #[test]
-fn an_adapted_talk_has_the_same_stops_and_lanes_even_if_its_arguments_hold_the_id() {
-    let task = json!({ "id": "order-7", "tool": "ship", "args": { "order": "order-7" } });
-    let adapted = Talk::from_json(&full_text(&serde_json::from_value(task).unwrap())).unwrap();
-    for talk in [Talk::built_in(), adapted] {
-        let pages = || talk.staging.iter().flat_map(|beat| [&beat.page, &beat.answer]);
-        assert_eq!((pages().filter_map(stop).count(), pages().filter(|page| has_lanes(page)).count()), (10, 3));
+fn the_talk_has_ten_stops_and_no_run_shares_its_page_with_code_or_a_progress_bar() {
+    let talk = Talk::built_in();
+    let pages: Vec<&Staging> = talk.staging.iter().flat_map(|beat| [&beat.page, &beat.answer]).collect();
+    assert_eq!(pages.iter().copied().filter_map(stop).count(), 10);
+    for page in pages {
+        assert!(!has_lanes(page) && page.code.is_some() == (page.slide == Some(Slide::Code)), "{page:?}");
     }
 }
 
@@ -138,6 +141,8 @@ fn numbers_in_the_text_match_the_run() {
     {
         let mut check = |trace: &Trace, at: Time, text: &str| {
             let narrative = narrative(trace, at);
+            // The name of the hash function is no number.
+            let text = &text.replace("sha256", "hash");
             let next = words(text).skip(1).chain([""]);
             for (word, next) in words(text).zip(next).filter(|(word, _)| word.contains(|c: char| c.is_ascii_digit())) {
                 let shown_screens = words(&narrative)
@@ -232,8 +237,8 @@ fn the_summary_marks_the_runs_with_the_pinned_key() {
     let marked: Vec<_> = beats().into_iter().filter(|(beat, _)| !beat.mark.is_empty()).collect();
     let charges = |beat: &ResolvedBeat| -> Vec<u32> {
         let run = |run: &MarkedRun| {
-            let scenario = Scenario::new(Strategy::preset(&run.strategy).unwrap(), Fault::preset(&run.fault).unwrap());
-            simulate(&scenario).unwrap().tally().charges
+            let file = json!({ "strategy": run.strategy, "fault": run.fault });
+            RunSpec::from_json(&file.to_string()).unwrap().simulate().unwrap().tally().charges
         };
         beat.mark.iter().map(run).collect()
     };
@@ -280,7 +285,8 @@ fn both_lengths_have_one_page_with_the_recipe() {
     for talk in [Talk::built_in(), Talk::built_in().short()] {
         let main = talk.lesson.beats.iter().zip(&talk.staging).filter(|(beat, _)| beat.chapter < talk.main_chapters);
         let codes = main.filter_map(|(_, staging)| staging.page.code.as_ref());
-        let texts: Vec<String> = codes.flat_map(steps).map(|step| step.sentence().to_string()).collect();
+        let named_steps = codes.flat_map(steps).filter(|step| step.verb.is_some());
+        let texts: Vec<String> = named_steps.map(|step| step.sentence().to_string()).collect();
         assert_eq!(texts[0], "Name the operation with an ID from your own data: invoice-7.");
         assert_eq!(texts[1..], recipe::STEPS[1..]);
     }
@@ -342,15 +348,21 @@ fn the_template_opens_as_the_built_in_lesson_and_its_errors_have_its_line_number
     }
 }
 
-/// The number of effects in each beat's run.
-fn effects(lesson: &Lesson) -> Vec<u32> {
-    lesson.beats.iter().map(|beat| simulate(&beat.scenario).unwrap().tally().charges).collect()
+/// The number of effects in each run, except for the prepared answers that some tasks lack.
+fn effects(talk: &Talk) -> Vec<u32> {
+    let mut effects = Vec::new();
+    for (beat, staging) in talk.lesson.beats.iter().zip(&talk.staging) {
+        let text = page_text(&staging.page, &beat.say);
+        if staging.page.slide.is_none() && !text.contains("`material`") && !text.contains("in one transaction") {
+            effects.push(simulate(&beat.scenario).unwrap().tally().charges);
+        }
+    }
+    effects
 }
 
 #[test]
 fn the_story_is_true_of_any_task() {
-    let Talk { lesson, staging, .. } = Talk::built_in();
-    let expected = effects(&lesson);
+    let expected = effects(&Talk::built_in());
     let effect = |word: &str| json!({ "noun": word, "plural": word, "verb": word, "done": word });
     for task in [
         json!({ "id": "a", "tool": "ping", "args": {} }),
@@ -361,8 +373,9 @@ fn the_story_is_true_of_any_task() {
         json!({ "id": "d", "tool": "post", "args": { "to": ["a", { "b": null }], "ratio": 0.1 } }),
     ] {
         let task: Task = serde_json::from_value(task).unwrap();
-        let lesson = from_str(&full_text(&task)).unwrap_or_else(|errors| panic!("{task:?}: {errors}"));
-        assert_eq!(effects(&lesson), expected, "{task:?}");
+        let talk = Talk::from_json(&full_text(&task)).unwrap_or_else(|errors| panic!("{task:?}: {errors}"));
+        assert_eq!(effects(&talk), expected, "{task:?}");
+        let Talk { lesson, staging, .. } = talk;
         assert_eq!(lesson.beats[0].scenario.task, task);
         // A real incident keeps its own task.
         let beats = lesson.beats.iter().zip(&staging);
@@ -400,8 +413,7 @@ fn the_key_is_pinned_only_after_the_hash_has_failed_and_never_fails_from_then_on
         let (before, after) = beats.split_at(first_pin);
         let mut hashed = before.iter().filter(|beat| beat.scenario.strategy.title() == "hashed key");
         assert!(!is_duplicate(hashed.next().unwrap()), "the hash works at first");
-        let failure = before.last().unwrap();
-        assert!(failure.scenario.strategy.title() == "hashed key" && is_duplicate(failure));
+        assert!(is_duplicate(hashed.next().unwrap()), "the hash fails after a rewording");
         assert!(before.iter().all(|beat| !beat.scenario.strategy.name.contains("pinned")));
         assert!(after.iter().filter(|beat| beat.screen == View::Run).all(|beat| !is_duplicate(beat)));
     }
@@ -414,7 +426,8 @@ fn every_answer_has_its_own_note_and_every_advanced_chapter_is_a_question() {
         assert!(answer_note(staging).is_some_and(|note| Some(note) != beat.note.as_ref()), "{}", beat.title);
     }
     let questions = &talk.lesson.chapters[talk.main_chapters..];
-    assert!(questions.len() <= 14, "the list fits 60x18");
+    assert!(questions.len() <= 15, "the list fits 60x18");
+    assert!(questions[..9].iter().any(|chapter| chapter.title.contains("tell the model not to retry")));
     assert!(questions.iter().all(|chapter| chapter.title.ends_with('?')));
 }
 

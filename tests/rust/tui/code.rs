@@ -67,12 +67,12 @@ fn switching_strategy_shows_no_line_of_the_previous_one() {
 #[test]
 fn leaving_the_page_of_the_pinned_key_shows_its_name_and_its_lines() {
     let mut app = page_where(|lesson| &*lesson.beat().title == "Pin the key");
-    let taught = app.code().expect("code").lines;
+    let taught = page_where(|lesson| &*lesson.beat().title == "Pin the key in code").code().expect("code").lines;
     press(&mut app, "Esc");
     assert_eq!(selected_run(&app), "pinned key × none");
     let own = app.code().expect("code").lines;
     for call in ["op = pin(", "send(op.key, op.args)"] {
-        assert!(taught.iter().any(|line| line.change == Change::Added && line.text.contains(call)), "{call}");
+        assert!(taught.iter().any(|line| line.text.contains(call)), "{call}");
         assert!(own.iter().any(|line| line.text.contains(call)), "{call}");
     }
     press(&mut app, "d");

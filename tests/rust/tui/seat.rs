@@ -194,7 +194,7 @@ fn every_screen_is_drawn_in_the_width_of_a_small_phone() {
         ("Esc c", "Ledger"),
         ("Esc y = =", "Pin the key"),
         ("Enter", "It wrongly assumes"),
-        ("Enter Enter", "op.save(response)"),
+        ("Enter Enter", "op.save_outcome(\"completed\")"),
     ] {
         phone.keys(keys);
         phone.search();

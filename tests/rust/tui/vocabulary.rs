@@ -92,7 +92,7 @@ fn every_screen_states_its_point_in_a_headline() {
         ("m", "Follow the lesson, or explore on your own."),
         ("?", "Pick a strategy and a fault."),
         ("d", "The task: charge acme $49.00, exactly once."),
-        ("s", "Of these four strategies, only the pinned key survives every fault."),
+        ("s", "Of these four strategies, only the pinned key survives all three faults."),
         ("s z", "runs end in a duplicate"),
         ("o", "It happens:"),
         ("j", "Break a strategy, fix one,"),

@@ -4,9 +4,10 @@ use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
+use super::subject::{Subject, operation_id, payer};
 use crate::model::effect::argument::Argument;
 use crate::model::spec::Policy;
-use crate::model::task::{Args, Name, successor};
+use crate::model::task::{Args, Name};
 use crate::model::text::{capital, fit, width};
 use crate::model::wording::{Wordings, excerpt, last_word};
 use crate::model::{Task, Text};
@@ -25,6 +26,8 @@ const VALUE_MIN: usize = 16;
 /// The width of a noun or a verb in a sentence, and of an argument's name in the title of a chapter.
 const WORD_COLUMNS: usize = 14;
 const FIELD_COLUMNS: usize = 11;
+/// The width of a function's name, and of a comment, in a listing.
+const CODE_COLUMNS: usize = 28;
 
 /// What a placeholder stands for.
 #[derive(Serialize)]
@@ -58,24 +61,32 @@ fn task_as_written<S: Serializer>(task: &Task, serializer: S) -> Result<S::Ok, S
 
 pub(super) type Placeholders = Vec<(&'static str, Filling)>;
 
-/// Without a rewording of the author's `own`, the task gets a generated one.
-pub(super) fn placeholders(task: &Task, own: Option<Wordings>) -> Placeholders {
-    let steps = ["step 2", "step 3", "step 4"].into_iter().zip(recipe::STEPS[1..].iter().map(|step| words(step)));
-    let example = format!("{}, such as {}.", recipe::STEPS[0].trim_end_matches('.'), short_id(&operation_id(task)));
-    let steps = steps.chain([("step 1", words(&example))]).collect();
-    let varied = &own.unwrap_or_else(|| Wordings::of(task, payer(task).is_some()));
-    [
-        vocabulary(task),
-        story(task),
-        rewording(task, varied),
-        operations(task, varied),
-        material_change(task, varied),
-        pinned_key(task, varied),
-        steps,
+pub(super) fn placeholders(subject: &Subject<'_>) -> Placeholders {
+    let groups = [
+        vocabulary(subject.task),
+        story(subject.task),
+        examples(subject.task),
+        service(subject),
+        rewording(subject),
+        operations(subject),
+        material_change(subject),
+        pinned_key(subject),
+    ];
+    groups.into_iter().flatten().collect()
+}
+
+/// The placeholders that only a copy of an earlier release's template has. A copy is always about the default task.
+pub(super) fn retired() -> Placeholders {
+    vec![
+        ("step 1", words("Name the operation with an ID from your own data, such as invoice-7.")),
+        ("step 2", words(recipe::STEPS[1])),
+        ("step 3", words(recipe::STEPS[2])),
+        ("step 4", words(recipe::STEPS[3])),
+        ("reworded field", words("\"description\"")),
+        ("second call", Filling::Json(json!({ "event": "call-skipped" }))),
+        ("why not skip", words("Because a second invoice can have exactly the same arguments.")),
+        ("result of skipping", words("Here invoice-8 is reported as completed, and never sent.")),
     ]
-    .into_iter()
-    .flatten()
-    .collect()
 }
 
 /// A word of the task's vocabulary, short enough for every sentence: `shipping label request` becomes `request`.
@@ -96,6 +107,7 @@ fn vocabulary(task: &Task) -> Placeholders {
     } else {
         [effect.verb.to_string(), effect.infinitive()]
     };
+    let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
     vec![
         ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
         ("earlier entry", Filling::Args(task.args.clone())),
@@ -103,6 +115,7 @@ fn vocabulary(task: &Task) -> Placeholders {
         ("nouns", words(&brief(&effect.plural))),
         ("a noun", words(&effect.one())),
         ("creates", words(&fit(&creates, WORD_COLUMNS, "…"))),
+        ("makes", words(&fit(makes, WORD_COLUMNS, "…"))),
         ("Create", words(&capital(&fit(&create, WORD_COLUMNS, "…")))),
         ("made", words(&brief(effect.made()))),
         ("Done", words(&capital(&effect.done))),
@@ -117,12 +130,15 @@ fn story(task: &Task) -> Placeholders {
     let shown = Argument::texts(effect, &task.args);
     let id = short_id(&operation_id(task));
     let phrases = if let Some(customer) = payer(task) {
+        let customer = fit(&customer, VALUE_MIN, "…");
         let what = fit(&shown.join(" "), SENTENCE_COLUMNS, "…");
         [
             format!("Please charge {what} for {id}."),
             format!("Done! I've charged {what}."),
             format!("Card statement of {customer}"),
             format!("{customer} pays twice"),
+            format!("{customer} pays once"),
+            "is never charged".to_owned(),
         ]
     } else {
         let request = format!("Please {} {} for {id}", effect.infinitive(), effect.one());
@@ -132,9 +148,11 @@ fn story(task: &Task) -> Placeholders {
             format!("Done! The {noun} was {made}."),
             format!("{} {made}", capital(&plural)),
             format!("there are two {plural}"),
+            format!("there is only one {noun}"),
+            format!("never gets its {noun}"),
         ]
     };
-    let names = ["request", "reply", "records", "harm"];
+    let names = ["request", "reply", "records", "harm", "no harm", "is left out"];
     names.into_iter().zip(phrases).map(|(name, phrase)| (name, words(&phrase))).collect()
 }
 
@@ -144,10 +162,28 @@ fn listed(values: &[String], columns: usize) -> String {
     lists.find(|list| width(list) <= columns).unwrap_or_else(|| fit(&values[0], columns, "…"))
 }
 
-/// The customer, if the task is a charge.
-fn payer(task: &Task) -> Option<String> {
-    let customer = task.args.customer().filter(|name| !name.trim().is_empty())?;
-    task.effect().is_charge().then(|| fit(&customer, VALUE_MIN, "…"))
+/// Examples from the world of payments, and general ones for any other task.
+fn examples(task: &Task) -> Placeholders {
+    let [rejection, equal_operations] = if task.effect().is_charge() {
+        ["a declined card", "two seats, or a monthly bill"]
+    } else {
+        ["an exceeded quota", "a job that runs daily, or a user who wants two"]
+    };
+    vec![("a rejection", words(rejection)), ("equal operations", words(equal_operations))]
+}
+
+/// What the service can promise. Only an effect that can be rolled back shares a transaction with its key.
+fn service(subject: &Subject<'_>) -> Placeholders {
+    let [keeps, acts, transaction] = if subject.can_roll_back() {
+        [
+            "saves key and charge together",
+            "and acts in one atomic step",
+            "One transaction saves the charge and its key.",
+        ]
+    } else {
+        ["remembers each key", "before it acts", "A rollback cannot undo an effect in another system."]
+    };
+    vec![("keeps the key", words(keeps)), ("and acts", words(acts)), ("what a transaction covers", words(transaction))]
 }
 
 /// `create_charge(acme, $49.00, description: "March invoice")`. The argument that is later `reworded` comes `last`.
@@ -159,118 +195,126 @@ fn tool_call(task: &Task, reworded: &str, last: String) -> String {
 }
 
 /// The task in two wordings, for the pages on which the model retries.
-fn rewording(task: &Task, rewording: &Wordings) -> Placeholders {
+fn rewording(subject: &Subject<'_>) -> Placeholders {
+    let Subject { task, rewording, operation, .. } = subject;
     let patch = |text: &str| Args::new(rewording.patch(text)).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, VALUE_MIN, "…");
     let quoted = |text: &str, other: &str| format!("\"{}\"", excerpt(text, other, WORDING_COLUMNS));
     let first = quoted(&rewording.first, &rewording.retry);
     let retry = quoted(&rewording.retry, &rewording.first);
+
+    let is_added = **task != Task::default() && !task.args.map().contains_key(&rewording.name);
+    let what_it_rewords = if is_added {
+        format!("The talk adds a \"{name}\" to your tool to show this.")
+    } else {
+        format!("It may reword any free text, such as the \"{name}\".")
+    };
     vec![
-        ("task with free text", Filling::Task(Task { id: operation_id(task), ..with_free_text(task, rewording) })),
+        ("task with free text", Filling::Task(operation.clone())),
         ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
         ("reworded args", Filling::Args(patch(&rewording.retry))),
-        ("reworded field", words(&format!("\"{name}\""))),
+        ("what it rewords", words(&what_it_rewords)),
         ("first argument", words(&format!("{name}: {first}"))),
         ("reworded argument", words(&format!("{name}: {retry}"))),
         ("reworded words", words(&retry)),
     ]
 }
 
-/// The recipe's policy. Every argument is material, except for the one that the model rewords.
-fn pinned_key(task: &Task, rewording: &Wordings) -> Placeholders {
-    let material: Vec<&str> = task.args.names().filter(|name| *name != rewording.name).collect();
-    let column = &Policy::recipe().strategy;
-    let strategy = json!({
-        "name": column.name, "key": "pinned", "material": material,
-        "onRefused": column.on_refused, "onExhausted": column.on_exhausted,
-    });
-    vec![("pinned key", Filling::Json(strategy)), ("material", Filling::Json(json!(material)))]
+/// The recipe's policy, and the names in its code.
+fn pinned_key(subject: &Subject<'_>) -> Placeholders {
+    let material = subject.material();
+    let preset = &Policy::recipe().strategy;
+
+    // The preset lets the model reword the task's usual free text. An author may have chosen another argument.
+    let strategy = if subject.rewording.name == Wordings::name_for(subject.task) {
+        json!(preset.name)
+    } else {
+        json!({
+            "name": preset.name, "key": "pinned", "material": material,
+            "onRefused": preset.on_refused, "onExhausted": preset.on_exhausted,
+        })
+    };
+    vec![
+        ("pinned key", Filling::Json(strategy)),
+        ("material", Filling::Json(json!(material))),
+        ("function", words(&function_name(subject.task))),
+        ("terms", words(&terms(&material))),
+    ]
 }
 
-/// The task with the argument that the model rewords, which it may have lacked.
-fn with_free_text(task: &Task, rewording: &Wordings) -> Task {
-    let args = task.args.patched(&rewording.patch(&rewording.first)).expect("free text is neither customer nor amount");
-    Task { args, ..task.clone() }
+/// A Python name for the function that calls the tool.
+fn function_name(task: &Task) -> String {
+    if task.effect().is_charge() {
+        return "charge".to_owned();
+    }
+
+    // The suffix keeps a tool such as `send` or `import` apart from the listing's other names and from keywords.
+    let name = task.tool.replace(|c: char| !c.is_ascii_alphanumeric(), "_") + "_once";
+    let is_usable = name.starts_with(char::is_alphabetic) && name.len() <= CODE_COLUMNS;
+    if is_usable { name } else { "call_once".to_owned() }
 }
 
-/// The task's own ID. The default task has a number that means nothing to an audience, so it becomes an invoice.
-fn operation_id(task: &Task) -> Name {
-    if *task == Task::default() { Name::new("invoice-7").expect("a short name") } else { task.id.clone() }
+/// The material arguments as a comment, such as `customer and amount`. It names all of them or none.
+fn terms(material: &[&str]) -> String {
+    const UNNAMED: &str = "all but the wording";
+    let list = match material {
+        [] => UNNAMED.to_owned(),
+        ["amountCents", "customer"] | ["customer", "amountCents"] => "customer and amount".to_owned(),
+        names => format!("compares \"{}\"", names.join("\", \"")),
+    };
+    if width(&list) <= CODE_COLUMNS { list } else { UNNAMED.to_owned() }
 }
 
 fn short_id(id: &Name) -> String {
     fit(id, ID_COLUMNS, "…")
 }
 
-/// The task under its operation ID, and the next operation, whose arguments differ at most in that ID.
-fn operations(task: &Task, rewording: &Wordings) -> Placeholders {
-    let first = Task { id: operation_id(task), ..with_free_text(task, rewording) };
-    let second = first.next_operation();
-    let job = if *task == Task::default() { "invoice" } else { "operation" };
-    let second_id = short_id(&second.id);
-    let [reason, result] = if second.args == first.args {
-        [
-            format!("Because a second {job} can have exactly the same arguments."),
-            format!("Here {second_id} is reported as completed, and never sent."),
-        ]
+/// The operation and the one after it.
+fn operations(subject: &Subject<'_>) -> Placeholders {
+    let job = if *subject.task == Task::default() { "invoice" } else { "operation" };
+    let (two_operations, why_not_hash_less) = if subject.operations_look_alike() {
+        (
+            format!("The same two {job}s, now with pinned keys."),
+            "Hashing fewer arguments does not help, because two real operations can then get the same key.",
+        )
     } else {
-        [
-            "Here the arguments hold the ID, so a second operation looks different.".to_owned(),
-            "But so does a reworded retry, and this rule would send it.".to_owned(),
-        ]
-    };
-    // The harness that skips equal calls sends the second one only if its arguments differ.
-    let second_call = if second.args == first.args {
-        json!({ "event": "call-skipped" })
-    } else {
-        json!({ "event": "attempt-started", "nth": 2 })
+        (
+            format!("Now there are two {job}s, each with a pinned key."),
+            "Hashing only the ID would keep the key, but many services refuse a known key with new words.",
+        )
     };
     vec![
-        ("second call", Filling::Json(second_call)),
         ("job", words(job)),
-        ("operation ID", words(&short_id(&first.id))),
-        ("second ID", words(&second_id)),
-        ("why not skip", words(&reason)),
-        ("result of skipping", words(&result)),
-        ("operation", Filling::Task(first)),
-        ("second operation", Filling::Task(second)),
+        ("two operations", words(&two_operations)),
+        ("why not hash less", words(why_not_hash_less)),
+        ("operation ID", words(&short_id(&subject.operation.id))),
+        ("second ID", words(&short_id(&subject.second_operation.id))),
+        ("operation", Filling::Task(subject.operation.clone())),
+        ("second operation", Filling::Task(subject.second_operation.clone())),
     ]
 }
 
 /// The task with another value for an argument that matters, such as the amount.
-fn material_change(task: &Task, rewording: &Wordings) -> Placeholders {
-    let (name, value) = changed_argument(task, &rewording.name);
+fn material_change(subject: &Subject<'_>) -> Placeholders {
+    let Some((name, value)) = subject.material_change() else {
+        return vec![
+            ("material field", words("rest of the call")),
+            ("material fields", words("rest of the call")),
+            ("a material change", words("an added argument")),
+        ];
+    };
+
     let field = if name == "amountCents" { "amount".to_owned() } else { field_in_words(name) };
-    let fields = if payer(task).is_some() { format!("{field} or customer") } else { field.clone() };
+    let has_other_payer = payer(subject.task).is_some() && name != "customer";
+    let fields = if has_other_payer { format!("{field} or customer") } else { field.clone() };
     let change = Map::from_iter([(name.to_owned(), value)]);
     let change = Args::new(change).expect("a customer stays a string, and an amount in range");
     vec![
         ("material field", words(&field)),
         ("material fields", words(&fields)),
+        ("a material change", words(&format!("a changed {field}"))),
         ("changed args", Filling::Args(change)),
     ]
-}
-
-/// The amount, or else a number, or else the first argument that the model does not reword, with a plausible new value.
-fn changed_argument<'a>(task: &'a Task, reworded: &str) -> (&'a str, Value) {
-    if let Some(cents) = task.args.amount_cents() {
-        let other = if cents + 5_000 <= Args::AMOUNT_MAX { cents + 5_000 } else { cents - 5_000 };
-        return ("amountCents", other.into());
-    }
-    let args = task.args.map();
-    let names = task.args.names().filter(|name| *name != reworded);
-    let name = names.min_by_key(|name| !args[*name].is_number()).unwrap_or("target");
-    let other = match args.get(name) {
-        Some(Value::Number(number)) => number.as_u64().and_then(|n| n.checked_mul(2)).map_or(1, |n| n.max(1)).into(),
-        Some(Value::Bool(value)) => (!value).into(),
-        Some(Value::String(text)) => match text.split_once('@') {
-            Some((user, domain)) => format!("{}@{domain}", successor(user)).into(),
-            None => successor(text).into(),
-        },
-        Some(Value::Array(items)) if !items.is_empty() => items[1..].into(),
-        _ => "other".into(),
-    };
-    (name, other)
 }
 
 /// An argument's name as a noun: `"unit price"` for `unitPrice`. The quotes keep a name such as `service` apart from

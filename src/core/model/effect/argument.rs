@@ -24,11 +24,16 @@ pub struct Argument {
 impl Argument {
     /// The arguments of [`Effect::shown`]. If several are phrases, they get quotes, so that they do not read as one.
     pub fn all(effect: &Effect, args: &Args) -> Vec<Self> {
+        Self::within(effect, args, SHOWN_COLUMNS)
+    }
+
+    /// The same, with at most `columns` for each value.
+    pub fn within(effect: &Effect, args: &Args, columns: usize) -> Vec<Self> {
         let names = effect.shown_names(args);
         let is_phrase = |name: &str| args.map()[name].is_string() && Effect::part(name, args).contains(' ');
         let has_several_phrases = names.iter().filter(|name| is_phrase(name)).count() > 1;
         let argument = |name: &str| {
-            let value = Effect::part(name, args);
+            let value = Effect::part_within(name, args, columns);
             let value = if has_several_phrases && is_phrase(name) { format!("\"{value}\"") } else { value };
             let needs_name = match &args.map()[name] {
                 Value::Number(_) | Value::Bool(_) | Value::Null => name != "amountCents",

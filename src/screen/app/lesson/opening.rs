@@ -21,12 +21,16 @@ impl App {
         self.place_at(0).view() == View::Page
     }
 
-    /// The first time, the lesson takes on the task of the user's own scenario.
-    fn begin_lesson(&mut self) {
+    /// Until it has begun, the lesson takes on the task of the user's own scenario.
+    pub(in crate::app) fn adapt_lesson(&mut self) {
         if !self.talk.lesson.begun && self.grid().seen.is_none() {
             let task = self.place_at(0).grid.base.task.clone();
             self.talk.lesson.adopt_task(&task);
         }
+    }
+
+    fn begin_lesson(&mut self) {
+        self.adapt_lesson();
         self.talk.lesson.begun = true;
     }
 

@@ -28,8 +28,8 @@ use crate::widgets::list;
 const GROUP_COLUMNS: u16 = 10;
 /// Where the name of an entry starts, after the selection's marker and the key.
 const NAME_COLUMN: usize = 5;
-const SCREEN_COLUMNS: u16 = 68;
-const CHAPTER_COLUMNS: u16 = 48;
+const SCREEN_COLUMNS: u16 = 66;
+const CHAPTER_COLUMNS: u16 = 54;
 /// The rows below the chapters that describe the selected one.
 const SUMMARY_ROWS: u16 = 3;
 
@@ -96,7 +96,7 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
         rows.retain(|row| *row != Row::Blank);
     }
     let position = rows.iter().position(|row| *row == Row::Entry(selected)).unwrap_or(0);
-    let area = Rect { width: area.width.min(SCREEN_COLUMNS - 2), ..area };
+    let area = Rect { width: area.width.min(SCREEN_COLUMNS), ..area };
     for (row, row_area) in rows[list::window(position, rows.len(), area.height)].iter().zip(area.rows()) {
         let [margin, row_area] = split(row_area, GROUP_COLUMNS);
         let columns = usize::from(row_area.width);
@@ -148,7 +148,7 @@ fn draw_chapters(
 ) {
     let chapters = &lesson.lesson.chapters;
     let height = extent(chapters.len()).min(area.height.saturating_sub(SUMMARY_ROWS));
-    let list_area = Rect { height, width: area.width.min(CHAPTER_COLUMNS + 2), ..area };
+    let list_area = Rect { height, width: area.width.min(CHAPTER_COLUMNS), ..area };
     list::draw_optional(frame, list_area, appearance, (selected, chapters.len()), |index, room| {
         let position = format!("{:>9}  ", lesson.chapter_position(index));
         LineBuilder::new(appearance).text(StyleRole::Dim, position).cut(StyleRole::Text, &chapters[index].title, room)

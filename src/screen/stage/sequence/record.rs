@@ -91,24 +91,29 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let words = self.value_forms(agent, ModelCall { attempt: 1, args });
         let args = trace.args(args);
-        let start_of_words = words.first().map_or("", |whole| whole.trim_matches(['"', '…']));
-        let is_in_words = |value: &str| {
-            let value = value.trim_matches('"');
-            !start_of_words.is_empty()
-                && (value.starts_with(start_of_words) || start_of_words.starts_with(value.trim_end_matches("...")))
-        };
+
         let mut label = self.label();
-        for argument in Argument::all(trace.task_of(agent).effect(), args).iter().filter(|it| !is_in_words(&it.value)) {
-            let mut forms = argument_forms(self.scene.appearance, argument);
-            forms.extend(
-                argument.value.strip_suffix(".00").filter(|_| args.amount_cents().is_some()).map(str::to_owned),
-            );
+        let mut first_argument_columns = None;
+        for argument in Argument::all(trace.task_of(agent).effect(), args) {
+            if words.first().is_some_and(|whole| is_same_text(whole, &argument.value)) {
+                continue;
+            }
+
+            let mut forms = argument_forms(self.scene.appearance, &argument);
+            if args.amount_cents().is_some()
+                && let Some(whole_amount) = argument.value.strip_suffix(".00")
+            {
+                forms.push(whole_amount.to_owned());
+            }
+            first_argument_columns = first_argument_columns.or(forms.last().map(|shortest| width(shortest) + 1));
             label = label.with_optional(Rank::High, StyleRole::Text, forms);
         }
-        // The words are what the retry changes, so they get their room before any other argument.
+
+        // The words are what the retry changes, so they give way only to the first argument, such as a recipient.
         let room = usize::from(self.columns.agent_text().width.min(COLUMNS_MAX)).saturating_sub(FRAME_COLUMNS);
-        let fitting = words.iter().find(|form| width(form) <= room).or(words.last());
-        label.with(ROLE, fitting)
+        let beside_argument = words.iter().find(|form| width(form) + first_argument_columns.unwrap_or(0) <= room);
+        let alone = words.iter().find(|form| width(form) <= room);
+        label.with(ROLE, beside_argument.or(alone).or(words.last()))
     }
 
     /// Draws a row of the record's frame with its words. Returns `false` for any other row.
@@ -157,4 +162,11 @@ impl Stage<'_> {
             put(frame, (x, line.y), appearance.stroke_of(Stroke::Heavy, vertical | side), 1, style);
         }
     }
+}
+
+/// Whether the model's words and an argument's value are the same text, although either may be quoted or cut.
+fn is_same_text(words: &str, value: &str) -> bool {
+    let words = words.trim_matches(['"', '…']);
+    let value = value.trim_matches('"');
+    !words.is_empty() && (value.starts_with(words) || words.starts_with(value.trim_end_matches("...")))
 }

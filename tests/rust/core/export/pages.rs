@@ -231,7 +231,8 @@ fn a_closing_page_has_no_promotion_and_only_a_web_address_gets_a_qr_code() {
 
 #[test]
 fn the_recipe_has_its_steps_and_their_numbers_on_the_code() {
-    let section = LESSON.sections().into_iter().find(|section| section.contains("code steps")).expect("the recipe");
+    let section =
+        LESSON.sections().into_iter().find(|section| section.contains("steps decisions")).expect("the recipe");
     let items: Vec<&str> = between(section, "<ol>", "</ol>").split_terminator("</li>").collect();
     assert_eq!(items.len(), recipe::STEPS.len());
     assert_eq!(between(section, "<dl>", "</dl>").matches("<dd").count(), 4);

@@ -59,7 +59,7 @@ fn the_page_about_equal_arguments_shows_them_twice() {
         let shown = text(&paint(&app, size));
         let calls = shown.lines().filter(|row| row.contains("invoice-") && row.contains("  acme $49.00"));
         assert_eq!(calls.count(), 2, "{shown}");
-        assert!(shown.contains("the same arguments") && shown.contains("never sent"), "{shown}");
+        assert!(shown.contains("the same arguments") && shown.contains("same key"), "{shown}");
     }
 }
 

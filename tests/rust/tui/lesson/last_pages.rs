@@ -90,11 +90,11 @@ fn a_second_operation_has_its_own_id_in_its_arguments_too() {
             }
             if let [_, task] = app.trace().scenario().tasks()[..] {
                 assert_eq!(task.args.map()["orderId"], second);
-                // The page says that an operation was skipped only if it was.
-                assert_eq!(words(&screen(app)).contains("never sent"), app.trace().ledger().len() == 1);
+                // The page says that an operation was lost only if it was.
+                assert_eq!(words(&screen(app)).contains("never gets"), app.trace().ledger().len() == 1);
                 seconds += 1;
             }
         });
-        assert_eq!(seconds, 2);
+        assert_eq!(seconds, if first == second { 2 } else { 1 });
     }
 }

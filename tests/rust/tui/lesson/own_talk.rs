@@ -14,7 +14,7 @@ use retryscope_core::internal::spec::HasSpec as _;
 use serde_json::json;
 
 use super::navigation::QUIZ;
-use super::{each_page, is_question, start};
+use super::{each_page, is_question, start, turn_until};
 use crate::tui::paint::{SIZE, built_in_lesson, open_file, paint, press, sampled, screen, text};
 use crate::tui::stage::Stage;
 
@@ -160,7 +160,7 @@ fn a_changed_number_has_its_name_and_a_value_that_fits_is_whole() {
         }
         pages += 1;
     });
-    assert_eq!(pages, 2);
+    assert_eq!(pages, 1);
 }
 
 fn sms(body: &str) -> Task {
@@ -243,4 +243,27 @@ fn a_lesson_file_keeps_its_own_task() {
     let scenario = Scenario::from_json(EMAIL).expect("a scenario");
     let app = lesson_from(&scenario, LessonState::of_talk(Talk::built_in()));
     assert!(screen(&app).contains("acme"));
+}
+
+#[test]
+fn an_sms_is_whole_on_the_first_page_and_is_saved_with_its_recipient() {
+    let task = sms("Reminder: your dentist appointment is tomorrow at 10:30. Reply C to cancel.");
+    let mut app = start(LessonState::of_talk(Talk::about(&task).expect("a lesson")));
+    for size in [SIZE, (120, 40)] {
+        let shown = text(&paint(&app, size));
+        assert_eq!(shown.matches("cancel.").count(), 2, "{shown}");
+    }
+
+    turn_until(&mut app, |lesson| &*lesson.beat().title == "Pin the key");
+    for size in [SIZE, (120, 40)] {
+        let shown = text(&paint(&app, size));
+        assert!(shown.contains("+15550100 \"Reminder:"), "{shown}");
+    }
+}
+
+#[test]
+fn the_menu_opens_the_chosen_chapter_of_a_talk_that_lacks_others() {
+    let mut app = open_file(&TICKET.replace("Printer is", "The printer of case-9 is"));
+    press(&mut app, "m → End ↑ Enter");
+    assert!(screen(&app).contains("Q&A: Doesn't MCP handle this?"), "{}", screen(&app));
 }

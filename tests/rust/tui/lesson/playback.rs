@@ -107,7 +107,9 @@ fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_six_keys() {
         press_unchecked(&mut app, "PgDn");
         let start = screen(&app);
         let is_answer = app.is_playing_answer();
-        app.advance(9 * SECOND);
+        // The incident has no stop, and plays on until its slow response has arrived. Any page ends within 14 s.
+        let is_incident = app.lesson_state().staging().source.is_some();
+        app.advance(if is_incident { 14 * SECOND } else { 9 * SECOND });
         assert_eq!(app.wake(), None, "{start}");
         play_out(&mut app);
         let end = screen(&app);

@@ -5,9 +5,10 @@ use retryscope::lesson::{Pane, Talk};
 use retryscope::tui::app::{App, Screen};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::lesson::has_lanes;
 use serde_json::json;
 
-use super::{each_page, present, start};
+use super::{each_page, present, start, turn_until};
 use crate::support;
 use crate::tui::paint::{SIZE, find, paint, press, sampled, text, words};
 use crate::tui::sizes::APPEARANCES;
@@ -76,4 +77,21 @@ fn focus_highlights_its_column_in_every_theme() {
         press(&mut app, "Esc");
         assert_eq!(highlighted(&app), [], "exploring highlights nothing");
     }
+}
+
+/// The built-in lesson has neither on a page with a run.
+#[test]
+fn a_released_lesson_keeps_its_progress_bar_and_the_code_above_its_run() {
+    let file = support::repository("tests/data/releases/2d0c0110/files/lesson.json");
+    let talk = Talk::from_json(&std::fs::read_to_string(file).expect("a fixture")).expect("a valid lesson");
+    let mut app = start(LessonState::of_talk(talk));
+
+    turn_until(&mut app, |lesson| has_lanes(lesson.staging()));
+    let shown = text(&paint(&app, (120, 40)));
+    assert!(shown.contains("━◷━"), "{shown}");
+
+    turn_until(&mut app, |lesson| lesson.staging().code.is_some());
+    let shown = text(&paint(&app, SIZE));
+    let code = app.code().expect("the page's code");
+    assert!(shown.contains("In flight") && code.lines.iter().all(|line| shown.contains(&line.text)), "{shown}");
 }

@@ -2,7 +2,6 @@
 
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::Color;
-use retryscope::lesson::Slide;
 use retryscope::tui::app::App;
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::recipe;
@@ -100,12 +99,14 @@ fn the_last_summary_leads_to_the_recipe_and_a_closing_page_promotes_nothing() {
 
 #[test]
 fn each_step_of_the_recipe_has_its_number_on_a_line_of_the_code() {
-    let mut app = page_where(|lesson| lesson.staging().slide == Some(Slide::Code));
+    let mut app = page_where(|lesson| &*lesson.beat().title == "The recipe");
     press(&mut app, "C");
     let lines = ["def once(", "op = pin(", "response = send(op.key, op.args)", "return op.outcome or ask_person(op)"];
     for size in [(60, 18), SIZE, (120, 40), (200, 55)] {
         let shown = words(&text(&paint(&app, size)));
         for ((line, step), number) in lines.iter().zip(recipe::STEPS).zip(1..) {
+            // On the smallest screen, the code leaves room for only the verbs.
+            let step = if size < SIZE { step.split(' ').next().expect("a verb") } else { step };
             assert!(
                 [line, &step.trim_end_matches('.')].iter().all(|part| shown.contains(&format!(" {number} {part}"))),
                 "{step}\n{shown}"

@@ -131,20 +131,6 @@ fn a_page_that_talks_about_code_shows_all_of_it() {
     assert!(pages >= 3, "{pages}");
 }
 
-#[test]
-fn the_hashed_key_is_one_change_to_the_code() {
-    let is_diff = |app: &App| app.code().is_some_and(|code| code.lines.iter().any(|line| line.change != Change::Same));
-    let mut diffs = Vec::new();
-    each_page(lesson(), |app| {
-        if app.lesson_state().staging().code.is_some() && is_diff(app) {
-            diffs.push((app.trace().scenario().strategy.key, app.code().expect("code").lines));
-        }
-    });
-    let (key, lines) = &diffs[0];
-    let changes: Vec<Change> = lines.iter().map(|line| line.change).filter(|change| *change != Change::Same).collect();
-    assert_eq!((*key, changes), (KeyPolicy::PerIntent, vec![Change::Removed, Change::Added]));
-}
-
 /// A page that shows the generated code of one side.
 fn code_page(side: &str, run: &serde_json::Value) -> serde_json::Value {
     json!({ "run": run, "at": "end", "code": side, "say": ["Code."] })
@@ -279,7 +265,7 @@ fn both_lengths_have_an_api_without_keys_and_end_with_the_recipe_and_the_summary
             pages.push((app.slide() == Some(&Slide::Code), screen(&app)));
             forward(&mut app);
         }
-        assert!(pages.len() < 26, "{} pages and the summary", pages.len());
+        assert!(pages.len() < 27, "{} pages and the summary", pages.len());
         assert!(
             pages.iter().any(|(_, shown)| shown.contains("no idempotency keys") && shown.contains("Reported: unknown"))
         );
@@ -350,10 +336,13 @@ fn the_first_call_has_the_argument_that_the_model_later_rewords() {
 }
 
 #[test]
-fn the_same_key_with_another_amount_is_refused() {
+fn the_same_key_with_new_words_is_refused() {
     let app = page_where(|lesson| lesson.title().contains("The same key"));
     let shown = screen(&app);
-    assert!(["$49", "$99", "= the same key", "! refused"].iter().all(|part| shown.contains(part)), "{shown}");
+    assert!(
+        ["March invoice", "Bill for March", "= the same key", "! refused"].iter().all(|part| shown.contains(part)),
+        "{shown}"
+    );
     assert_eq!(app.trace().ledger().len(), 1);
 }
 

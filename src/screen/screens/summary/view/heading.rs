@@ -16,7 +16,7 @@ use crate::widgets::lines::best_fit;
 use crate::widgets::text_block::{Priority, TextBlock};
 
 /// The headline of the standard runs. The built-in lesson's last page has the same one.
-const ONLY_THE_PINNED_KEY: &str = "Of these four strategies, only the pinned key survives every fault.";
+const ONLY_THE_PINNED_KEY: &str = "Of these four strategies, only the pinned key survives all three faults.";
 
 /// Adds the headline, and the totals if they are not the headline.
 pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {

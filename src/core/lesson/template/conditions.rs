@@ -1,0 +1,74 @@
+//! The pages of the template that are true only of some tasks.
+//!
+//! Such a beat or chapter starts with the field `onlyIf`, which exists only in the template:
+//!
+//! ```text
+//! {
+//!   "onlyIf": "operations can look alike",
+//!   "headline": "A hashed key also mistakes a new {{job}} for a retry."
+//! },
+//! ```
+//!
+//! The field and both braces need lines of their own, because the template is edited as text to keep its layout.
+
+use super::subject::Subject;
+
+#[derive(Clone, Copy)]
+enum Condition {
+    OperationsLookAlike,
+    HasMaterialArgument,
+    CanRollBack,
+}
+
+impl Condition {
+    const ALL: [Self; 3] = [Self::OperationsLookAlike, Self::HasMaterialArgument, Self::CanRollBack];
+
+    const fn field(self) -> &'static str {
+        match self {
+            Self::OperationsLookAlike => r#""onlyIf": "operations can look alike","#,
+            Self::HasMaterialArgument => r#""onlyIf": "an argument is material","#,
+            Self::CanRollBack => r#""onlyIf": "the effect can be rolled back","#,
+        }
+    }
+
+    fn holds(self, subject: &Subject<'_>) -> bool {
+        match self {
+            Self::OperationsLookAlike => subject.operations_look_alike(),
+            Self::HasMaterialArgument => !subject.material().is_empty(),
+            Self::CanRollBack => subject.can_roll_back(),
+        }
+    }
+}
+
+/// The template with only the pages that are true of `subject`.
+pub(super) fn pages_about(template: &str, subject: &Subject<'_>) -> String {
+    let mut kept: Vec<&str> = Vec::new();
+    let mut lines = template.lines();
+    while let Some(line) = lines.next() {
+        let Some(condition) = Condition::ALL.into_iter().find(|condition| condition.field() == line.trim()) else {
+            kept.push(line);
+            continue;
+        };
+        if condition.holds(subject) {
+            continue;
+        }
+
+        // The object ends at the next brace with the same indentation.
+        let closing_brace = kept.pop().expect("a brace opens the object").replace('{', "}");
+        let end = lines.find(|line| line.starts_with(&closing_brace)).expect("a brace closes the object");
+        let was_last_in_list = !end.ends_with(',');
+        if was_last_in_list && let Some(previous) = kept.last_mut() {
+            *previous = previous.trim_end_matches(',');
+        }
+    }
+    kept.join("\n") + "\n"
+}
+
+/// The template with all its pages, as the default task has them. Every line keeps its number.
+pub(super) fn all_pages(template: &str) -> String {
+    let mut text = template.to_owned();
+    for condition in Condition::ALL {
+        text = text.replace(condition.field(), "");
+    }
+    text
+}

@@ -1,0 +1,100 @@
+//! The facts about a task that decide which pages and sentences its talk has.
+
+use serde_json::Value;
+
+use crate::model::Task;
+use crate::model::task::{Args, Name, successor};
+use crate::model::wording::Wordings;
+
+/// What a talk is about.
+pub(super) struct Subject<'a> {
+    /// The task as its author wrote it.
+    pub(super) task: &'a Task,
+    pub(super) rewording: Wordings,
+    /// The task under its operation ID, with the argument that the model rewords, which it may have lacked.
+    pub(super) operation: Task,
+    /// The next operation, whose arguments differ only where they contain the ID.
+    pub(super) second_operation: Task,
+}
+
+impl<'a> Subject<'a> {
+    /// Without a rewording of the author's `own`, the task gets a generated one.
+    pub(super) fn new(task: &'a Task, own: Option<Wordings>) -> Self {
+        let rewording = own.unwrap_or_else(|| Wordings::of(task, payer(task).is_some()));
+        let free_text = rewording.patch(&rewording.first);
+        let args = task.args.patched(&free_text).expect("free text is neither customer nor amount");
+
+        let operation = Task { id: operation_id(task), args, ..task.clone() };
+        let second_operation = operation.next_operation_with_mentions();
+        Self { task, rewording, operation, second_operation }
+    }
+
+    /// Whether two operations can have the same arguments. They cannot if an argument contains the ID.
+    pub(super) fn operations_look_alike(&self) -> bool {
+        self.operation.args == self.second_operation.args
+    }
+
+    /// The talk's charge is a row in the service's database. Any other effect may be beyond a transaction, as an SMS is.
+    pub(super) fn can_roll_back(&self) -> bool {
+        self.task.effect().is_charge()
+    }
+
+    /// The names of all arguments except for the one that the model rewords.
+    pub(super) fn material(&self) -> Vec<&str> {
+        self.task.args.names().filter(|name| *name != self.rewording.name).collect()
+    }
+
+    /// A material argument with a plausible new value: the amount, or else a number, or else the first. One that
+    /// contains the ID comes last, because a change to it would look like another operation.
+    pub(super) fn material_change(&self) -> Option<(&str, Value)> {
+        if let Some(cents) = self.task.args.amount_cents() {
+            let other = if cents + 5_000 <= Args::AMOUNT_MAX { cents + 5_000 } else { cents - 5_000 };
+            return Some(("amountCents", other.into()));
+        }
+
+        let args = self.task.args.map();
+        let name = self.material().into_iter().min_by_key(|name| {
+            let contains_id = self.second_operation.args.map().get(*name) != args.get(*name);
+            (contains_id, !args[*name].is_number())
+        })?;
+        Some((name, other_value(&args[name])))
+    }
+}
+
+/// The customer, if the task is a charge.
+pub(super) fn payer(task: &Task) -> Option<String> {
+    if !task.effect().is_charge() {
+        return None;
+    }
+    task.args.customer().map(|name| name.to_string()).filter(|name| !name.trim().is_empty())
+}
+
+/// The task's own ID. The default task has a number that means nothing to an audience, so it becomes an invoice.
+pub(super) fn operation_id(task: &Task) -> Name {
+    if *task == Task::default() { Name::new("invoice-7").expect("a short name") } else { task.id.clone() }
+}
+
+fn other_value(value: &Value) -> Value {
+    match value {
+        Value::Number(number) => number.as_u64().and_then(|n| n.checked_mul(2)).map_or(1, |n| n.max(1)).into(),
+        Value::Bool(value) => (!value).into(),
+        Value::String(text) => match text.split_once('@') {
+            Some((user, domain)) => format!("{}@{domain}", other_text(user)).into(),
+            None => other_text(text).into(),
+        },
+        Value::Array(items) => match &items[..] {
+            [] => ["other"].into(),
+            [only] => [other_value(only)].into(),
+            [_, rest @ ..] => rest.into(),
+        },
+        Value::Null | Value::Object(_) => "other".into(),
+    }
+}
+
+/// Changes the last digit, so that a phone number or an address keeps its form. A text without digits gets a number.
+fn other_text(text: &str) -> String {
+    let Some(index) = text.rfind(|c: char| c.is_ascii_digit()) else { return successor(text) };
+    let digit = text.as_bytes()[index];
+    let other = if digit == b'9' { b'8' } else { digit + 1 };
+    format!("{}{}{}", &text[..index], char::from(other), &text[index + 1..])
+}

@@ -1,0 +1,100 @@
+//! The built-in lesson about other tasks: it keeps only the pages and the sentences that are true of them.
+
+use retryscope::lesson::{Talk, full_text, warnings};
+use retryscope::model::Task;
+use retryscope_core::internal::lesson::reworded_argument;
+use serde_json::{Value, json};
+
+const LOST_OPERATION: &str = "A hashed key also mistakes";
+const WRONG_LOOKUP: &str = "Can a lookup be wrong?";
+
+fn sms(args: &Value) -> Task {
+    let effect = json!({ "noun": "SMS", "plural": "SMS", "verb": "sends", "done": "sent" });
+    serde_json::from_value(json!({ "id": "visit-311", "tool": "send_sms", "args": args, "effect": effect })).unwrap()
+}
+
+/// The last beat of the chapter with this title.
+fn last_beat(text: &str, title: &str) -> Value {
+    let file: Value = serde_json::from_str(text).unwrap();
+    let chapter = file["chapters"].as_array().unwrap().iter().find(|chapter| chapter["title"] == title).expect(title);
+    chapter["beats"].as_array().unwrap().last().unwrap().clone()
+}
+
+#[test]
+fn two_operations_are_confused_only_if_no_argument_contains_the_id() {
+    for (first, second) in [
+        (json!("visit-311"), json!("visit-312")),
+        (json!(311), json!(312)),
+        (json!("/visits/311/remind"), json!("/visits/312/remind")),
+        (json!([{ "note": "See you at visit-311." }]), json!([{ "note": "See you at visit-312." }])),
+        (json!("+15550311"), json!("+15550311")),
+        (json!("a visit"), json!("a visit")),
+    ] {
+        let text = full_text(&sms(&json!({ "about": first })));
+        let run = &last_beat(&text, "A retry or a new operation?")["run"];
+        assert_eq!(run["others"][0]["task"]["args"]["about"], second);
+        for claim in [LOST_OPERATION, WRONG_LOOKUP, "The same two", "two real operations can then get the same key"] {
+            assert_eq!(text.contains(claim), first == second, "{claim} {first}");
+        }
+    }
+}
+
+#[test]
+fn a_talk_that_lacks_every_optional_page_is_valid() {
+    let text = full_text(&sms(&json!({ "text": "See you at visit-311 tomorrow" })));
+    let talk = Talk::from_json(&text).unwrap();
+    assert_eq!(talk.lesson.beats.len() + 4, Talk::built_in().lesson.beats.len());
+    assert_eq!(warnings(&text), []);
+}
+
+#[test]
+fn only_a_charge_has_a_card_or_shares_a_transaction_with_its_key() {
+    let payment = full_text(&Task::default()).to_lowercase();
+    let message = full_text(&sms(&json!({ "to": "+15550100" }))).to_lowercase();
+    for phrase in ["card", "bill", "invoice", "one transaction", "atomic step", "together", "leaves neither"] {
+        assert!(payment.contains(phrase) && !message.contains(phrase), "{phrase}");
+    }
+}
+
+#[test]
+fn the_speaker_is_told_if_the_talk_adds_free_text() {
+    for (args, is_added) in [(json!({ "to": "ann" }), true), (json!({ "to": "ann", "text": "Come in" }), false)] {
+        assert_eq!(full_text(&sms(&args)).contains("The talk adds a"), is_added);
+    }
+}
+
+#[test]
+fn a_changed_recipient_keeps_its_form() {
+    for (first, changed) in [
+        (json!("+447700900123"), json!("+447700900124")),
+        (json!("+1 (555) 010-9999"), json!("+1 (555) 010-9998")),
+        (json!("12 Elm Street"), json!("13 Elm Street")),
+        (json!("ann7@example.com"), json!("ann8@example.com")),
+        (json!(["+15550100"]), json!(["+15550101"])),
+    ] {
+        let text = full_text(&sms(&json!({ "about": 311, "to": first })));
+        let run = &last_beat(&text, "What if the recipient changes?")["run"];
+        assert_eq!(run["strategy"]["drift"]["args"], json!({ "to": changed }));
+    }
+}
+
+#[test]
+fn a_rewording_looks_different_from_its_first_letters() {
+    for text in
+        ["Reminder: your visit", "The van is here", "Help is coming", "We are late. We are sorry.", "Refund sent"]
+    {
+        for name in ["text", "subject"] {
+            let [_, retry] = reworded_argument(&sms(&json!({ name: text })));
+            assert_ne!(retry[..2], text[..2], "{retry}");
+        }
+    }
+}
+
+#[test]
+fn a_copy_of_an_earlier_template_still_opens() {
+    let beat = json!({ "screen": "text", "say": ["{{why not skip}}", "{{step 1}} {{reworded field}}"] });
+    let chapters = json!([{ "title": "One", "beats": [beat] }]);
+    let file = json!({ "title": "Mine", "about": "A talk.", "task": "{{task}}", "chapters": chapters });
+    let talk = Talk::from_json(&file.to_string()).unwrap();
+    assert!(talk.lesson.beats[0].say[0].starts_with("Because a second invoice"));
+}
