@@ -42,16 +42,18 @@ pub(super) struct ExploreArgs {
     /// Scenario file, the same as FILE
     #[arg(long, value_name = "FILE", conflicts_with_all = ["strategy", "contract"])]
     pub(super) scenario: Option<PathBuf>,
-    /// Inject into the first N calls and lookups
+    /// Inject into the first N calls and lookups [default: 4]
     ///
     /// 1 to 100.
-    #[arg(long, value_name = "N", default_value_t = 4, help_heading = "Search bounds",
+    #[arg(long, value_name = "N", help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(1..=i64::from(Bounds::CALLS_MAX)))]
-    pub(super) calls: u32,
-    /// Maximum faults per plan, 0 to 8
-    #[arg(long, value_name = "N", default_value_t = 3, help_heading = "Search bounds",
+    pub(super) calls: Option<u32>,
+    /// Maximum faults per plan, 0 to 8 [default: 3]
+    ///
+    /// If a policy fails without any fault, the short text report stops there, unless you set a search bound.
+    #[arg(long, value_name = "N", help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(0..=i64::from(Bounds::FAULTS_MAX)))]
-    pub(super) faults: u32,
+    pub(super) faults: Option<u32>,
     /// Fault kinds to inject, comma-separated, or all
     #[arg(long, value_name = "NAMES", value_delimiter = ',', long_help = outcomes_help(), help_heading = "Search bounds")]
     pub(super) outcomes: Vec<FaultSelector>,
@@ -65,12 +67,12 @@ pub(super) struct ExploreArgs {
     /// By default, every delay that changes the order of events is tried.
     #[arg(long, value_name = "TIMES", help_heading = "Search bounds", value_delimiter = ',')]
     pub(super) delays: Vec<SimDuration>,
-    /// Jittered backoff delays to search
+    /// Jittered backoff delays to search [default: 4]
     ///
     /// The first N are tried at every significant length, and later ones use the scenario's seed. 0 to 16.
-    #[arg(long, value_name = "N", default_value_t = 4, help_heading = "Search bounds",
+    #[arg(long, value_name = "N", help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(0..=i64::from(Bounds::PAUSES_MAX)))]
-    pub(super) pauses: u32,
+    pub(super) pauses: Option<u32>,
     /// Outcomes that fail the search
     ///
     /// Comma-separated: duplicate, missing, or an outcome name. [default: duplicate,false-success]
@@ -161,8 +163,30 @@ impl ExploreArgs {
             delays.dedup();
             Delays::Listed(delays)
         };
-        let bounds = Bounds { calls: self.calls, faults: self.faults, kinds, outages, delays, pauses: self.pauses };
+
+        let usual = Bounds::default();
+        let bounds = Bounds {
+            calls: self.calls.unwrap_or(usual.calls),
+            faults: self.faults.unwrap_or(usual.faults),
+            kinds,
+            outages,
+            delays,
+            pauses: self.pauses.unwrap_or(usual.pauses),
+        };
         if self.no_copies { without_copies(bounds) } else { bounds }
+    }
+
+    /// Whether the user has set a bound, or asked for a report with the counts of the search.
+    fn needs_full_search(&self) -> bool {
+        let has_limit = self.calls.is_some() || self.faults.is_some() || self.pauses.is_some();
+        let selects_faults = !self.outcomes.is_empty() || !self.delays.is_empty() || self.no_copies;
+        has_limit || selects_faults || self.details || self.format != CiFormat::Text
+    }
+
+    fn fails_within(&self, spec: &RunSpec, bounds: &Bounds) -> bool {
+        let mut search = self.exploration(spec, bounds.clone());
+        while search.advance(CHUNKS, || false) {}
+        search.failure().is_some()
     }
 
     fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
@@ -185,8 +209,7 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     let policies: Vec<_> = policies.collect();
     let mut all_bounds = Vec::new();
     for (file, spec) in &policies {
-        let bounds = if args.force { Ok(args.bounds()) } else { within_reach(spec, args) };
-        all_bounds.push(bounds.map_err(|error| input::of(*file, &error))?);
+        all_bounds.push(bounds_to_search(spec, args).map_err(|error| input::of(*file, &error))?);
     }
     let out = args.out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
     for (file, spec) in &policies {
@@ -261,19 +284,22 @@ fn print_table(format: CiFormat) -> Result<u8, Failure> {
         .map(|()| 0)
 }
 
-/// The bounds to search. If they are too large, but at most one fault breaks the policy, that smaller search is enough.
-fn within_reach(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String> {
+/// The bounds that the user asked for, or smaller ones that are enough to break the policy.
+fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String> {
     let bounds = args.bounds();
-    if spec.is_affordable(&bounds) {
+    let faultless = Bounds { faults: 0, pauses: 0, ..bounds.clone() };
+    if !args.needs_full_search() && args.fails_within(spec, &faultless) {
+        return Ok(faultless);
+    }
+    if args.force || spec.is_affordable(&bounds) {
         return Ok(bounds);
     }
-    let fails_within = |small: &Bounds| {
-        let mut search = args.exploration(spec, small.clone());
-        while search.advance(CHUNKS, || false) {}
-        search.failure().is_some()
-    };
+
+    // The search is too large, but one fault may be enough.
     let small = (0..bounds.faults.min(2)).map(|faults| Bounds { faults, ..bounds.clone() });
-    if let Some(small) = small.take_while(|small| spec.is_affordable(small)).find(fails_within) {
+    if let Some(small) =
+        small.take_while(|small| spec.is_affordable(small)).find(|small| args.fails_within(spec, small))
+    {
         return Ok(small);
     }
 

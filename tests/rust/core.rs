@@ -4,6 +4,7 @@ mod adversary;
 mod advise;
 mod assumptions;
 mod boundaries;
+mod causes;
 mod challenges;
 mod circumstances;
 mod clients;

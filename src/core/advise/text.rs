@@ -9,12 +9,12 @@ use crate::model::kind::words::words;
 use crate::model::number::thousands;
 use crate::model::spec::{HasSpec as _, Pin, RunSpec};
 use crate::model::strategy::KeyPolicy;
-use crate::recipe::fix::{FixLine, SendOnceReason};
+use crate::recipe::fix::{Changes, FixLine, SendOnceReason};
 use crate::search::assumption::{self, PERSON_WAITS, proviso};
-use crate::search::coverage;
+use crate::search::coverage::{self, OwnFault};
 use crate::search::fix::SweepResult;
 use crate::search::safety::assumed::harm_of;
-use crate::search::safety::sweep;
+use crate::search::safety::{ExtraRuns, sweep};
 
 const REDELIVERY_REMAINS: &str =
     "A queue or a proxy can still deliver that one request twice. Only the service can prevent such a duplicate.";
@@ -50,7 +50,10 @@ impl SpecAdvice {
         let tried = format!("Searched {}, plus {events}.", self.bounds().brief(self.spec().settings()));
         if self.results().is_safe() {
             let verdict = format!("Safe{}.", proviso(&assumptions.named));
-            return vec![verdict, self.meaning_of_safe(), self.not_tested(), tried];
+            let mut lines = vec![verdict, self.meaning_of_safe()];
+            lines.extend(assumptions.alternative());
+            lines.extend([self.not_tested(), tried]);
+            return lines;
         }
 
         let failure = self.failure();
@@ -83,7 +86,22 @@ impl SpecAdvice {
 
     /// A sentence that names what the check has left out.
     pub fn not_tested(&self) -> String {
-        format!("Not tested: {}.", coverage::untested(&searched(self.spec()), &self.bounds(), self.extra_runs()))
+        let file = searched(self.spec()).under(self.spec().plain().fault.clone());
+        format!(
+            "Not tested: {}.",
+            coverage::untested_beside(OwnFault::Tested, &file, &self.bounds(), self.extra_runs())
+        )
+    }
+
+    /// The same for the check of the changed client.
+    fn not_tested_after(&self, changes: &Changes, recipe: &RunSpec) -> String {
+        let own_fault = if changes.client_corrects(self.spec()) { OwnFault::Tested } else { OwnFault::Ignored };
+        let file = recipe.under(self.spec().plain().fault.clone());
+        let bounds = bounds(recipe.settings());
+        format!(
+            "Not tested: {}.",
+            coverage::untested_beside(own_fault, &file, &bounds, &ExtraRuns::of(recipe, &bounds))
+        )
     }
 
     /// The complete bounds of the check.
@@ -105,7 +123,7 @@ impl SpecAdvice {
 
         let mut remarks = Vec::new();
         if results.is_right() && service.is_empty() {
-            remarks = evidence(&recipe, results);
+            remarks = vec![evidence(&recipe, results), self.not_tested_after(&changes, &recipe)];
         }
         // A pinned key does not fail because of a rewording, so the example leaves that out if it can.
         remarks
@@ -134,16 +152,15 @@ impl SpecAdvice {
     }
 }
 
-/// The claim that the changed client is safe, with its assumptions, and what was not tested.
-fn evidence(recipe: &RunSpec, results: &SweepResult) -> Vec<String> {
+/// The claim that the changed client is safe, with its assumptions.
+fn evidence(recipe: &RunSpec, results: &SweepResult) -> String {
     let included = if recipe.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
-    let claim = format!(
+    format!(
         "With these changes it is safe in all {} simulated runs, with {included}{}.{}",
         thousands(results.plans),
         proviso(&assumption::of(recipe)),
         fixed_assumptions(recipe.settings(), results),
-    );
-    vec![claim, format!("Not tested: {}.", recipe.untested(&bounds(recipe.settings())))]
+    )
 }
 
 /// The sentences on the two assumptions that no setting causes, each after a space.

@@ -5,6 +5,7 @@
 
 mod changes;
 pub(crate) mod client;
+mod guess;
 mod person;
 pub(crate) mod service;
 mod trial;

@@ -14,9 +14,9 @@
 //! | [`table`] | Says which values need which assumption. |
 //! | [`witnesses`] | Lists the witnesses of each assumption. |
 //! | [`witness`] | Builds and runs one witness. |
-//! | [`cause`] | Tells whether a given run went wrong because an assumption did not hold. |
+//! | [`cause`] | Finds the assumptions that a wrong run contradicts. |
 
-mod cause;
+pub(super) mod cause;
 mod profile;
 mod table;
 pub(super) mod witness;
@@ -27,8 +27,9 @@ use std::sync::Arc;
 use strum::{IntoStaticStr, VariantArray};
 
 use crate::model::SimDuration;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::{HasSpec as _, KeySource, RunSpec};
 use crate::model::text::capital;
+use crate::trace::Trace;
 use profile::Profile;
 use witness::Witness;
 
@@ -95,6 +96,12 @@ pub fn of(spec: &RunSpec) -> Vec<Assumption> {
     all
 }
 
+/// The assumptions that a simulated run contradicts, beginning with the cause of its first harm.
+pub fn shown_by(run: &Trace) -> Vec<Assumption> {
+    let causes = cause::all_in(run, run.worst(), &of(run.spec()));
+    causes.into_iter().map(|cause| cause.assumption).collect()
+}
+
 impl Assumption {
     /// The condition as a sentence.
     pub fn sentence(&self) -> String {
@@ -105,6 +112,12 @@ impl Assumption {
     pub fn breaking_run(&self) -> Option<RunSpec> {
         let mut runs = self.witnesses().filter_map(Witness::run_unbounded);
         runs.find(|run| self.kind.is_broken_in(run)).map(|run| run.trace.spec().clone())
+    }
+
+    /// Whether it is needed only because an intent key has no record.
+    pub(super) fn is_for_lack_of_record(&self) -> bool {
+        self.kind == AssumptionKind::SameArguments
+            && self.profiles.iter().any(|agent| *agent.source() == KeySource::PerIntent)
     }
 
     pub(super) fn witnesses(&self) -> impl Iterator<Item = Witness> {

@@ -110,24 +110,49 @@ impl Bounds {
     }
 }
 
+/// Whether a verdict covers the run of a file with its own fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum OwnFault {
+    Tested,
+    Ignored,
+}
+
 /// Everything that a check with these extra runs leaves out, as a comma-separated list.
 pub fn untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
-    let mut names = main_gaps(spec, bounds, extra);
-    names.extend(untested_faults(spec, bounds, extra).map(Hazard::name));
-    names.extend(CircumstanceKind::VARIANTS.iter().filter_map(|kind| untested_circumstance(*kind, spec, extra)));
-    if extra.ordinary.runs > 0 {
-        names.push("other combinations");
-    }
+    untested_beside(OwnFault::Ignored, spec, bounds, extra)
+}
 
-    let long_work =
-        ordinary::trusted_lock(spec.settings()).map(|lock| format!("work that outlasts the lock of {}", lock.human()));
-    names
-        .into_iter()
-        .map(str::to_owned)
-        .chain(long_work)
-        .chain([untested_delays(spec, bounds)])
-        .collect::<Vec<_>>()
-        .join(", ")
+/// Like [`untested`], for a verdict that may also cover the fault of `spec`.
+pub(crate) fn untested_beside(own_fault: OwnFault, spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
+    let mut names: Vec<String> = main_gaps(spec, bounds, extra).into_iter().map(str::to_owned).collect();
+    if bounds.faults > 0 {
+        names.extend(untested_faults(spec, bounds, extra).map(|hazard| name_of_fault(hazard, spec, own_fault)));
+    }
+    let circumstances = CircumstanceKind::VARIANTS.iter().filter_map(|kind| untested_circumstance(*kind, spec, extra));
+    names.extend(circumstances.map(str::to_owned));
+
+    if extra.ordinary.runs > 0 {
+        names.push("other combinations".to_owned());
+    }
+    if let Some(lock) = ordinary::trusted_lock(spec.settings()) {
+        names.push(format!("work that outlasts the lock of {}", lock.human()));
+    }
+    if bounds.faults > 0 {
+        names.push(untested_delays(spec, bounds));
+    }
+    names.join(", ")
+}
+
+/// Names an untested kind of fault, and sets it apart from the scenario's own fault of that kind.
+fn name_of_fault(hazard: Hazard, spec: &RunSpec, own_fault: OwnFault) -> String {
+    let name = hazard.name();
+    if !Hazard::all_in(&spec.plain().fault.plan).any(|own| own == hazard) {
+        return name.to_owned();
+    }
+    match own_fault {
+        OwnFault::Tested => format!("{name} beyond the file's own"),
+        OwnFault::Ignored => format!("{name} (`retryscope check` runs the file's own)"),
+    }
 }
 
 /// A short form of [`untested`], for an exercise.
@@ -144,13 +169,14 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
     let was_tried = |is: fn(Trigger) -> bool| tried.iter().any(|outcome| is(outcome.trigger));
 
     let has_crash = was_tried(|trigger| matches!(trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
-        || strategy.crash.is_some()
+        || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
         || bounds.kinds.contains(&FaultKind::Crash);
     let has_new_words = strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty())
         || spec.rewording().is_some()
         || was_tried(|trigger| trigger == Trigger::Rewording);
 
-    let mut names = vec!["more faults", if has_crash { "other crashes" } else { Hazard::ServiceCrash.name() }];
+    let faults = if bounds.faults == 0 { "any injected fault" } else { "more faults" };
+    let mut names = vec![faults, if has_crash { "other crashes" } else { Hazard::ServiceCrash.name() }];
     if !has_new_words {
         names.push("reworded retries");
     }
@@ -160,12 +186,10 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
 /// The kinds of fault that neither the search nor an ordinary event has injected.
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
     let mut tested = extra.ordinary.hazards.clone();
-    if bounds.faults > 0 {
-        for kind in &bounds.kinds {
-            tested.extend(Hazard::all_in(&single_fault(*kind, Call::new(1), SimDuration::ZERO)));
-        }
-        tested.extend(bounds.outages.iter().map(|_| Hazard::Outage));
+    for kind in &bounds.kinds {
+        tested.extend(Hazard::all_in(&single_fault(*kind, Call::new(1), SimDuration::ZERO)));
     }
+    tested.extend(bounds.outages.iter().map(|_| Hazard::Outage));
     // A search can delay a lookup, but cannot reset one or make it stale.
     tested.remove(&Hazard::OtherLookupFault);
 
@@ -182,9 +206,11 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
     }
     let settings = spec.settings();
     match kind {
-        CircumstanceKind::SlowService => Some("a slow service"),
+        CircumstanceKind::SlowService if settings.contract.processing.is_zero() => Some("a slow service"),
+        CircumstanceKind::SlowService => Some("a slower service"),
+        CircumstanceKind::SecondOperation if settings.tasks().len() > 1 => Some("additional operations"),
         CircumstanceKind::SecondOperation => Some("a second operation"),
-        CircumstanceKind::SecondWorker if settings.tasks().len() <= settings.others.len() => Some("other workers"),
+        CircumstanceKind::SecondWorker if settings.tasks().len() <= settings.others.len() => Some("additional workers"),
         CircumstanceKind::SecondWorker => Some("a second worker"),
         CircumstanceKind::TurnRepeats => Some("a repeated turn"),
         CircumstanceKind::Rejected => Some("rejections"),

@@ -80,7 +80,7 @@ impl Hazard {
             Self::OtherLookupFault => "other faults of lookups",
             Self::ServiceCrash => "crashes",
             Self::Outage => "outages",
-            Self::Lease => "queue redelivery",
+            Self::Lease => "expired leases",
         }
     }
 

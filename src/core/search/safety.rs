@@ -23,6 +23,7 @@ pub(crate) mod sweep;
 
 use super::assumption::witness::JudgedRun;
 use super::assumption::{self, Assumption};
+use super::culprit::Culprit;
 use super::explore::Counterexample;
 use super::fix::is_wrong;
 use super::{Bounds, FaultKind, Forbid};
@@ -118,7 +119,7 @@ impl Failure {
         }
     }
 
-    /// The plan's faults, after the scenario's own crash and circumstances, which can be the whole cause.
+    /// The plan's faults, after the scenario's own settings, crash and circumstances, which can be the whole cause.
     fn describe_faults(&self) -> String {
         let Counterexample { plan, at, .. } = &self.counterexample;
         let crash = self.spec.plain().strategy.crash.as_ref().filter(|crash| Time::ZERO + crash.at <= *at);
@@ -131,34 +132,22 @@ impl Failure {
         let describe = if is_exhausting { exhaustion::describe } else { FaultPlan::describe };
         let faults = (!plan.is_empty() || !plan.pauses.is_empty()).then(|| describe(plan));
 
-        let other_agent = faults.is_none().then(|| self.describe_other_agent()).flatten();
-
-        let causes: Vec<String> = crash.into_iter().chain(other_agent).chain(circumstances).chain(faults).collect();
-        if causes.is_empty() { self.describe_plain_run() } else { causes.join("; ") }
-    }
-
-    /// The first of the file's other agents that has started before the outcome is settled.
-    fn describe_other_agent(&self) -> Option<String> {
-        let plain = self.spec.plain();
-        let mut others = plain.all_agent_settings().skip(1);
-        let (task, _, starts_at) = others.find(|(.., starts_at)| Time::ZERO + *starts_at <= self.counterexample.at)?;
-        let what =
-            if task.id == plain.task.id { "a second agent runs the same task" } else { "another operation starts" };
-        let when =
-            if starts_at.is_zero() { "at the same time".to_owned() } else { format!("{} later", starts_at.human()) };
-        Some(format!("{what} {when}"))
-    }
-
-    /// A run that fails although nothing happens to it.
-    fn describe_plain_run(&self) -> String {
-        let Scenario { strategy, contract, network, .. } = self.spec.plain();
-        let round_trip = contract.processing + network.latency + network.latency;
-        let timeout = strategy.transport.as_ref().map_or(strategy.timeout, |sdk| sdk.timeout.min(strategy.timeout));
-        if round_trip > timeout {
-            format!("a response takes {}, but the client waits only {}", round_trip.human(), timeout.human())
-        } else {
+        let causes: Vec<String> =
+            self.describe_culprit().into_iter().chain(crash).chain(circumstances).chain(faults).collect();
+        if causes.is_empty() {
             "every message arrives in time, and nothing crashes".to_owned()
+        } else {
+            causes.join("; ")
         }
+    }
+
+    /// The setting that has led to the harm, unless the description of a fault or a circumstance names it.
+    fn describe_culprit(&self) -> Option<String> {
+        let culprit = Culprit::of(&self.spec.simulate().ok()?, self.counterexample.kind)?;
+        if matches!(culprit, Culprit::Lease(_)) || culprit.is_circumstance(&self.spec) {
+            return None;
+        }
+        Some(culprit.describe(&self.spec))
     }
 
     /// Whether only the service can prevent it.

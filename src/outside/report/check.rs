@@ -167,13 +167,14 @@ pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> 
 
 fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     let spec = run.spec();
-    let mut failed = assumption::of(spec);
-    failed.retain(|assumption| assumption.kind.is_shown_by(spec));
-    report.lines(assumption::wrongly_assumed(&failed));
+    if let Some(culprit) = assumption::Culprit::of(run, run.worst()) {
+        report.line(format!("Cause: {}.", culprit.describe(spec)));
+    }
+    report.lines(assumption::wrongly_assumed(&assumption::shown_by(run)));
     // For any other file, the line with the verdict has the setup.
     report.lines(spec.is_plain().then(|| format!("Setup: {}.", spec.setup())));
     report.blank();
-    excerpt::add_run(report, run);
+    excerpt::add_run(report, run, run.worst());
 
     let changes = Changes::for_check(spec);
     let result = std::iter::once(fix::result(&changes, spec)).chain(needed_expectation(&changes, run)).collect();

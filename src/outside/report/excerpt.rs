@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use retryscope_core::internal::caveat;
 use retryscope_core::internal::names::named_sentence;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, StepKind};
@@ -11,16 +12,19 @@ use crate::model::Time;
 use crate::model::text::capital;
 use crate::search::safety::Failure;
 use crate::trace::story::headline;
-use crate::trace::{Event, EventKind, Trace};
+use crate::trace::{Event, EventKind, OutcomeKind, Trace};
 
 /// With this many, the verdict, the run and the fix fit in 20 lines.
 const MOMENTS_MAX: usize = 7;
-/// The start, the end, and two causes or effects.
-const MOMENTS_MIN: usize = 4;
+/// The start, the end, the two moments of the proof, and one cause.
+const MOMENTS_MIN: usize = 5;
+/// The most events that a line narrates, beside those of the proof.
+const EVENTS_MAX: usize = 3;
 
 /// Why a moment matters. If a run has too many, the last kinds are left out first. Its start always stays.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Importance {
+    Proof,
     LastReport,
     Cause,
     Effect,
@@ -34,24 +38,62 @@ pub(super) fn add_example(report: &mut Outline, failure: &Failure) {
     report.blank();
     report.line(format!("Example: {}.", failure.describe()));
     if let Ok(run) = failure.spec().simulate() {
-        add_run(report, &run);
+        add_run(report, &run, failure.counterexample.kind);
     }
 }
 
-/// Adds one indented line for each of the run's main moments.
-pub(super) fn add_run(report: &mut Outline, run: &Trace) {
-    report.lines(lines(run, MOMENTS_MAX)).or(Cut::MinorMoments, lines(run, MOMENTS_MIN)).or(Cut::Moments, []);
+/// Adds one indented line for each of the main moments of a run with the outcome `harm`.
+pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
+    let proof = proof(run, harm);
+    let harm_alone = proof.last().map(|event| format!("  {}  {}", event.at, named_sentence(run, event)));
+    report
+        .lines(lines(run, &proof, MOMENTS_MAX))
+        .or(Cut::MinorMoments, lines(run, &proof, MOMENTS_MIN))
+        .or(Cut::Moments, harm_alone);
 }
 
-fn lines(run: &Trace, most: usize) -> Vec<String> {
-    let mut moments = Vec::from_iter(moments(run));
+/// At most two events that prove the outcome. The last is the one that does the harm.
+fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
+    let events = run.events();
+    let Some((agent, _)) = run.agents().zip(run.kinds()).find(|(_, kind)| *kind == harm) else {
+        // The counts are right, so an effect has the wrong arguments.
+        let wrong = caveat::other_arguments(run);
+        return events
+            .iter()
+            .filter(|event| matches!(event.what, EventKind::Committed { charge, .. } if Some(charge) == wrong))
+            .collect();
+    };
+
+    let own_task = run.task_id_of(agent);
+    let effects =
+        events.iter().filter(|event| matches!(event.what, EventKind::Committed { task, .. } if task == own_task));
+    let mut proof: Vec<&Event> = effects.take(2).collect();
+    if proof.is_empty() {
+        proof.extend(events.iter().rfind(|event| event.agent == agent && suggests_effect(event)));
+    }
+    if proof.len() < 2 {
+        proof.extend(events.iter().rfind(|event| event.agent == agent && matches!(event.what, EventKind::Reported(_))));
+    }
+    proof
+}
+
+/// Whether the event can make an agent believe in an effect.
+const fn suggests_effect(event: &Event) -> bool {
+    matches!(event.what, EventKind::Replayed { .. } | EventKind::Read { found: Some(_), .. } | EventKind::Remembered)
+}
+
+fn lines(run: &Trace, proof: &[&Event], most: usize) -> Vec<String> {
+    let mut moments = moments(run);
+    moments.extend(proof.iter().map(|event| (event.at, Importance::Proof)));
+
+    let mut moments = Vec::from_iter(moments);
     let is_shortened = moments.len() > most;
     moments.sort_by_key(|(at, importance)| (*at != Time::ZERO, *importance));
     moments.truncate(most);
     moments.sort_unstable();
 
     let width = moments.iter().map(|(at, _)| at.to_string().len()).max().unwrap_or(0);
-    let line = |(at, _): (Time, _)| format!("  {:>width$}  {}", at.to_string(), narration(run, at));
+    let line = |(at, _): (Time, _)| format!("  {:>width$}  {}", at.to_string(), narration(run, proof, at));
     let mut lines: Vec<String> = moments.into_iter().map(line).collect();
     if is_shortened {
         lines.push("  (Other events are left out.)".to_owned());
@@ -93,15 +135,23 @@ fn decisions(run: &Trace) -> impl Iterator<Item = &steps::HarnessStep> {
     steps::all(run).iter().filter(|step| matches!(step.what, StepKind::PersonDecides { .. }))
 }
 
-fn narration(run: &Trace, at: Time) -> String {
-    if let Some(decision) = decisions(run).find(|step| step.at == at).and_then(|step| step.clause(run)) {
-        return capital(&decision) + ".";
+fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
+    let decision = decisions(run).find(|step| step.at == at).and_then(|step| step.clause(run));
+    let room = if decision.is_some() { 0 } else { EVENTS_MAX };
+
+    let mut main = Vec::new();
+    for event in run.events_at(at) {
+        let is_main = importance(event).is_some_and(|importance| importance <= Importance::Response);
+        if proof.contains(&event) || (is_main && main.len() < room) {
+            main.push(event);
+        }
     }
-    // A headline names one event. It would hide a cause that comes at the instant of an effect or a report.
-    let is_main = |event: &&Event| importance(event).is_some_and(|importance| importance <= Importance::Response);
-    let main: Vec<&Event> = run.events().iter().filter(|event| event.at == at).filter(is_main).take(3).collect();
-    if main.len() < 2 {
-        return headline(run, at);
+
+    let sentences: Vec<String> = main.into_iter().map(|event| named_sentence(run, event)).collect();
+    if let Some(decision) = decision {
+        return [vec![capital(&decision) + "."], sentences].concat().join(" ");
     }
-    main.into_iter().map(|event| named_sentence(run, event)).collect::<Vec<_>>().join(" ")
+    // A headline also mentions a lost response. But it names only one event, which may not be a main one.
+    let headline = headline(run, at);
+    if sentences.iter().all(|sentence| headline.contains(sentence)) { headline } else { sentences.join(" ") }
 }

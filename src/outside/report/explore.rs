@@ -23,6 +23,8 @@ use crate::trace::OutcomeKind;
 
 const NEVER_WORKS: &str = "it never takes effect, even without a fault";
 
+const FAILS_WITHOUT_FAULT: &str = "It fails without any fault. To find its other weaknesses, pass --faults 1 or more.";
+
 const NO_COPIES: &str = "Without keys, no client survives a request that the network copies. To test only what the \
                          client can prevent, add --no-copies.";
 
@@ -75,6 +77,9 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
         let problem = if is_idle(failure) { NEVER_WORKS.to_owned() } else { format!("it can {}", harm_of(failure)) };
         report.line(format!("FAIL {subject}: {problem}."));
         assumptions::add_failed(report, &assumed);
+        if search.bounds().faults == 0 {
+            report.line(FAILS_WITHOUT_FAULT);
+        }
         return;
     }
 
@@ -86,6 +91,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
         assumptions::add_claim(report, &claim, &assumed.named);
+        report.lines(assumed.alternative());
         report.lines((search.findings().counts.of(OutcomeKind::HonestUnknown) > 0).then(|| PERSON_WAITS.to_owned()));
     }
 }

@@ -37,7 +37,7 @@ pub(super) enum Cut {
     Spacing,
     /// Each list becomes one line.
     Lists,
-    /// The run is only described.
+    /// The run keeps only the moment of its harm.
     Moments,
 }
 

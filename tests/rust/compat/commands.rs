@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::compat::json::differences;
-use crate::compat::{FIRST, RELEASES, SECOND, SINCE_SECOND, THIRD, program, read, read_lines, stdout_of};
+use crate::compat::{FIRST, RELEASES, SECOND, SINCE_SECOND, THIRD, TWELFTH, program, read, read_lines, stdout_of};
 use crate::support::effort::sampled;
 
 #[derive(Deserialize)]
@@ -18,7 +18,7 @@ struct Invocation {
 }
 
 /// Intended differences, as the release, a part of the command, and the changed fields.
-const CORRECTIONS: [(&str, &str, &[&str]); 9] = [
+const CORRECTIONS: [(&str, &str, &[&str]); 10] = [
     // The two releases spell this value differently in their output. Both spellings are still read.
     (FIRST, "", &[r#".onExhausted: was "failed", is "fail""#]),
     // The second release judges each task separately.
@@ -34,6 +34,12 @@ const CORRECTIONS: [(&str, &str, &[&str]); 9] = [
     (SECOND, "/21-", &[": was null"]),
     // The advice also covers plans that exhaust the policy's attempts.
     (SECOND, "advise", &[".checklist: was", ".falseFailures: was", ".plans: was", ".onExhausted: was"]),
+    // The failed assumptions begin with the cause of the counterexample, which here is a copy.
+    (
+        TWELFTH,
+        "explore --strategy naive-retry --faults 1",
+        &[".assumptions[0].", ".assumptions[1].", ".assumptions[2]."],
+    ),
 ];
 
 fn is_correction(release: &str, command: &str, change: &str) -> bool {

@@ -52,7 +52,7 @@ fn faults(call: u32, delay: &str) -> Vec<Move> {
         ordinary(json!({ "lookup": call, "service": "error" })),
         unusual("other faults of lookups", json!({ "lookup": call, "response": { "delay": delay } })),
         unusual("other crashes", json!({ "call": call, "service": "crash" })),
-        unusual("queue redelivery", json!({ "call": call, "request": { "lease": delay, "deliveries": 3 } })),
+        unusual("expired leases", json!({ "call": call, "request": { "lease": delay, "deliveries": 3 } })),
         unusual("delays over 1 h", json!({ "call": call, "request": { "delay": "30h" } })),
     ]
 }

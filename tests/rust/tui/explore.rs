@@ -79,7 +79,7 @@ fn a_passing_search_says_what_it_left_out() {
         let shown = flat(&mut app, size);
         for expected in [
             "✓ None of 26 fault combinations ends in a duplicate or a false \"completed\".",
-            "Not tested: more faults, other crashes, reworded retries, outages, queue redelivery,",
+            "Not tested: more faults, other crashes, reworded retries, outages, expired leases,",
             "other combinations, delays over 1 h.",
             "Tried: up to 1 fault in 5 calls",
         ] {

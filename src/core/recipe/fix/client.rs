@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::guess::GuessCorrection;
 use super::person;
 use crate::model::circumstance::Rewording;
 use crate::model::spec::{KeySource, Parts, Pin, RunSpec};
@@ -34,10 +35,7 @@ pub(crate) enum ClientChange {
     DropLookAlike,
     DropLookupByKey,
     /// Replaces a report that guesses the outcome of an unsettled attempt.
-    StopGuessing {
-        guess: Reaction,
-        instead: Reaction,
-    },
+    StopGuessing(GuessCorrection),
     EscalateFailedLookup,
     StopIfRefused,
     ReportRefusal,
@@ -54,7 +52,7 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
 
     let mut changes = match lifetime::longest(&patient) {
         Some(SimDuration::ZERO) => sending_once(run),
-        longest => with_keys(run, longest),
+        longest => with_keys(&patient, longest),
     };
     changes.extend(patience);
     if run.person_waits().is_some() {
@@ -86,7 +84,7 @@ fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
     };
 
     let timeout = LONG_TIMEOUT.max(processing + processing).max(round_trip);
-    let is_needed = !processing.is_zero() && round_trip <= SimDuration::MAX && strategies(run).any(is_impatient);
+    let is_needed = round_trip <= SimDuration::MAX && strategies(run).any(is_impatient);
     is_needed.then(|| timeout.min(SimDuration::MAX))
 }
 
@@ -96,8 +94,8 @@ fn with_keys(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> 
     changes.extend(lifetime.map(StateLifetime));
     changes.extend([StateMaterial, RepeatKeyInSdk]);
 
-    let can_retry = strategies(run).all(|strategy| strategy.max_attempts.get() > 1);
-    changes.extend(honest_reports(if can_retry { Reaction::Retry } else { Reaction::Escalate }));
+    let pinned = run.with(|parts| changes.iter().for_each(|change| change.apply(parts)));
+    changes.extend(honest_reports(&pinned));
     // Resending a refused request does no harm, so a client that has its key already may go on doing that.
     if !has_keys(run) {
         changes.push(StopIfRefused);
@@ -116,20 +114,17 @@ pub(super) fn sending_once(run: &RunSpec) -> Vec<ClientChange> {
 fn beside_sending_once(run: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{DropLookupByKey, EscalateFailedLookup, TurnOffSdk};
     let mut changes = vec![TurnOffSdk, DropLookupByKey];
-    changes.extend(honest_reports(Reaction::Escalate).into_iter().filter(|change| *change != EscalateFailedLookup));
+    let pinned = run.with(|parts| ClientChange::SendOnce.apply(parts));
+    changes.extend(honest_reports(&pinned).into_iter().filter(|change| *change != EscalateFailedLookup));
     lacking(run, changes)
 }
 
 /// The changes that remove every source of a false report, except the report after the last attempt.
-const fn honest_reports(instead: Reaction) -> [ClientChange; 6] {
-    [
-        ClientChange::DropArgumentCache,
-        ClientChange::DropLookAlike,
-        ClientChange::StopGuessing { guess: Reaction::Completed, instead },
-        ClientChange::StopGuessing { guess: Reaction::Fail, instead },
-        ClientChange::EscalateFailedLookup,
-        ClientChange::ReportRefusal,
-    ]
+fn honest_reports(pinned: &RunSpec) -> Vec<ClientChange> {
+    let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookAlike];
+    changes.extend(GuessCorrection::all_for(pinned).map(ClientChange::StopGuessing));
+    changes.extend([ClientChange::EscalateFailedLookup, ClientChange::ReportRefusal]);
+    changes
 }
 
 /// Keeps the changes that alter the run, once those before them are made.
@@ -154,17 +149,6 @@ pub(crate) fn pins(run: &RunSpec) -> impl Iterator<Item = Option<&Pin>> {
 /// Whether each agent sends the same key with every attempt, with or without a record.
 pub(crate) fn has_keys(run: &RunSpec) -> bool {
     run.agents().all(|agent| matches!(run.key_of(agent), KeySource::PerIntent | KeySource::Pinned(_)))
-}
-
-/// The events after which a request may have taken effect, each with the strategy's reaction.
-const fn unsettled(strategy: &mut Strategy) -> [(&'static str, &mut Reaction); 5] {
-    [
-        ("a timeout", &mut strategy.on_timeout),
-        ("a server error", &mut strategy.on_server_error),
-        ("a broken connection", &mut strategy.on_reset),
-        ("a conflict", &mut strategy.on_conflict),
-        ("a 503 or 429", &mut strategy.on_unavailable),
-    ]
 }
 
 impl ClientChange {
@@ -225,11 +209,7 @@ impl ClientChange {
             Self::DropArgumentCache if strategy.memo == SuccessCache::ByArguments => strategy.memo = SuccessCache::None,
             Self::DropLookAlike if strategy.verify.looks_alike() => drop_lookup(strategy),
             Self::DropLookupByKey if strategy.verify == Verify::ByKey => drop_lookup(strategy),
-            Self::StopGuessing { guess, instead } => {
-                for (_, reaction) in unsettled(strategy).into_iter().filter(|(_, reaction)| **reaction == guess) {
-                    *reaction = instead;
-                }
-            }
+            Self::StopGuessing(correction) => correction.apply(strategy),
             Self::EscalateFailedLookup
                 if strategy.verify == Verify::ByKey
                     && matches!(strategy.on_unverified, Reaction::Fail | Reaction::Completed) =>
@@ -262,10 +242,7 @@ impl ClientChange {
             Self::Resend(lifetime) => {
                 return format!("Only after that, resend the pinned key for up to {}.", lifetime.human());
             }
-            Self::RaiseTimeout(timeout) => {
-                let processing = run.settings().contract.processing.human();
-                return format!("Raise the timeout to {}, because the service needs {processing}.", timeout.human());
-            }
+            Self::RaiseTimeout(timeout) => return raise_timeout(run, timeout),
             Self::LetPersonWait(wait) => {
                 return format!("The person must first wait as long as a request can take, here {}.", wait.human());
             }
@@ -276,7 +253,7 @@ impl ClientChange {
             Self::DropArgumentCache => "Drop the cache that mistakes equal arguments for the same operation.",
             Self::DropLookAlike => "Drop the lookup.",
             Self::DropLookupByKey => "Drop the lookup by key.",
-            Self::StopGuessing { guess, instead } => return stop_guessing(run, guess, instead),
+            Self::StopGuessing(correction) => return correction.sentence(run),
             Self::EscalateFailedLookup => "If the lookup fails, report unknown.",
             Self::StopIfRefused => "Stop if the key or the arguments are refused.",
             Self::ReportRefusal => "Report a refusal as \"failed\".",
@@ -319,16 +296,13 @@ fn drop_lookup(strategy: &mut Strategy) {
     strategy.on_unverified = Reaction::default();
 }
 
-fn stop_guessing(run: &RunSpec, guess: Reaction, instead: Reaction) -> String {
-    let mut events = Vec::new();
-    for mut strategy in strategies(run).cloned() {
-        for (event, reaction) in unsettled(&mut strategy) {
-            if *reaction == guess && !events.contains(&event) {
-                events.push(event);
-            }
-        }
-    }
-    let action = if instead == Reaction::Retry { "retry instead of reporting" } else { "report unknown instead of" };
-    let report = if guess == Reaction::Completed { "completed" } else { "failed" };
-    format!("After {}, {action} \"{report}\".", events.join(" or "))
+fn raise_timeout(run: &RunSpec, timeout: SimDuration) -> String {
+    let processing = run.settings().contract.processing;
+    let latency = run.settings().network.latency;
+    let reason = if processing.is_zero() {
+        format!("a response takes {}", (latency + latency).human())
+    } else {
+        format!("the service needs {}", processing.human())
+    };
+    format!("Raise the timeout to {}, because {reason}.", timeout.human())
 }

@@ -1,25 +1,140 @@
-//! Which assumption a wrong run contradicts. This affects no verdict.
+//! Which assumptions a wrong run contradicts. This affects no verdict.
 //!
-//! A run *shows* that an assumption fails if it ends better once that assumption is made to hold. For example, a
-//! duplicate shows that keys expire too soon if the same run with keys that never expire has none.
+//! A duplicate with a new key, or without one, is explained by its origin. For example, a second worker's effect shows
+//! that the operation is not started only once.
+//!
+//! Any other harm shows that an assumption fails if the run ends better once that assumption is made to hold. For example,
+//! a duplicate shows that keys expire too soon if the same run with keys that never expire has none.
 
-use super::AssumptionKind;
 use super::witness::JudgedRun;
-use crate::model::Strategy;
+use super::{Assumption, AssumptionKind};
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::contract::{InProgress, KeyRecording, Retention};
 use crate::model::fault::{MessageDelivery, RequestDelivery};
-use crate::model::spec::{KeySource, Parts, RunSpec};
-use crate::model::strategy::{Attempts, OnExhausted, Reaction, SuccessCache, Verify};
+use crate::model::spec::{HasSpec as _, KeySource, Parts, RunSpec};
+use crate::model::strategy::{OnExhausted, Reaction, SuccessCache, Verify};
+use crate::model::{SimDuration, Strategy};
+use crate::search::duplicate::{self, Duplicate, Origin};
 use crate::search::fix::is_wrong;
-use crate::trace::OutcomeKind;
+use crate::trace::{OutcomeKind, Trace};
+
+/// An assumption whose failure has led to the harm of a run.
+pub(in crate::search) struct Cause {
+    /// Its index among the policy's assumptions.
+    pub(in crate::search) index: usize,
+    /// The assumption, in the terms of that run.
+    pub(in crate::search) assumption: Assumption,
+}
+
+/// The `assumptions` that a run with the outcome `harm` contradicts, beginning with the cause of its first harm.
+pub(in crate::search) fn all_in(run: &Trace, harm: OutcomeKind, assumptions: &[Assumption]) -> Vec<Cause> {
+    let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
+    let by_trial = Trial { run: run.spec().flattened(), harm, assumptions }.causes();
+
+    let mut kinds = Vec::new();
+    for duplicate in &duplicates {
+        let by_origin = explanations(*duplicate, assumptions);
+        kinds.extend_from_slice(if by_origin.is_empty() { &by_trial } else { &by_origin });
+    }
+    kinds.extend(by_trial);
+
+    let mut causes = Vec::new();
+    for (index, assumption) in assumptions.iter().enumerate().filter(|(_, one)| kinds.contains(&one.kind)) {
+        let mut assumption = assumption.clone();
+        if assumption.kind == AssumptionKind::NoCopies
+            && let Some(lease) = lease_of_first_copy(&duplicates)
+        {
+            assumption.clause = lease_holds(lease, run.spec().settings().contract.processing);
+            assumption.limit = Some(lease);
+        }
+        causes.push(Cause { index, assumption });
+    }
+    causes.sort_by_key(|cause| kinds.iter().position(|kind| *kind == cause.assumption.kind));
+    causes
+}
+
+const fn is_duplicate(harm: OutcomeKind) -> bool {
+    matches!(harm, OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate)
+}
+
+/// The assumptions that rule out the origin of a duplicate. Empty if the policy relied on a key to prevent it.
+fn explanations(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<AssumptionKind> {
+    if duplicate.has_known_key {
+        return Vec::new();
+    }
+    let candidates: &[AssumptionKind] = match duplicate.origin {
+        Origin::Copy | Origin::Lease(_) => &[AssumptionKind::NoCopies],
+        Origin::Workers(..) => &[AssumptionKind::StartedOnce, AssumptionKind::OneKeySource],
+        Origin::Restart => &[AssumptionKind::StartedOnce],
+        Origin::Person => &[AssumptionKind::PersonWaits],
+        Origin::Retry(_) => &[AssumptionKind::NoHiddenEffect],
+    };
+    candidates.iter().copied().filter(|kind| assumptions.iter().any(|assumption| assumption.kind == *kind)).collect()
+}
+
+/// `None` if the network made the first copy, or if there is none.
+fn lease_of_first_copy(duplicates: &[Duplicate]) -> Option<SimDuration> {
+    let first = duplicates.iter().find(|duplicate| matches!(duplicate.origin, Origin::Copy | Origin::Lease(_)))?;
+    if let Origin::Lease(lease) = first.origin { Some(lease) } else { None }
+}
+
+/// The assumption of no copies, in the terms of a queue.
+fn lease_holds(lease: SimDuration, work: SimDuration) -> String {
+    if lease < work {
+        format!("the queue's lease of {} outlasts the {} of work", lease.human(), work.human())
+    } else {
+        format!("every response arrives within the queue's lease of {}", lease.human())
+    }
+}
+
+/// Simulates a run again while some assumptions hold, to find the causes of the harm that no origin explains.
+struct Trial<'a> {
+    run: RunSpec,
+    harm: OutcomeKind,
+    assumptions: &'a [Assumption],
+}
+
+impl Trial<'_> {
+    fn causes(&self) -> Vec<AssumptionKind> {
+        if self.is_cured_by(&[]) {
+            return Vec::new();
+        }
+        let kinds = self.assumptions.iter().map(|assumption| assumption.kind);
+        let suspects: Vec<AssumptionKind> = kinds.filter(|kind| kind.can_cause(self.harm)).collect();
+        let sufficient: Vec<AssumptionKind> =
+            suspects.iter().copied().filter(|kind| self.is_cured_by(&[*kind])).collect();
+        if !sufficient.is_empty() || !self.is_cured_by(&suspects) {
+            return sufficient;
+        }
+
+        // Several assumptions fail at once. Keep those without which the harm returns.
+        let mut needed = suspects.clone();
+        for suspect in suspects {
+            let others: Vec<AssumptionKind> = needed.iter().copied().filter(|kind| *kind != suspect).collect();
+            if self.is_cured_by(&others) {
+                needed = others;
+            }
+        }
+        needed
+    }
+
+    fn is_cured_by(&self, holding: &[AssumptionKind]) -> bool {
+        let changed = self.run.with(|parts| holding.iter().for_each(|kind| kind.enforce(parts)));
+        let Ok(run) = changed.simulate() else { return false };
+        if is_duplicate(self.harm) {
+            duplicate::all_in(&run).into_iter().all(|duplicate| !explanations(duplicate, self.assumptions).is_empty())
+        } else {
+            !JudgedRun::with_arguments(run).kinds.contains(&self.harm)
+        }
+    }
+}
 
 impl AssumptionKind {
     /// Whether the failure of this assumption can cause the outcome. A witness may also meet another weakness.
     pub(in crate::search) const fn can_cause(self, kind: OutcomeKind) -> bool {
         match self {
             Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::NoOverlap | Self::LockHolds => {
-                matches!(kind, OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate)
+                is_duplicate(kind)
             }
             Self::ChangeIntended | Self::UniqueArguments | Self::CompletedIsTrue => {
                 matches!(kind, OutcomeKind::FalseSuccess)
@@ -41,38 +156,11 @@ impl AssumptionKind {
         self == Self::RequestsAccepted || witness.kinds.iter().any(|kind| self.can_cause(*kind))
     }
 
-    /// Whether the run goes wrong because this assumption does not hold in it.
-    pub fn is_shown_by(self, run: &RunSpec) -> bool {
-        let Ok(before) = run.simulate().map(JudgedRun::with_arguments) else { return false };
-        let Some(harm) = before.kinds.iter().copied().filter(|kind| self.can_cause(*kind)).max() else { return false };
-
-        let holding = run.flattened().with(|parts| self.enforce(parts));
-        let Ok(after) = holding.simulate().map(JudgedRun::with_arguments) else { return false };
-        let is_duplicate = |kind| Self::NoCopies.can_cause(kind);
-        !after.kinds.iter().any(|kind| *kind == harm || (is_duplicate(*kind) && is_duplicate(harm)))
-    }
-
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it.
     fn enforce(self, parts: &mut Parts) {
         match self {
-            // A run without an effect is not wrong.
-            Self::RequestsAccepted => {}
-            Self::NoHiddenEffect => change_strategies(parts, |strategy| {
-                strategy.max_attempts = Attempts::new(1);
-                strategy.transport = None;
-            }),
-            Self::StartedOnce => {
-                remove_workers(parts);
-                remove(parts, &[CircumstanceKind::Restart, CircumstanceKind::TurnRepeats]);
-                change_strategies(parts, |strategy| strategy.crash = None);
-            }
-            Self::NoCopies => {
-                let is_copied =
-                    |request| matches!(request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. });
-                for fault in parts.plain.fault.plan.calls.iter_mut().filter(|fault| is_copied(fault.request)) {
-                    fault.request = RequestDelivery::default();
-                }
-            }
+            // A run without an effect is not wrong, and the origin of a duplicate shows the other three.
+            Self::RequestsAccepted | Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies => {}
             Self::SameArguments | Self::ChangeIntended => {
                 remove(parts, &[CircumstanceKind::Rewording]);
                 change_strategies(parts, |strategy| strategy.drift = None);

@@ -1,8 +1,11 @@
 //! What a check has found out about each assumption.
 
+use std::collections::BTreeSet;
+
 use super::{ExtraRuns, Failure, Trigger, failure_of};
 use crate::model::kind::words::words;
 use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::search::assumption::cause::{self, Cause};
 use crate::search::assumption::witness::JudgedRun;
 use crate::search::assumption::{Assumption, AssumptionKind, wrongly_assumed};
 use crate::search::explore::Counterexample;
@@ -12,6 +15,9 @@ use crate::trace::OutcomeKind;
 /// Every duplicate and every false report.
 pub(crate) const ANY_HARM: [Forbid; 3] =
     [Forbid::Duplicate, Forbid::Kind(OutcomeKind::FalseSuccess), Forbid::Kind(OutcomeKind::FalseFailure)];
+
+const PINNED_KEY_NEEDS_LESS: &str =
+    "The strategy `pinned-key` needs no such assumption about arguments, because it saves and resends the first ones.";
 
 /// The harm of a failing run, as the end of the sentence "It can …".
 pub fn harm_of(failure: &Failure) -> &'static str {
@@ -24,7 +30,7 @@ pub fn harm_of(failure: &Failure) -> &'static str {
 /// The assumptions of a policy, sorted by what its check has found.
 #[derive(Clone, Debug, Default)]
 pub struct Assumptions {
-    /// Those that a run has broken, beginning with the ones that the file's own fault shows. Empty if the check passes.
+    /// Those that a run has broken, beginning with the cause of the example. Empty if the check passes.
     pub failed: Vec<FailedAssumption>,
     /// The others. A pass depends on them.
     pub named: Vec<Assumption>,
@@ -50,6 +56,11 @@ impl Assumptions {
         wrongly_assumed(self.failed.iter().map(|failed| &failed.assumption))
     }
 
+    /// A sentence on `pinned-key`, if a pass assumes unchanged arguments for an intent key.
+    pub fn alternative(&self) -> Option<String> {
+        self.named.iter().any(Assumption::is_for_lack_of_record).then(|| PINNED_KEY_NEEDS_LESS.to_owned())
+    }
+
     /// Whether the client never takes effect, even without a fault.
     pub fn never_works(&self) -> bool {
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.named);
@@ -67,30 +78,42 @@ impl ExtraRuns {
     ) -> Assumptions {
         let Some(example) = example else { return Assumptions { failed: Vec::new(), named: self.assumptions.clone() } };
         let own = own_failure(file, forbid);
+        let own_causes = own.as_ref().map_or_else(Vec::new, |own| self.causes_of(own));
 
+        // The example's causes come first, and then those of the file's own fault.
         let mut sorted = Assumptions::default();
-        let mut later = Vec::new();
+        let mut shown = BTreeSet::new();
+        for Cause { index, assumption } in self.causes_of(example).iter().chain(&own_causes) {
+            if !shown.insert(*index) {
+                continue;
+            }
+            let is_own = own_causes.iter().any(|cause| cause.index == *index);
+            let witness = if is_own { own.clone() } else { self.broken_witness(*index, forbid) };
+            let failure = witness.unwrap_or_else(|| example.clone());
+            sorted.failed.push(FailedAssumption { assumption: assumption.clone(), failure });
+        }
+
         for (index, assumption) in self.assumptions.iter().cloned().enumerate() {
-            let shows = |failure: &&Failure| assumption.kind.is_shown_by(failure.spec());
-            if let Some(failure) = own.iter().find(shows).cloned() {
-                sorted.failed.push(FailedAssumption { assumption, failure });
-            } else if let Some(failure) =
-                self.broken_witness(index, forbid).or_else(|| Some(example).filter(shows).cloned())
-            {
-                later.push(FailedAssumption { assumption, failure });
-            } else {
-                sorted.named.push(assumption);
+            if shown.contains(&index) {
+                continue;
+            }
+            match self.broken_witness(index, forbid) {
+                Some(failure) => sorted.failed.push(FailedAssumption { assumption, failure }),
+                None => sorted.named.push(assumption),
             }
         }
-        sorted.failed.extend(later);
         sorted
+    }
+
+    fn causes_of(&self, failure: &Failure) -> Vec<Cause> {
+        let Ok(run) = failure.spec().simulate() else { return Vec::new() };
+        cause::all_in(&run, failure.counterexample.kind, &self.assumptions)
     }
 
     /// The failing witness of an assumption that the file's own fault shows too.
     pub(in crate::search) fn failure_like_own_fault(&self, file: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
-        own_failure(file, forbid)?;
-        let mut shown = self.assumptions.iter().enumerate().filter(|(_, assumption)| assumption.kind.is_shown_by(file));
-        shown.find_map(|(index, _)| self.broken_witness(index, forbid))
+        let causes = self.causes_of(&own_failure(file, forbid)?);
+        causes.into_iter().find_map(|cause| self.broken_witness(cause.index, forbid))
     }
 
     /// The run without faults of a client that never takes effect.

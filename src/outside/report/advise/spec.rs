@@ -62,6 +62,7 @@ fn add_verdict(report: &mut Outline, advice: &SpecAdvice) {
     let assumed = advice.assumptions();
     if advice.results().is_safe() {
         assumptions::add_claim(report, "Safe", &assumed.named);
+        report.lines(assumed.alternative());
         report.line(advice.meaning_of_safe());
     } else {
         report.line(advice.objection());

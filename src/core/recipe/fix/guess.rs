@@ -1,0 +1,130 @@
+//! What a client does instead of guessing the outcome of an unsettled attempt.
+//!
+//! It retries if a retry can succeed, and otherwise reports unknown. For example, a service may answer every repeat of a
+//! finished request with a conflict. A retry after that conflict would only get the same one.
+
+use crate::model::contract::{InProgress, ReadPath, Repeat, StoredOutcomes};
+use crate::model::spec::RunSpec;
+use crate::model::strategy::{Reaction, Verify};
+use crate::model::{AgentId, SimDuration, Strategy};
+
+/// An event after which a request may have taken effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Unsettled {
+    Timeout,
+    ServerError,
+    BrokenConnection,
+    Conflict,
+    Unavailable,
+}
+
+impl Unsettled {
+    const ALL: [Self; 5] =
+        [Self::Timeout, Self::ServerError, Self::BrokenConnection, Self::Conflict, Self::Unavailable];
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Timeout => "a timeout",
+            Self::ServerError => "a server error",
+            Self::BrokenConnection => "a broken connection",
+            Self::Conflict => "a conflict",
+            Self::Unavailable => "a 503 or 429",
+        }
+    }
+
+    const fn reaction(self, strategy: &mut Strategy) -> &mut Reaction {
+        match self {
+            Self::Timeout => &mut strategy.on_timeout,
+            Self::ServerError => &mut strategy.on_server_error,
+            Self::BrokenConnection => &mut strategy.on_reset,
+            Self::Conflict => &mut strategy.on_conflict,
+            Self::Unavailable => &mut strategy.on_unavailable,
+        }
+    }
+
+    /// The honest reaction that suits all agents of a run with pinned keys.
+    fn honest_reaction(self, pinned: &RunSpec) -> Reaction {
+        let can_succeed = pinned.agents().all(|agent| self.retry_can_succeed(pinned, agent));
+        if can_succeed { Reaction::Retry } else { Reaction::Escalate }
+    }
+
+    fn retry_can_succeed(self, pinned: &RunSpec, agent: AgentId) -> bool {
+        let contract = &pinned.settings().contract;
+        let (_, strategy, _) = pinned.settings().agent_settings(agent.index());
+
+        // The record sends no key after its lifetime.
+        let waited = if self == Self::Timeout { strategy.timeout } else { SimDuration::ZERO };
+        let earliest_retry = waited + strategy.backoff.pause(0, |shortest, _| shortest);
+        let is_too_late = pinned.key_of(agent).pin().is_some_and(|pin| earliest_retry >= pin.key_lifetime);
+        if is_too_late || strategy.max_attempts.get() == 1 {
+            return false;
+        }
+
+        let response_is_final = match self {
+            Self::Conflict => contract.repeat == Repeat::Conflict && contract.in_progress != InProgress::Conflict,
+            Self::ServerError => contract.stores == StoredOutcomes::Everything,
+            Self::Timeout | Self::BrokenConnection | Self::Unavailable => false,
+        };
+        // A retry begins with the strategy's lookup, which can find the effect.
+        let has_lookup =
+            strategy.verify == Verify::ByKey && contract.reads.by_key && contract.reads.path == ReadPath::Works;
+        !response_is_final || has_lookup
+    }
+}
+
+/// Replaces one guessed report by one honest reaction, after the events that this reaction suits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct GuessCorrection {
+    guess: Reaction,
+    instead: Reaction,
+    /// The honest reaction to each of [`Unsettled::ALL`].
+    honest: [Reaction; 5],
+}
+
+impl GuessCorrection {
+    /// All corrections for a run whose keys are pinned with their final lifetime.
+    pub(super) fn all_for(pinned: &RunSpec) -> [Self; 4] {
+        let honest = Unsettled::ALL.map(|event| event.honest_reaction(pinned));
+        [
+            Self { guess: Reaction::Completed, instead: Reaction::Retry, honest },
+            Self { guess: Reaction::Completed, instead: Reaction::Escalate, honest },
+            Self { guess: Reaction::Fail, instead: Reaction::Retry, honest },
+            Self { guess: Reaction::Fail, instead: Reaction::Escalate, honest },
+        ]
+    }
+
+    /// Returns the events whose reaction it has changed.
+    fn correct(self, strategy: &mut Strategy) -> Vec<Unsettled> {
+        let mut changed = Vec::new();
+        for (event, honest) in Unsettled::ALL.into_iter().zip(self.honest) {
+            let reaction = event.reaction(strategy);
+            if *reaction == self.guess && honest == self.instead {
+                *reaction = honest;
+                changed.push(event);
+            }
+        }
+        changed
+    }
+
+    pub(super) fn apply(self, strategy: &mut Strategy) {
+        self.correct(strategy);
+    }
+
+    pub(super) fn sentence(self, run: &RunSpec) -> String {
+        let agents = run.settings().all_agent_settings();
+        let changed: Vec<Unsettled> = agents.flat_map(|(_, strategy, _)| self.correct(&mut strategy.clone())).collect();
+        let events = Unsettled::ALL.into_iter().filter(|event| changed.contains(event));
+        let events = events.map(Unsettled::name).collect::<Vec<_>>().join(" or ");
+
+        let retries = self.instead == Reaction::Retry;
+        let action = if retries { "retry instead of reporting" } else { "report unknown instead of" };
+        let report = if self.guess == Reaction::Completed { "completed" } else { "failed" };
+
+        let contract = &run.settings().contract;
+        let meets_used_key =
+            changed.contains(&Unsettled::Conflict) && contract.stores_keys() && contract.repeat == Repeat::Conflict;
+        let limit =
+            if meets_used_key { " If the key was already used, only a lookup or a person can settle it." } else { "" };
+        format!("After {events}, {action} \"{report}\".{limit}")
+    }
+}

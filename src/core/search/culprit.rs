@@ -1,0 +1,134 @@
+//! The setting of a file that led to the first harm in its run. This affects no verdict.
+//!
+//! A list of faults does not explain a run in which a lease is shorter than the work, a timeout is shorter than a
+//! response, or two workers have the same operation.
+
+use super::duplicate::{self, Origin};
+use crate::model::fault::RequestDelivery;
+use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::{AgentId, Scenario, SimDuration};
+use crate::trace::{OutcomeKind, Trace};
+
+/// A setting that led to a duplicate or a false report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Culprit {
+    /// A queue's lease of this length expired.
+    Lease(SimDuration),
+    /// The operations of these two agents met.
+    Agents(AgentId, AgentId),
+    /// This agent gives up before any response can arrive.
+    Timeout(AgentId),
+}
+
+impl Culprit {
+    /// The setting behind the outcome `harm` of a simulated run. `None` if its faults or restarts explain it.
+    pub fn of(run: &Trace, harm: OutcomeKind) -> Option<Self> {
+        let Some(first) = duplicate::all_in(run).into_iter().next() else { return Self::of_report(run, harm) };
+        match first.origin {
+            Origin::Lease(lease) => Some(Self::Lease(lease)),
+            Origin::Workers(one, other) => Some(Self::Agents(one, other)),
+            Origin::Retry(agent) => Self::short_timeout(run.spec().settings(), agent),
+            Origin::Copy | Origin::Restart | Origin::Person => None,
+        }
+    }
+
+    /// The setting behind a report, in a run without a duplicate.
+    fn of_report(run: &Trace, harm: OutcomeKind) -> Option<Self> {
+        let spec = run.spec();
+        let (agent, _) = run.agents().zip(run.kinds()).find(|(_, kind)| *kind == harm)?;
+        if let Some(timeout) = Self::short_timeout(spec.settings(), agent) {
+            return Some(timeout);
+        }
+
+        if let Some(lease) = run.messages().find_map(|message| run.lease_of(message))
+            && !ends_in(&without_leases(spec), harm)
+        {
+            return Some(Self::Lease(lease));
+        }
+
+        // Faults go by the number of a call, so they would hit other requests in a run without the other agents.
+        if !spec.plain().fault.plan.is_empty() || ends_in(&alone(spec, agent), harm) {
+            return None;
+        }
+        let others_effect = run.ledger().iter().find(|effect| effect.task.is_some() && effect.agent != agent)?;
+        Some(Self::Agents(others_effect.agent, agent))
+    }
+
+    fn short_timeout(settings: &Scenario, agent: AgentId) -> Option<Self> {
+        (round_trip(settings) > timeout_of(settings, agent)).then_some(Self::Timeout(agent))
+    }
+
+    /// Whether it comes from one of the run's circumstances, which have their own words.
+    pub(super) fn is_circumstance(self, spec: &RunSpec) -> bool {
+        match self {
+            Self::Lease(_) => false,
+            Self::Agents(one, other) => one.max(other).index() > spec.plain().others.len(),
+            Self::Timeout(agent) => round_trip(spec.plain()) <= timeout_of(spec.settings(), agent),
+        }
+    }
+
+    /// A clause in the numbers of the run.
+    pub fn describe(self, spec: &RunSpec) -> String {
+        let settings = spec.settings();
+        match self {
+            Self::Lease(lease) => describe_lease(lease, settings.contract.processing),
+            Self::Agents(one, other) => describe_agents(settings, one, other),
+            Self::Timeout(agent) => {
+                let timeout = timeout_of(settings, agent).human();
+                format!("a response takes {}, but the client waits only {timeout}", round_trip(settings).human())
+            }
+        }
+    }
+}
+
+fn describe_lease(lease: SimDuration, work: SimDuration) -> String {
+    let problem = if lease < work {
+        format!("is shorter than the {} of work", work.human())
+    } else {
+        "expires before a response arrives".to_owned()
+    };
+    format!("the lease of {} {problem}, so the queue delivers the request again", lease.human())
+}
+
+fn describe_agents(settings: &Scenario, one: AgentId, other: AgentId) -> String {
+    let (task, _, start) = settings.agent_settings(one.index());
+    let (other_task, _, other_start) = settings.agent_settings(other.index());
+    let event = if task.id == other_task.id { "a second agent runs the same task" } else { "another operation starts" };
+
+    let gap = SimDuration::ms(start.as_ms().abs_diff(other_start.as_ms()));
+    if gap.is_zero() { format!("{event} at the same time") } else { format!("{event} {} later", gap.human()) }
+}
+
+fn round_trip(settings: &Scenario) -> SimDuration {
+    settings.network.latency + settings.contract.processing + settings.network.latency
+}
+
+/// The timeout of the agent or of its SDK, whichever is shorter.
+fn timeout_of(settings: &Scenario, agent: AgentId) -> SimDuration {
+    let (_, strategy, _) = settings.agent_settings(agent.index());
+    strategy.transport.as_ref().map_or(strategy.timeout, |sdk| sdk.timeout.min(strategy.timeout))
+}
+
+fn ends_in(spec: &RunSpec, harm: OutcomeKind) -> bool {
+    spec.simulate().is_ok_and(|run| run.kinds().contains(&harm))
+}
+
+fn without_leases(spec: &RunSpec) -> RunSpec {
+    spec.with(|parts| {
+        for fault in &mut parts.plain.fault.plan.calls {
+            if let RequestDelivery::Leased { .. } = fault.request {
+                fault.request = RequestDelivery::default();
+            }
+        }
+    })
+}
+
+/// The run with this agent's policy, and no other agent.
+fn alone(spec: &RunSpec, agent: AgentId) -> RunSpec {
+    let (_, strategy, _) = spec.settings().agent_settings(agent.index());
+    spec.flattened().with(|parts| {
+        parts.plain.others.clear();
+        parts.plain.strategy = strategy.clone();
+        parts.set_key(spec.key_of(agent).clone());
+    })
+}

@@ -1,0 +1,104 @@
+//! Where each duplicate of a run came from, read from its ledger.
+//!
+//! For example, two workers each retry once, and all four requests take effect. The second worker's first effect has the
+//! origin [`Origin::Workers`], and each worker's second effect has the origin [`Origin::Retry`].
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::model::spec::{HasSpec as _, KeySource};
+use crate::model::{AgentId, SimDuration, Time};
+use crate::trace::steps::{self, StepKind};
+use crate::trace::{EventKind, Message, Payload, Trace};
+
+/// An effect of an operation that already had one.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Duplicate {
+    pub(super) origin: Origin,
+    /// Whether the service stores keys, and had already applied this one.
+    pub(super) has_known_key: bool,
+}
+
+/// The reason why the service got an operation again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// The network copied a request.
+    Copy,
+    /// A queue delivered a request again after this lease.
+    Lease(SimDuration),
+    /// These two agents ran the same operation.
+    Workers(AgentId, AgentId),
+    /// The agent lost its state in a restart or a repeated turn.
+    Restart,
+    /// A person had the agent run the operation again.
+    Person,
+    /// This agent or its SDK tried again.
+    Retry(AgentId),
+}
+
+/// A moment at which an agent started its operation again.
+struct NewStart {
+    agent: AgentId,
+    at: Time,
+    origin: Origin,
+}
+
+/// The duplicates of a simulated run, in the order of the ledger.
+pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
+    let stores_keys = run.spec().settings().contract.stores_keys();
+    let new_starts = new_starts(run);
+
+    let mut applied_calls = BTreeSet::new();
+    let mut applied_keys = BTreeSet::new();
+    let mut first_agent_of_task = BTreeMap::new();
+    let mut last_request_of_agent = BTreeMap::new();
+    let mut duplicates = Vec::new();
+    for effect in run.ledger() {
+        let (Some(task), Some(request)) = (effect.task, effect.request) else { continue };
+        let Payload::Request { call, copy_of, .. } = run.message(request).payload else { continue };
+        let request = run.message(copy_of.unwrap_or(request));
+
+        let is_new_call = applied_calls.insert(call);
+        let is_new_key = match effect.key {
+            Some(key) => applied_keys.insert((task.index(), run.key_text(key))),
+            None => true,
+        };
+        let first_agent = *first_agent_of_task.entry(task.index()).or_insert(effect.agent);
+        let own_last_request = last_request_of_agent.insert(effect.agent, request);
+        if effect.nth < 2 {
+            continue;
+        }
+
+        let origin = if !is_new_call {
+            run.lease_of(request).map_or(Origin::Copy, Origin::Lease)
+        } else if let Some(last_request) = own_last_request {
+            origin_between(last_request, request, &new_starts)
+        } else {
+            Origin::Workers(first_agent, effect.agent)
+        };
+        duplicates.push(Duplicate { origin, has_known_key: stores_keys && !is_new_key });
+    }
+    duplicates
+}
+
+/// Why one agent sent both requests. They can take effect in either order.
+fn origin_between(one: &Message, other: &Message, new_starts: &[NewStart]) -> Origin {
+    let earlier = one.sent_at.min(other.sent_at);
+    let later = one.sent_at.max(other.sent_at);
+    let between = new_starts.iter().find(|start| start.agent == one.agent && earlier < start.at && start.at <= later);
+    between.map_or(Origin::Retry(one.agent), |start| start.origin)
+}
+
+fn new_starts(run: &Trace) -> Vec<NewStart> {
+    let decisions = steps::all(run).iter().filter(|step| step.what == StepKind::RunsAgain);
+    let mut starts: Vec<NewStart> =
+        decisions.map(|step| NewStart { agent: step.agent, at: step.at, origin: Origin::Person }).collect();
+
+    for event in run.events() {
+        let EventKind::HarnessResumed { key_kept, progress_kept } = event.what else { continue };
+        let has_new_key = !key_kept && *run.spec().key_of(event.agent) == KeySource::PerRun;
+        if has_new_key || !progress_kept {
+            starts.push(NewStart { agent: event.agent, at: event.at, origin: Origin::Restart });
+        }
+    }
+    starts
+}
