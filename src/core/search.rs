@@ -28,11 +28,13 @@
 pub(crate) mod assumption;
 pub mod bounds;
 pub mod chances;
+mod counterexample;
 pub(crate) mod coverage;
 pub(crate) mod culprit;
 mod deprecated;
 mod duplicate;
 pub mod explore;
+pub(crate) mod extra;
 pub mod fix;
 mod hazard;
 pub mod instants;

@@ -33,6 +33,23 @@ const CORE: Layers = Layers {
     ],
 };
 
+const SEARCH: Layers = Layers {
+    crate_root: "src/core",
+    parent: "search",
+    order: &[
+        &["bounds", "duplicate", "instants"],
+        &["chances", "counterexample", "culprit", "hazard", "walk"],
+        &["fix", "odds"],
+        &["extra", "study"],
+        &["assumption"],
+        &["safety"],
+        &["coverage"],
+        &["explore"],
+        &["map", "sample", "table"],
+        &["spec"],
+    ],
+};
+
 const OUTSIDE: Layers = Layers {
     crate_root: "src/outside",
     parent: "",
@@ -77,8 +94,9 @@ const SCREEN: Layers = Layers {
     ],
 };
 
-const ALL: [Layers; 7] = [
+const ALL: [Layers; 8] = [
     CORE,
+    SEARCH,
     SCREEN,
     Layers { crate_root: "src", parent: "", order: &[&["export"], &["room"], &["cli"]] },
     OUTSIDE,
@@ -199,7 +217,7 @@ fn modules_only_use_lower_layers() {
 
 #[test]
 fn every_module_has_a_layer() {
-    for layers in [CORE, SCREEN, OUTSIDE, LAB] {
+    for layers in [CORE, SEARCH, SCREEN, OUTSIDE, LAB] {
         for file in rust_files(&layers.directory()).iter().filter(|file| file.parent() == Some(&layers.directory())) {
             let name = file.file_stem().unwrap().to_str().unwrap();
             assert!(
@@ -274,6 +292,7 @@ fn every_way_to_reach_a_forbidden_module_is_found() {
         (OUTSIDE, "http", "use super::mcp::rpc;", false),
         (LAB, "lab/engine", "pub(in crate::lab::mock) fn f() {}\n// crate::lab::mock", true),
         (LAB, "lab/engine", "use super::{config::scale, mock};", false),
+        (SEARCH, "search/safety", "use super::Exploration;", false),
         (LAB, "lab/proxy", "use super::mock::Mock;", false),
         (SCREEN, "screens", "use crate::{app::App, frame::chrome};", false),
         (SCREEN, "frame", "use crate::stage::scene::Scene;", false),

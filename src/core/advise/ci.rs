@@ -6,8 +6,8 @@
 use super::spec::SpecAdvice;
 use crate::model::spec::{Pin, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
+use crate::search::extra::priority::{margin, runs_repeats_at_once};
 use crate::search::safety::assumed::ANY_HARM;
-use crate::search::safety::priority::{margin, runs_repeats_at_once};
 use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
 /// The faults that provoke a retry, but make no two requests overlap.

@@ -8,9 +8,9 @@ use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{Fault, Scenario, Text};
 use crate::recipe::fix::Changes;
 use crate::search::Bounds;
+use crate::search::extra::priority::needs_service;
 use crate::search::fix::{SweepResult, is_wrong};
 use crate::search::safety::assumed::{ANY_HARM, Assumptions};
-use crate::search::safety::priority::needs_service;
 use crate::search::safety::{ExtraRuns, Failure, sweep};
 
 /// The verdict on a run's client and service, and how to fix them.

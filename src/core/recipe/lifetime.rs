@@ -11,7 +11,7 @@
 
 use crate::model::SimDuration;
 use crate::model::spec::RunSpec;
-use crate::search::safety::priority::margin;
+use crate::search::extra::priority::margin;
 
 /// The longest lifetime that leaves the margin in this run. Zero means "send once". `None` if keys never expire.
 pub(crate) fn longest(run: &RunSpec) -> Option<SimDuration> {

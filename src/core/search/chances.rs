@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use serde::Deserialize;
 use serde::de::Error as _;
 
-use super::bounds::FaultKind;
+use super::bounds::{Bounds, FaultKind};
 use crate::model::fault::DelayFields;
 use crate::model::json;
 use crate::model::{SimDuration, Time};
@@ -64,7 +64,7 @@ impl Chances {
         of: [0.0; FaultKind::ALL.len()],
         lateness: Lateness::Tail { from: SimDuration::secs(40), to: SimDuration::secs(7_200) },
         copies_apart: SimDuration::secs(1),
-        calls: super::Bounds::CALLS_MAX,
+        calls: Bounds::CALLS_MAX,
     };
 
     /// Uses the given probabilities, 0 for other kinds, and the default delays.

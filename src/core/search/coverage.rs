@@ -2,10 +2,10 @@
 
 use strum::VariantArray as _;
 
-use super::bounds::delay_limit;
+use super::bounds::{Bounds, Delays, FaultKind, delay_limit};
+use super::extra::{Trigger, ordinary};
 use super::hazard::{Hazard, single_fault};
-use super::safety::{ExtraRuns, Trigger, ordinary};
-use super::{Bounds, Delays, FaultKind};
+use super::safety::ExtraRuns;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::fault::Call;
 use crate::model::number::counted;

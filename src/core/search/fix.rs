@@ -7,9 +7,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use rayon::prelude::*;
 
-use super::Bounds;
-use super::explore::every_plan_while;
-use super::walk::Target;
+use super::bounds::Bounds;
+use super::walk::{Target, every_plan_while};
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Transport, Verify};

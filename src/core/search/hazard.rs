@@ -5,7 +5,7 @@
 
 use strum::VariantArray;
 
-use super::FaultKind;
+use super::bounds::FaultKind;
 use crate::model::fault::{
     Call, CallFault, LookupFault, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome,
 };

@@ -15,67 +15,21 @@
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
 pub(crate) mod assumed;
-pub(super) mod crash;
-pub(super) mod exhaustion;
-pub(crate) mod ordinary;
-pub(crate) mod priority;
 pub(crate) mod sweep;
 
 use super::assumption::witness::JudgedRun;
 use super::assumption::{self, Assumption};
+use super::bounds::{Bounds, FaultKind, Forbid};
+use super::counterexample::Counterexample;
 use super::culprit::Culprit;
-use super::explore::Counterexample;
+pub use super::extra::Trigger;
+use super::extra::ordinary::{self, OrdinaryCoverage};
+use super::extra::{crash, exhaustion, priority};
 use super::fix::is_wrong;
-use super::{Bounds, FaultKind, Forbid};
 use crate::model::spec::{HasSpec, RunSpec};
-use crate::model::{AgentId, Fault, FaultPlan, Scenario, Text, Time};
+use crate::model::{FaultPlan, Scenario, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{OutcomeKind, Trace, Verdict};
-use ordinary::OrdinaryCoverage;
-
-/// The part of the check that a run belongs to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Trigger {
-    /// A fault plan within the bounds.
-    Faults,
-    /// This agent crashes after its commit, and restarts.
-    Crash(AgentId),
-    /// Every attempt fails.
-    Exhaustion,
-    /// The key is hashed, and the model rewords its retry.
-    Rewording,
-    /// The key is hashed, and a second operation has the same arguments.
-    SecondOperation,
-    /// The service crashes between storing the key and the effect.
-    ServiceCrash,
-    /// This agent restarts after the service has forgotten its key, but within its own key lifetime.
-    LateRestart(AgentId),
-    /// A person decides, and every request is late.
-    LateRequests,
-    /// One of the ordinary events, which every policy meets.
-    OrdinaryEvent,
-    /// Any other run in which an assumption of the policy does not hold.
-    Witness,
-}
-
-impl Trigger {
-    /// Its place in the order in which the parts of the check run.
-    const fn position(self) -> u8 {
-        match self {
-            Self::Faults => 0,
-            Self::Crash(_) => 1,
-            Self::Exhaustion => 2,
-            Self::Rewording => 3,
-            Self::SecondOperation => 4,
-            Self::ServiceCrash => 5,
-            Self::LateRestart(_) => 6,
-            Self::LateRequests => 7,
-            Self::OrdinaryEvent => 8,
-            Self::Witness => 9,
-        }
-    }
-}
 
 /// A run that fails the check.
 #[derive(Clone, Debug, PartialEq)]
@@ -320,8 +274,4 @@ fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Fa
         let failure = Failure::new(trigger, Counterexample::of_run(trace, forbidden, kind), trace.spec());
         Some(Failure { has_other_arguments, ..failure })
     })
-}
-
-pub(super) fn under(spec: &RunSpec, plan: FaultPlan) -> RunSpec {
-    spec.under(Fault { name: Text::new("found by search"), plan })
 }

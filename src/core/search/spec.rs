@@ -2,11 +2,14 @@
 
 use std::sync::atomic::AtomicBool;
 
+use super::bounds::{Bounds, Forbid};
+use super::chances::Chances;
+use super::explore::Exploration;
 use super::map::Map;
 use super::odds::Odds;
 use super::safety::ExtraRuns;
 use super::sample::Sample;
-use super::{Bounds, Chances, Exploration, Forbid, coverage, explore, odds, sample};
+use super::{coverage, explore, odds, sample};
 use crate::model::spec::RunSpec;
 use crate::sim::TooManyEvents;
 

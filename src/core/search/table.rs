@@ -7,7 +7,7 @@
 
 use rayon::prelude::*;
 
-use super::bounds::FaultKind;
+use super::bounds::{Bounds, Delays, FaultKind};
 use super::explore::Counts;
 use super::walk::{Target, set};
 use crate::model::by_name::Preset;
@@ -89,8 +89,8 @@ fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contr
         counts.add(tally.worst(&participants));
     }
     row.counts = Some(counts);
-    let delays = super::Delays::Listed(vec![LATE]);
-    let bounds = super::Bounds { calls: CALLS, faults: CALLS, delays, pauses: 0, ..super::Bounds::default() };
+    let delays = Delays::Listed(vec![LATE]);
+    let bounds = Bounds { calls: CALLS, faults: CALLS, delays, pauses: 0, ..Bounds::default() };
     super::explore::every_plan(scenario, &bounds, |_, _, _| row.distinct += 1);
     row
 }

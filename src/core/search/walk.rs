@@ -11,6 +11,8 @@
 //! A jittered backoff is a decision but not a fault. It is tried at both ends of each range with the same order of
 //! events, before any later event is considered.
 
+use std::ops::ControlFlow;
+
 use crate::model::fault::{Call, FaultPlan, MessageDelivery, Outage, Pause};
 use crate::model::{Participants, SimDuration, Time};
 use crate::sim::{DrawnPause, Simulator};
@@ -410,4 +412,23 @@ pub(super) fn put(plan: &mut FaultPlan, target: Target, kind: FaultKind, late: M
     } else {
         *plan.call_mut(n) = kind.of_call(n, late, apart);
     }
+}
+
+/// Visits every distinct plan until `visit` breaks. Returns the number of plans skipped for too many events.
+pub(super) fn every_plan_while(
+    participants: &Participants<'_>,
+    bounds: &Bounds,
+    mut visit: impl FnMut(&FaultPlan, &Tally, &[Event]) -> ControlFlow<()>,
+) -> u64 {
+    let mut walk = Walk::new(participants, bounds, &|| false);
+    let mut stack = vec![Node::default()];
+    let mut too_long = 0;
+    while let Some((node, step)) = walk.next(&mut stack) {
+        match step {
+            Step::Distinct(tally) if visit(&node.plan, &tally, &walk.events).is_break() => break,
+            Step::TooLong => too_long += 1,
+            Step::Open | Step::Redundant | Step::Distinct(_) => {}
+        }
+    }
+    too_long
 }

@@ -3,7 +3,7 @@
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{Parts, RunSpec};
-use crate::search::safety::ordinary::{slow_processing, usual_delay};
+use crate::search::extra::ordinary::{slow_processing, usual_delay};
 use crate::trace::steps::{self, StepKind};
 use crate::trace::{Message, Payload};
 

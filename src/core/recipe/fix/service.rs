@@ -6,7 +6,7 @@ use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention, 
 use crate::model::spec::{Parts, Pin, RunSpec};
 use crate::model::strategy::{Jitter, Reaction};
 use crate::model::{Contract, FaultPlan, SimDuration, Time};
-use crate::search::safety::ordinary::slow_processing;
+use crate::search::extra::ordinary::slow_processing;
 use crate::trace::OutcomeKind;
 
 /// The least processing time that is assumed for a service without a lock. Otherwise two requests could never overlap.

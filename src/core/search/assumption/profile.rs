@@ -16,7 +16,7 @@ use crate::model::strategy::habit::Setback;
 use crate::model::strategy::{Crash, Drift, OnExhausted, Reaction, RetryTrigger, SuccessCache, Transport, Verify};
 use crate::model::task::Args;
 use crate::model::{AgentId, Contract, Scenario, SimDuration, Strategy, Task};
-use crate::search::safety::crash::ASSUMED;
+use crate::search::extra::crash::ASSUMED;
 
 /// One agent of a file.
 #[derive(Debug)]

@@ -7,10 +7,10 @@ use crate::model::fault::{Call, CallFault, Copies, MessageDelivery, RequestDeliv
 use crate::model::spec::{HasSpec as _, RunSpec, rename_changed_presets};
 use crate::model::strategy::Crash;
 use crate::model::{Fault, FaultPlan, SimDuration};
+use crate::search::bounds::{Bounds, FaultKind};
+use crate::search::extra::exhaustion::MessageCount;
+use crate::search::extra::{Trigger, under};
 use crate::search::fix::is_wrong;
-use crate::search::safety::exhaustion::MessageCount;
-use crate::search::safety::{Trigger, under};
-use crate::search::{Bounds, FaultKind};
 use crate::sim::TooManyEvents;
 use crate::trace::{OutcomeKind, Trace};
 

@@ -13,8 +13,8 @@ use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, RunSpec};
 use crate::model::strategy::{Crash, Survival};
 use crate::model::{AgentId, SimDuration};
-use crate::search::safety::Trigger;
-use crate::search::safety::ordinary::{slow_processing, usual_delay};
+use crate::search::extra::Trigger;
+use crate::search::extra::ordinary::{slow_processing, usual_delay};
 
 const MOMENT: SimDuration = SimDuration::ms(1);
 const SECOND: SimDuration = SimDuration::secs(1);

@@ -8,8 +8,8 @@ use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::search::assumption::cause::{self, Cause};
 use crate::search::assumption::witness::JudgedRun;
 use crate::search::assumption::{Assumption, AssumptionKind, wrongly_assumed};
-use crate::search::explore::Counterexample;
-use crate::search::{Exploration, Forbid};
+use crate::search::bounds::Forbid;
+use crate::search::counterexample::Counterexample;
 use crate::trace::OutcomeKind;
 
 /// Every duplicate and every false report.
@@ -46,11 +46,6 @@ pub struct FailedAssumption {
 }
 
 impl Assumptions {
-    /// The assumptions of a searched policy.
-    pub fn of(search: &Exploration<'_>) -> Self {
-        search.extra_runs().judge_assumptions(search.spec(), search.forbid(), search.failure().as_ref())
-    }
-
     /// The failed ones, in at most two sentences.
     pub fn describe_failed(&self) -> Vec<String> {
         wrongly_assumed(self.failed.iter().map(|failed| &failed.assumption))

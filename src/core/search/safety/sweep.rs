@@ -2,13 +2,14 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use super::priority::Rank;
-use super::{ExtraRun, ExtraRuns, Failure, Trigger, exhaustion, failure_of, under};
+use super::{ExtraRun, ExtraRuns, Failure, Trigger, failure_of};
 use crate::model::Scenario;
 use crate::model::spec::RunSpec;
 use crate::search::assumption::witness::JudgedRun;
+use crate::search::bounds::{Bounds, Forbid};
+use crate::search::extra::priority::Rank;
+use crate::search::extra::{exhaustion, under};
 use crate::search::fix::{self, Fix, SweepResult, is_wrong};
-use crate::search::{Bounds, Forbid};
 use crate::trace::OutcomeKind;
 
 /// Checks for a duplicate or any false report. Each simulated plan is added to `progress`.

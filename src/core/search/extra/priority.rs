@@ -10,14 +10,14 @@ use crate::trace::OutcomeKind;
 
 /// The rank of a failing run. The lowest is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Rank {
+pub(in crate::search) struct Rank {
     needs_service: bool,
     /// A false failure does less harm than a duplicate or a false success.
     is_minor: bool,
 }
 
 impl Rank {
-    pub(super) fn of(settings: &Scenario, plan: &FaultPlan, kind: OutcomeKind) -> Self {
+    pub(in crate::search) fn of(settings: &Scenario, plan: &FaultPlan, kind: OutcomeKind) -> Self {
         Self { needs_service: needs_service(settings, plan), is_minor: !is_unsafe(kind) }
     }
 }

@@ -8,7 +8,7 @@ use super::under;
 use crate::model::fault::{Call, MessageDelivery};
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, SimDuration, Time};
-use crate::search::Delays;
+use crate::search::bounds::Delays;
 use crate::search::bounds::FaultKind::{self, ErrorAfter, LookupLost, RequestLate, RequestLost, ResponseLost};
 use crate::sim::TooManyEvents;
 use crate::trace::{Payload, Trace};
@@ -20,7 +20,7 @@ const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
 const CALLS_DESCRIBED: usize = 3;
 
 /// One run for each distinct plan, from the shortest plan.
-pub(super) fn runs(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
+pub(in crate::search) fn runs(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
     let mut runs: Vec<Trace> = Vec::new();
     for loses_lookups in [false, true] {
         for later in AMBIGUOUS {
@@ -41,12 +41,12 @@ pub(super) fn runs(spec: &RunSpec, delays: &Delays) -> Result<Vec<Trace>, TooMan
 }
 
 /// Whether [`describe`] shortens the plan.
-pub(super) fn is_abridged(plan: &FaultPlan) -> bool {
+pub(in crate::search) fn is_abridged(plan: &FaultPlan) -> bool {
     plan.calls.len() > CALLS_DESCRIBED
 }
 
 /// Describes an exhausting plan, whose later calls all have the same fault.
-pub(super) fn describe(plan: &FaultPlan) -> String {
+pub(in crate::search) fn describe(plan: &FaultPlan) -> String {
     if !is_abridged(plan) {
         return plan.describe();
     }

@@ -19,8 +19,8 @@ use crate::model::circumstance::{Circumstance, CircumstanceKind};
 use crate::model::fault::Call;
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Scenario, SimDuration};
+use crate::search::bounds::{Bounds, Delays, FaultKind};
 use crate::search::hazard::{Hazard, single_fault};
-use crate::search::{Bounds, Delays, FaultKind};
 use crate::sim::Simulator;
 use crate::trace::Trace;
 
@@ -34,12 +34,12 @@ pub(in crate::search) struct OrdinaryCoverage {
     pub(in crate::search) hazards: BTreeSet<Hazard>,
     pub(in crate::search) circumstances: BTreeSet<CircumstanceKind>,
     /// Whether a run was left out for having too many events.
-    pub(super) is_partial: bool,
+    pub(in crate::search) is_partial: bool,
 }
 
 /// Runs the ordinary events within `bounds`. A trace costs far more than a count, so only the first run with each result
 /// is returned.
-pub(super) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, OrdinaryCoverage) {
+pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, OrdinaryCoverage) {
     let plans = plans(spec, bounds);
     let mut simulator = Simulator::default();
     let mut coverage = OrdinaryCoverage::default();

@@ -18,7 +18,7 @@ pub(in crate::search) const ASSUMED: Crash =
     Crash { at: SimDuration::ZERO, resume_after: SimDuration::secs(5), key: Survival::Lost, progress: Survival::Lost };
 
 /// One run for each agent that commits an effect when nothing goes wrong.
-pub(super) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
+pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
     // A restart among the circumstances becomes the crash of its strategy, whose time is varied here.
     let spec = &spec.flattened();
     let scenario = spec.settings();
@@ -41,7 +41,7 @@ pub(super) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvent
 }
 
 /// The crash of an agent that restarts after the service has forgotten its key, as a clause.
-pub(super) fn describe_late_restart(run: &Scenario, agent: AgentId) -> String {
+pub(in crate::search) fn describe_late_restart(run: &Scenario, agent: AgentId) -> String {
     let down = strategy_of(run, agent).crash.as_ref().unwrap_or(&ASSUMED).resume_after.human();
     let subject = subject(run, agent);
     format!("{subject} crashes after its first request, and resends an expired key {down} later")
@@ -80,7 +80,7 @@ fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
 }
 
 /// The crash of a run from [`runs`], as a clause.
-pub(super) fn describe(run: &Scenario, agent: AgentId) -> String {
+pub(in crate::search) fn describe(run: &Scenario, agent: AgentId) -> String {
     let strategy = strategy_of(run, agent);
     let crash = strategy.crash.as_ref().unwrap_or(&ASSUMED);
     let restart = match (strategy.key, crash.key, crash.progress) {
@@ -92,7 +92,7 @@ pub(super) fn describe(run: &Scenario, agent: AgentId) -> String {
 }
 
 /// The least saved state that makes a run from [`runs`] end well, with the JSON that states it.
-pub(super) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> {
+pub(in crate::search) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> {
     let run = spec.settings();
     let strategy = strategy_of(run, agent);
     let crash = strategy.crash.as_ref()?;

@@ -1,0 +1,57 @@
+//! The runs that every policy meets beyond the bounded search, and the order in which failing runs are shown.
+
+pub(super) mod crash;
+pub(super) mod exhaustion;
+pub(crate) mod ordinary;
+pub(crate) mod priority;
+
+use crate::model::spec::RunSpec;
+use crate::model::{AgentId, Fault, FaultPlan, Text};
+
+/// The part of the check that a run belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Trigger {
+    /// A fault plan within the bounds.
+    Faults,
+    /// This agent crashes after its commit, and restarts.
+    Crash(AgentId),
+    /// Every attempt fails.
+    Exhaustion,
+    /// The key is hashed, and the model rewords its retry.
+    Rewording,
+    /// The key is hashed, and a second operation has the same arguments.
+    SecondOperation,
+    /// The service crashes between storing the key and the effect.
+    ServiceCrash,
+    /// This agent restarts after the service has forgotten its key, but within its own key lifetime.
+    LateRestart(AgentId),
+    /// A person decides, and every request is late.
+    LateRequests,
+    /// One of the ordinary events, which every policy meets.
+    OrdinaryEvent,
+    /// Any other run in which an assumption of the policy does not hold.
+    Witness,
+}
+
+impl Trigger {
+    /// Its place in the order in which the parts of the check run.
+    pub(super) const fn position(self) -> u8 {
+        match self {
+            Self::Faults => 0,
+            Self::Crash(_) => 1,
+            Self::Exhaustion => 2,
+            Self::Rewording => 3,
+            Self::SecondOperation => 4,
+            Self::ServiceCrash => 5,
+            Self::LateRestart(_) => 6,
+            Self::LateRequests => 7,
+            Self::OrdinaryEvent => 8,
+            Self::Witness => 9,
+        }
+    }
+}
+
+pub(super) fn under(spec: &RunSpec, plan: FaultPlan) -> RunSpec {
+    spec.under(Fault { name: Text::new("found by search"), plan })
+}
