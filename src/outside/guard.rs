@@ -8,7 +8,7 @@
 //!   call with another call's result. Pure.
 //! - `store`, `journal`: transactions on records, and their implementation in `SQLite`.
 //! - `coordinator`: commits each decision, and tracks the requests that wait. It has no clock and no I/O of its own.
-//! - `output_schema`: validates a result, to learn whether the client's SDK will throw on it.
+//! - `output_schema`, `result_format`: validate a result, to learn whether the client's SDK may throw on it.
 //! - `tools`, `request`, `outcome`, `reply`: translate between MCP messages and the types above.
 //! - `proxy`: the pipes, the event loop, and the questions that it puts to a person.
 //! - `review`: lets a person list and resolve calls.
@@ -25,6 +25,7 @@ mod proxy;
 mod record;
 mod reply;
 mod request;
+mod result_format;
 mod review;
 mod store;
 mod tools;

@@ -5,6 +5,7 @@ use serde_json::Value;
 use super::coordinator::Reason;
 use super::output_schema::{Conformance, OutputSchema};
 use super::record::Outcome;
+use super::result_format::is_well_formed;
 use crate::evidence::reader::{self, Call, Input, Kind, Rule};
 use crate::mcp::message::Message;
 use crate::model::json::plain;
@@ -27,22 +28,35 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
     }
 }
 
-/// Revises the outcome of a result on which the client's SDK may throw. The model then sees an error, although the tool ran.
+/// Revises the outcome of a result on which an SDK may throw. The model then sees an error, although the tool ran.
 pub(super) fn check_output(outcome: Outcome, response: &Message, schema: Option<&OutputSchema>) -> Outcome {
-    let result = &response.json["result"];
+    let Some(result) = response.json.get("result") else { return outcome };
     let is_interim = matches!(outcome, Outcome::Task { .. } | Outcome::NeedsInput);
-    let Some(schema) = schema else { return outcome };
-    if is_interim || !result.is_object() || result["isError"] == true {
+    if is_interim || result["isError"] == true {
         return outcome;
     }
 
-    // `null` is content like any other (MCP 2026-07-28).
-    match result.get("structuredContent").map_or(Conformance::Rejected, |content| schema.check(content)) {
+    match conformance(result, schema) {
         Conformance::Rejected => Outcome::Unknown,
-        // After any other outcome, a repeat is withheld anyway.
+        // After any other outcome, the tool had no effect, or a repeat is withheld anyway.
         Conformance::Disputed if outcome == Outcome::Success => Outcome::DisputedSuccess,
         Conformance::Disputed | Conformance::Accepted => outcome,
     }
+}
+
+fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
+    if !result.is_object() {
+        return Conformance::Disputed;
+    }
+
+    // Since MCP 2026-07-28, a schema may allow any content, even `null`. Earlier revisions allow only an object.
+    let of_content = match (schema, result.get("structuredContent")) {
+        (Some(schema), Some(content)) => schema.check(content),
+        (Some(_), None) => Conformance::Rejected,
+        (None, None | Some(Value::Object(_))) => Conformance::Accepted,
+        (None, Some(_)) => Conformance::Disputed,
+    };
+    if of_content == Conformance::Accepted && !is_well_formed(result) { Conformance::Disputed } else { of_content }
 }
 
 /// How long the server keeps a task, in microseconds. The member is `ttl` in revision 2025-11-25, and `null` means forever.

@@ -1,48 +1,51 @@
-//! Validates the structured content of a result against its tool's `outputSchema`.
+//! Predicts whether an official SDK throws on the structured content of a result, given the tool's `outputSchema`.
 //!
-//! The server writes both the schema and the content, and the validator has no limits of its own. So it only gets a copy
-//! of the schema that [`rewrite`] has bounded, and it runs on a thread with a known stack and a deadline.
+//! The two SDKs read a schema differently, so the content is validated in the [`Dialect`] of each. For example, only
+//! Python rejects a `null` under `"nullable": true`, and only TypeScript rejects `/1` under `"format": "uri"`. Content
+//! is accepted only if both certainly accept it. `.ci/guard` compares this prediction with the real SDKs.
+//!
+//! The server writes both the schema and the content, and the validator has no limits of its own. So it only gets a
+//! copy of the schema that [`rewrite()`] has bounded, and it runs on a thread with a known stack and a deadline.
 
+mod dialect;
+mod formats;
+mod pattern;
+mod quirks;
 mod rewrite;
+mod survey;
 #[cfg(test)]
 mod tests;
+mod validator;
 
-use std::cell::Cell;
-use std::error::Error;
 use std::sync::OnceLock;
-use std::time::{Duration, Instant};
 use std::{fmt, thread};
 
-use boon::{Compiler, Draft, Format, SchemaIndex, Schemas, SchemeUrlLoader};
 use serde_json::Value;
 
-use self::rewrite::{Scope, TIME_CHECK, rewrite};
+use self::dialect::{Dialect, Draft};
+use self::rewrite::rewrite;
+use self::validator::{Validator, Validity};
 
-/// For one pass over the content. A result takes at most two.
-const TIME_MAX: Duration = Duration::from_secs(1);
-/// Enough for the deepest JSON under the deepest schema that [`rewrite`] accepts. Only the used part takes memory.
+/// Enough for the deepest JSON under the deepest schema that [`rewrite()`] accepts. Only the used part takes memory.
 const STACK_BYTES: usize = 128 * 1024 * 1024;
-
-thread_local! {
-    /// The end of the current pass. It is `None` once that has passed. The validator gives a format no state of its own.
-    static DEADLINE: Cell<Option<Instant>> = const { Cell::new(None) };
-}
+/// Under a recursive schema, Python may run out of stack on deeper content.
+const CONTENT_DEPTH_MAX: usize = 24;
 
 /// How clients will take a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Conformance {
-    /// The content is valid, or the schema cannot be used.
+    /// Neither SDK throws.
     Accepted,
-    /// The content breaks a keyword that only some SDKs check, or could not be validated in time.
+    /// An SDK throws, or that cannot be ruled out.
     Disputed,
     /// The content lacks a required field or has a wrong type, on which SDKs throw.
     Rejected,
 }
 
-/// A tool's schema. Each validator is compiled when it is first needed, and is `None` if the schema cannot be used.
+/// A tool's schema. Validators are compiled when they are first needed, and are `None` if the schema cannot be used.
 pub(super) struct OutputSchema {
     source: Value,
-    whole: OnceLock<Option<Validator>>,
+    sdks: OnceLock<Option<Vec<Validator>>>,
     shape: OnceLock<Option<Validator>>,
 }
 
@@ -54,7 +57,12 @@ impl fmt::Debug for OutputSchema {
 
 impl OutputSchema {
     pub(super) const fn new(source: Value) -> Self {
-        Self { source, whole: OnceLock::new(), shape: OnceLock::new() }
+        Self { source, sdks: OnceLock::new(), shape: OnceLock::new() }
+    }
+
+    /// A schema in whose place an SDK may use another one. It accepts no content.
+    pub(super) fn shadowed(source: Value) -> Self {
+        Self { source, sdks: OnceLock::from(None), shape: OnceLock::new() }
     }
 
     pub(super) fn check(&self, content: &Value) -> Conformance {
@@ -66,68 +74,37 @@ impl OutputSchema {
     }
 
     fn check_on_this_thread(&self, content: &Value) -> Conformance {
-        let validate = |validator: &OnceLock<Option<Validator>>, scope| {
-            let validator = validator.get_or_init(|| Validator::compile(&self.source, scope));
-            validator.as_ref().map(|validator| validator.validate(content))
-        };
-        let whole = validate(&self.whole, Scope::Whole);
-        if whole == Some(Validity::Valid) {
+        if depth(content) <= CONTENT_DEPTH_MAX
+            && let Some(sdks) = self.sdks.get_or_init(|| compile_for_sdks(&self.source))
+            && sdks.iter().all(|sdk| sdk.validate(content) == Validity::Valid)
+        {
             return Conformance::Accepted;
         }
 
-        match (whole, validate(&self.shape, Scope::Shape)) {
-            (_, Some(Validity::Invalid)) => Conformance::Rejected,
-            (Some(_), _) => Conformance::Disputed,
-            (None, _) => Conformance::Accepted,
+        let shape = self.shape.get_or_init(|| Validator::compile(rewrite(&self.source, Dialect::Shape)?));
+        match shape.as_ref().map(|shape| shape.validate(content)) {
+            Some(Validity::Invalid) => Conformance::Rejected,
+            Some(Validity::Valid | Validity::Undecided) | None => Conformance::Disputed,
         }
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Validity {
-    Valid,
-    Invalid,
-    OutOfTime,
-}
-
-struct Validator {
-    schemas: Schemas,
-    root: SchemaIndex,
-}
-
-impl Validator {
-    /// `None` if the schema is invalid, circular or too large.
-    fn compile(source: &Value, scope: Scope) -> Option<Self> {
-        const LOCATION: &str = "urn:retryscope:output-schema";
-        let mut compiler = Compiler::new();
-        compiler.set_default_draft(Draft::V2020_12);
-        // The copy refers only to itself. A loader without schemes also keeps the validator from reading files.
-        compiler.use_loader(Box::new(SchemeUrlLoader::new()));
-        compiler.enable_format_assertions();
-        compiler.register_format(Format { name: TIME_CHECK, func: has_time_left });
-        compiler.add_resource(LOCATION, rewrite(source, scope)?).ok()?;
-
-        let mut schemas = Schemas::new();
-        let root = compiler.compile(LOCATION, &mut schemas).ok()?;
-        Some(Self { schemas, root })
+/// One validator for each SDK, or a single one if they read the schema alike.
+fn compile_for_sdks(source: &Value) -> Option<Vec<Validator>> {
+    let draft = Draft::of(source)?;
+    if !survey::is_supported(source, draft) {
+        return None;
     }
 
-    fn validate(&self, content: &Value) -> Validity {
-        DEADLINE.set(Some(Instant::now() + TIME_MAX));
-        let is_valid = self.schemas.validate(content, self.root).is_ok();
-        match DEADLINE.get() {
-            None => Validity::OutOfTime,
-            Some(_) if is_valid => Validity::Valid,
-            Some(_) => Validity::Invalid,
-        }
-    }
+    let mut copies = vec![rewrite(source, Dialect::TypeScript)?, rewrite(source, Dialect::Python(draft))?];
+    copies.dedup();
+    copies.into_iter().map(Validator::compile).collect()
 }
 
-/// The format [`TIME_CHECK`].
-fn has_time_left(_: &Value) -> Result<(), Box<dyn Error>> {
-    if DEADLINE.get().is_some_and(|deadline| Instant::now() < deadline) {
-        return Ok(());
+fn depth(value: &Value) -> usize {
+    match value {
+        Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
+        Value::Object(members) => 1 + members.values().map(depth).max().unwrap_or(0),
+        _ => 0,
     }
-    DEADLINE.set(None);
-    Err("out of time".into())
 }

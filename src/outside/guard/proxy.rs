@@ -22,7 +22,7 @@ use serde_json::Value;
 
 use self::discovery::Discovery;
 use self::questions::Questions;
-use self::tasks::TaskRequest;
+use self::tasks::{TaskRequest, TaskSchemas};
 use self::transport::{Event, Peer, Transport};
 use self::unguarded::OpenWrites;
 use super::coordinator::{Action, Answer, Coordinator, Receipt, Settings, Ticket};
@@ -72,6 +72,7 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<
         relayed: HashMap::new(),
         unguarded_writes: OpenWrites::default(),
         task_requests: HashMap::new(),
+        task_schemas: TaskSchemas::default(),
         id_prefix: format!("retryscope-guard-{:x}-", settings.client.process),
         id_count: 0,
         is_client_open: true,
@@ -102,6 +103,7 @@ struct Proxy<'a> {
     unguarded_writes: OpenWrites,
     /// The client's requests about tasks, by their id.
     task_requests: HashMap<Value, TaskRequest>,
+    task_schemas: TaskSchemas,
     id_prefix: String,
     id_count: u64,
     is_client_open: bool,

@@ -45,7 +45,7 @@ pub(super) enum State {
     /// The server asked for input, which the client supplies by calling again.
     NeedsInput,
     Succeeded,
-    /// It succeeded, but some SDKs throw on the result, because it does not fit the tool's `outputSchema`.
+    /// It succeeded, but an SDK may throw on the result, for example because of the tool's `outputSchema`.
     Disputed,
     /// The result says that the work is still going on, and gives no way to follow it.
     Accepted,

@@ -16,8 +16,8 @@ use super::record::{Timestamp, now};
 use super::tools::{KeyArgument, Tool};
 use crate::evidence::fields::is_key;
 use crate::evidence::reader;
-use crate::mcp::META_CAPABILITIES;
 use crate::mcp::message::Message;
+use crate::mcp::{META_CAPABILITIES, META_VERSION};
 use crate::model::key::hex;
 
 /// A call to a guarded tool, as the client sent it.
@@ -51,6 +51,11 @@ impl ToolRequest {
     /// Whether the client expects a task handle, and cannot read a plain result (revision 2025-11-25).
     pub(super) fn requires_task(&self) -> bool {
         self.message.json["params"]["task"].is_object()
+    }
+
+    /// Whether the client uses revision 2026-07-28, in which the Python SDK throws on a result without `resultType`.
+    pub(super) fn requires_result_type(&self) -> bool {
+        self.message.meta()[META_VERSION].is_string()
     }
 
     pub(super) fn accepts_task(&self) -> bool {

@@ -63,19 +63,18 @@ pub(super) struct KeyArgument {
 }
 
 impl Tool {
-    fn new(definition: &Value, options: &Options) -> Self {
+    fn new(definition: &Value, output_schema: Option<OutputSchema>, options: &Options) -> Self {
         let none = Map::new();
         let properties = definition["inputSchema"]["properties"].as_object().unwrap_or(&none);
         let chosen = options.key.as_ref().and_then(|name| properties.get_key_value(name));
         let key = chosen.or_else(|| properties.iter().find(|(name, _)| is_key(name)));
-        let output_schema = &definition["outputSchema"];
         Self {
             is_read_only: definition["annotations"]["readOnlyHint"] == true,
             is_idempotent: definition["annotations"]["idempotentHint"] == true
                 && key.is_none()
                 && !takes_request_id(&definition["inputSchema"]),
-            output: Output::new(output_schema),
-            output_schema: output_schema.is_object().then(|| Rc::new(OutputSchema::new(output_schema.clone()))),
+            output: Output::new(&definition["outputSchema"]),
+            output_schema: output_schema.map(Rc::new),
             arguments: properties.keys().cloned().collect(),
             key: key.map(|(name, schema)| KeyArgument::new(name, schema)),
         }
@@ -112,7 +111,11 @@ impl KeyArgument {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Catalog(HashMap<String, Tool>);
+pub(super) struct Catalog {
+    tools: HashMap<String, Tool>,
+    /// The first output schema with each `$id`. The TypeScript SDK uses it in place of every later one with that ID.
+    schemas_by_id: HashMap<String, Value>,
+}
 
 impl Catalog {
     /// Reads one page of a `tools/list` result. Returns a warning for each `--identity` argument that its tool lacks.
@@ -120,26 +123,41 @@ impl Catalog {
         let mut warnings = Vec::new();
         for definition in result["tools"].as_array().into_iter().flatten() {
             let Some(name) = definition["name"].as_str() else { continue };
-            let tool = Tool::new(definition, options);
-            if !self.0.contains_key(name) {
+            let output_schema = self.learn_schema(&definition["outputSchema"]);
+            let tool = Tool::new(definition, output_schema, options);
+            if !self.tools.contains_key(name) {
                 let named = options.identity(name).unwrap_or_default().iter();
                 let missing = named.filter(|argument| !tool.arguments.contains(argument));
                 warnings.extend(missing.map(|argument| format!("--identity: {name} has no argument {argument}")));
-                if self.0.len() >= TOOLS_MAX {
+                if self.tools.len() >= TOOLS_MAX {
                     continue;
                 }
             }
-            self.0.insert(name.to_owned(), tool);
+            self.tools.insert(name.to_owned(), tool);
         }
         warnings
     }
 
+    fn learn_schema(&mut self, source: &Value) -> Option<OutputSchema> {
+        let Some(id) = source.as_object()?.get("$id").and_then(Value::as_str) else {
+            return Some(OutputSchema::new(source.clone()));
+        };
+
+        let id = id.trim_end_matches('#');
+        if self.schemas_by_id.len() < TOOLS_MAX {
+            self.schemas_by_id.entry(id.to_owned()).or_insert_with(|| source.clone());
+        }
+        // That SDK files a schema without an ID under the empty one.
+        let is_first = !id.is_empty() && self.schemas_by_id.get(id) == Some(source);
+        Some(if is_first { OutputSchema::new(source.clone()) } else { OutputSchema::shadowed(source.clone()) })
+    }
+
     pub(super) fn clear(&mut self) {
-        self.0.clear();
+        self.tools.clear();
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&Tool> {
-        self.0.get(name)
+        self.tools.get(name)
     }
 
     pub(super) fn only_reads(&self, name: &str, options: &Options) -> bool {

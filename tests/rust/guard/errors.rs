@@ -179,6 +179,29 @@ fn a_result_that_breaks_another_keyword_needs_no_person_under_an_identity() {
 }
 
 #[test]
+fn a_result_that_breaks_the_protocol_withholds_its_repeat_once() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    for result in [
+        json!({ "structuredContent": { "id": 7 } }),
+        json!({ "content": [], "structuredContent": [7] }),
+        json!({ "content": [{ "type": "text", "text": { "id": 7 } }] }),
+        json!({ "content": [{ "type": "image", "data": "a-b_", "mimeType": "image/png" }] }),
+    ] {
+        let arguments = mail(&result.to_string());
+        guard.completes("send", &arguments, &result);
+        assert_error(&guard.intercepted("send", &arguments), &["succeeded", "protocol"]);
+        guard.completes("send", &arguments, &success("sent"));
+    }
+
+    // This revision requires `resultType`.
+    let call = json!({ "name": "send", "_meta": { "io.modelcontextprotocol/protocolVersion": "2026-07-28" } });
+    guard.exchange("tools/call", &call, &json!({ "content": [], "resultType": "complete" }));
+    guard.exchange("tools/call", &call, &json!({ "content": [] }));
+    assert!(!guard.forwards("send", &json!({})));
+}
+
+#[test]
 fn null_is_a_result_if_the_schema_allows_it() {
     let mut null = success("null");
     null["structuredContent"] = Value::Null;

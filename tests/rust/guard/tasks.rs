@@ -180,3 +180,15 @@ fn the_resend_of_a_cancelled_task_is_answered_at_once() {
     guard.exchange("tasks/cancel", &json!({ "taskId": "t" }), &json!({}));
     assert_eq!(guard.completes("pay", &payment, &success("paid")), first);
 }
+
+#[test]
+fn the_result_of_a_task_is_checked_against_the_output_schema() {
+    for (content, is_valid) in [(json!({ "id": 7 }), true), (json!({ "id": 7, "link": "/7" }), false)] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        guard.completes("file", &mail("hi"), &handle("t"));
+        let result = json!({ "content": [], "structuredContent": content });
+        guard.exchange("tasks/result", &json!({ "taskId": "t" }), &result);
+        assert_eq!(guard.forwards("file", &mail("hi")), is_valid, "{content}");
+    }
+}

@@ -1,8 +1,8 @@
 //! Copies a schema into a form that is safe to validate with.
 //!
-//! The copy is in draft 2020-12, and has only the keywords of one [`Scope`]. A `$ref` is replaced with its target, so a
-//! circular or explosive one reaches a limit here. The schema of each member or item becomes a numbered definition, so
-//! a recursive type still works. For example,
+//! The copy is in draft 2020-12, and means what the source means in one [`Dialect`]. A `$ref` is replaced with its
+//! target, so a circular or explosive one reaches a limit here. The schema of each member or item becomes a numbered
+//! definition, so a recursive type still works. For example,
 //!
 //! ```json
 //! {"title": "Node", "required": ["id"], "properties": {"next": {"$ref": "#"}}}
@@ -19,98 +19,49 @@ use std::collections::HashMap;
 use std::ptr;
 
 use percent_encoding::percent_decode_str;
-use regex::RegexBuilder;
 use serde_json::{Map, Value, json};
 
-/// The format that fails once the time is up. Each copied schema is skipped from then on, which ends the validation.
-pub(super) const TIME_CHECK: &str = "time-check";
+use super::dialect::{Dialect, Form};
+use super::pattern::Pattern;
+use super::validator::{BoundedSchema, TIME_CHECK, doubt, doubt_unless};
+use super::{formats, quirks};
 
 /// The validator takes quadratic time to compile them.
 const SUBSCHEMAS_MAX: usize = 4_000;
 const TEXT_BYTES_MAX: usize = 1024 * 1024;
 /// How many schemas may be nested that apply to the same value.
 const DEPTH_MAX: usize = 16;
-const PATTERNS_MAX: usize = 128;
-const PATTERN_BYTES_MAX: usize = 1024;
-const COMPILED_PATTERN_BYTES_MAX: usize = 256 * 1024;
+/// For all compiled patterns. It allows 128 of the usual size.
+const PATTERN_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// The formats of JSON Schema that the TypeScript SDK checks, except `regex`, whose check takes quadratic time.
-const FORMATS: &str = "date time date-time duration email hostname ipv4 ipv6 uri uri-reference uri-template uuid \
-    json-pointer relative-json-pointer";
-
-/// Which keywords a copy has. Each scope includes the ones before it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Scope {
-    /// Required fields and types.
-    Shape,
-    /// Without the keywords that become stricter if a part of the schema is left out, such as `not`.
-    Monotonic,
-    Whole,
-}
-
-/// What a keyword's value is.
-#[derive(Clone, Copy, Debug)]
-enum Form {
-    Literal,
-    /// A schema or a list of schemas for the same value.
-    Schemas,
-    /// The same by the name of a member, or else a list of required names.
-    Dependencies,
-    /// A schema or a list of schemas for members or items.
-    Children,
-    NamedChildren,
-}
-
-/// The form of a keyword, and the first scope that has it. `None` for an annotation, and for the keywords that
-/// [`Rewriter::copy_keyword`] handles itself.
-fn describe(keyword: &str) -> Option<(Form, Scope)> {
-    Some(match keyword {
-        "type" | "required" => (Form::Literal, Scope::Shape),
-        "allOf" | "anyOf" => (Form::Schemas, Scope::Shape),
-        "items" | "prefixItems" | "additionalProperties" => (Form::Children, Scope::Shape),
-        "properties" => (Form::NamedChildren, Scope::Shape),
-
-        "enum" | "const" | "minimum" | "maximum" | "exclusiveMinimum" | "exclusiveMaximum" | "multipleOf"
-        | "minLength" | "maxLength" | "pattern" | "format" | "minItems" | "maxItems" | "uniqueItems"
-        | "minContains" | "minProperties" | "maxProperties" | "dependentRequired" => (Form::Literal, Scope::Monotonic),
-        "dependencies" | "dependentSchemas" => (Form::Dependencies, Scope::Monotonic),
-        "contains" | "propertyNames" => (Form::Children, Scope::Monotonic),
-        "patternProperties" => (Form::NamedChildren, Scope::Monotonic),
-
-        "maxContains" => (Form::Literal, Scope::Whole),
-        "oneOf" | "not" | "if" | "then" | "else" => (Form::Schemas, Scope::Whole),
-        "unevaluatedItems" | "unevaluatedProperties" => (Form::Children, Scope::Whole),
-        _ => return None,
-    })
-}
-
-/// `None` if the schema exceeds a limit.
-pub(super) fn rewrite(root: &Value, scope: Scope) -> Option<Value> {
-    let mut rewriter = Rewriter::new(root, scope);
+/// `None` if the schema exceeds a limit, or has a reference or a pattern that the dialect needs and we cannot use.
+pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
+    let mut rewriter = Rewriter::new(root, dialect);
     let entry = rewriter.child(root)?;
     let mut definitions = Map::new();
     while let Some(schema) = rewriter.children.get(definitions.len()) {
         definitions.insert(definitions.len().to_string(), rewriter.copy(schema, 0)?);
     }
+    definitions.extend(rewriter.shared);
 
-    if scope == Scope::Whole && rewriter.has_omission {
-        return rewrite(root, Scope::Monotonic);
-    }
     // Under `not`, the validator only decides, and does not collect a description of every error.
-    Some(json!({ "$defs": definitions, "not": { "not": entry } }))
+    let schema = json!({ "$defs": definitions, "not": { "not": entry } });
+    Some(BoundedSchema { schema, has_negation: rewriter.has_negation })
 }
 
 struct Rewriter<'a> {
     root: &'a Value,
-    scope: Scope,
+    dialect: Dialect,
     /// The source of each definition, and the number of each source.
     children: Vec<&'a Value>,
     numbers: HashMap<*const Value, usize>,
     subschemas_left: usize,
     text_bytes_left: usize,
-    patterns_left: usize,
-    /// Whether a reference or a pattern was left out.
-    has_omission: bool,
+    pattern_bytes_left: usize,
+    /// The definitions of formats and patterns, each of which is compiled only once.
+    shared: Map<String, Value>,
+    pattern_numbers: HashMap<&'a str, usize>,
+    has_negation: bool,
 }
 
 /// The copy of one schema.
@@ -119,19 +70,29 @@ struct Keywords {
     copied: Map<String, Value>,
     /// Further schemas for `allOf`.
     also: Vec<Value>,
+    /// A value that does not fit all of these schemas is doubted instead of validated.
+    preconditions: Vec<Value>,
+}
+
+impl Keywords {
+    fn set(&mut self, keyword: &str, value: Value) {
+        self.copied.insert(keyword.to_owned(), value);
+    }
 }
 
 impl<'a> Rewriter<'a> {
-    fn new(root: &'a Value, scope: Scope) -> Self {
+    fn new(root: &'a Value, dialect: Dialect) -> Self {
         Self {
             root,
-            scope,
+            dialect,
             children: Vec::new(),
             numbers: HashMap::new(),
             subschemas_left: SUBSCHEMAS_MAX,
             text_bytes_left: TEXT_BYTES_MAX,
-            patterns_left: PATTERNS_MAX,
-            has_omission: false,
+            pattern_bytes_left: PATTERN_BYTES_MAX,
+            shared: Map::new(),
+            pattern_numbers: HashMap::new(),
+            has_negation: false,
         }
     }
 
@@ -142,7 +103,7 @@ impl<'a> Rewriter<'a> {
         if number == self.children.len() {
             self.children.push(schema);
         }
-        Some(json!({ "$ref": format!("#/$defs/{number}") }))
+        Some(reference(&number.to_string()))
     }
 
     fn copy(&mut self, schema: &'a Value, depth: usize) -> Option<Value> {
@@ -151,14 +112,17 @@ impl<'a> Rewriter<'a> {
             return None;
         }
         let Some(source) = schema.as_object() else {
-            return Some(Value::Bool(*schema != false || self.scope == Scope::Shape));
+            return Some(Value::Bool(self.dialect == Dialect::Shape || schema.as_bool()?));
         };
 
+        let is_only_reference = source.contains_key("$ref") && self.dialect.ignores_keywords_beside_ref();
         let mut keywords = Keywords::default();
         for (keyword, value) in source {
-            self.copy_keyword(schema, keyword, value, depth, &mut keywords)?;
+            if self.dialect.has(keyword) && (keyword == "$ref" || !is_only_reference) {
+                self.copy_keyword(schema, keyword, value, depth, &mut keywords)?;
+            }
         }
-        let Keywords { mut copied, mut also } = keywords;
+        let Keywords { mut copied, mut also, preconditions } = keywords;
 
         // Without its patterns, `additionalProperties` would apply to the members that match them.
         if source.contains_key("patternProperties") && !copied.contains_key("patternProperties") {
@@ -170,11 +134,14 @@ impl<'a> Rewriter<'a> {
         }
 
         let takes_constant_time = copied.keys().all(|keyword| keyword == "type");
-        let copy = Value::Object(copied);
+        let mut copy = Value::Object(copied);
+        if !preconditions.is_empty() {
+            copy = json!({ "if": { "allOf": preconditions }, "then": copy, "else": doubt() });
+        }
         Some(if takes_constant_time { copy } else { json!({ "if": { "format": TIME_CHECK }, "then": copy }) })
     }
 
-    /// Adds one keyword of `schema` to its copy, if the scope has it and the validator can use it.
+    /// Adds one keyword of `schema` to its copy.
     fn copy_keyword(
         &mut self,
         schema: &'a Value,
@@ -183,36 +150,45 @@ impl<'a> Rewriter<'a> {
         depth: usize,
         keywords: &mut Keywords,
     ) -> Option<()> {
+        let Some(form) = Form::of(keyword) else { return Some(()) };
+        let is_shape = self.dialect == Dialect::Shape;
         let is_tuple = schema["items"].is_array();
-        let keyword = match keyword {
-            "$ref" | "$dynamicRef" | "$recursiveRef" => {
-                match self.target(value) {
-                    Some(target) => keywords.also.push(self.copy(target, depth + 1)?),
-                    None => self.has_omission = true,
+        let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
+
+        self.has_negation |= matches!(keyword, "not" | "oneOf" | "if" | "maxContains");
+        keywords.preconditions.extend(quirks::predictable_values(self.dialect, keyword, value));
+
+        match keyword {
+            "$ref" | "$dynamicRef" | "$recursiveRef" => match self.target(value) {
+                Some(target) => keywords.also.push(self.copy(target, depth + 1)?),
+                None if is_shape => {}
+                None => return None,
+            },
+            // The alternatives may differ only in keywords that the shape leaves out.
+            "oneOf" if is_shape => keywords.also.push(json!({ "anyOf": self.copy_value(form, value, depth)? })),
+            "type" if is_nullable => keywords.set(keyword, with_null(self.copy_literal(value)?)),
+            "format" => keywords.also.extend(self.format(value.as_str()?)),
+            "pattern" => keywords.also.push(self.pattern(value.as_str()?)?),
+            "patternProperties" => {
+                for source in value.as_object()?.keys() {
+                    let disputed = self.parse_pattern(source)?.disputed_text();
+                    keywords.preconditions.push(json!({ "propertyNames": { "not": disputed } }));
                 }
-                return Some(());
-            }
-            "oneOf" if self.scope < Scope::Whole => {
-                keywords.also.push(json!({ "anyOf": self.copy_value(Form::Schemas, value, depth)? }));
-                return Some(());
+                keywords.set(keyword, self.copy_value(form, value, depth)?);
             }
             // Before draft 2020-12, a tuple has other keywords.
-            "items" | "additionalItems" if is_tuple && self.scope == Scope::Shape => return Some(()),
-            "items" if is_tuple => "prefixItems",
-            "additionalItems" if is_tuple => "items",
-            other => other,
-        };
-
-        let Some((form, scope)) = describe(keyword) else { return Some(()) };
-        if scope > self.scope || !self.can_use(keyword, value) {
-            return Some(());
+            "items" if is_tuple => {
+                if !is_shape {
+                    keywords.set("prefixItems", self.copy_value(form, value, depth)?);
+                }
+            }
+            "additionalItems" => {
+                if is_tuple {
+                    keywords.set("items", self.copy_value(form, value, depth)?);
+                }
+            }
+            _ => keywords.set(keyword, self.copy_value(form, value, depth)?),
         }
-        let mut copy = self.copy_value(form, value, depth)?;
-        // `nullable` comes from OpenAPI, and the TypeScript SDK's validator honours it.
-        if keyword == "type" && schema["nullable"] == true {
-            copy = with_null(copy);
-        }
-        keywords.copied.insert(keyword.to_owned(), copy);
         Some(())
     }
 
@@ -258,29 +234,33 @@ impl<'a> Rewriter<'a> {
         self.root.pointer(&pointer)
     }
 
-    /// A single format or pattern that the validator cannot take must not make the whole schema unusable. Zod's pattern
-    /// for an email address has a lookahead, for example.
-    fn can_use(&mut self, keyword: &str, value: &Value) -> bool {
-        match (keyword, value) {
-            ("format", name) => FORMATS.split_ascii_whitespace().any(|format| name == format),
-            ("pattern", Value::String(pattern)) => self.can_use_pattern(pattern),
-            ("patternProperties", Value::Object(members)) => members.keys().all(|name| self.can_use_pattern(name)),
-            _ => true,
-        }
+    /// A reference to the definition of a format. `None` if the format is only an annotation.
+    fn format(&mut self, name: &str) -> Option<Value> {
+        let accepted = formats::accepted_values(name)?;
+        self.shared.insert(name.to_owned(), doubt_unless(&accepted));
+        Some(reference(name))
     }
 
-    fn can_use_pattern(&mut self, pattern: &str) -> bool {
-        let is_within_limits = self.patterns_left > 0 && pattern.len() <= PATTERN_BYTES_MAX;
-        self.patterns_left = self.patterns_left.saturating_sub(1);
-        let compiles = || {
-            // In JSON Schema these classes have only ASCII characters. Those of Unicode would soon exceed the limit.
-            let pattern = pattern.replace(r"\d", "[0-9]").replace(r"\w", "[0-9A-Za-z_]");
-            RegexBuilder::new(&pattern).size_limit(COMPILED_PATTERN_BYTES_MAX).build().is_ok()
-        };
-        let can_use = is_within_limits && compiles();
-        self.has_omission |= !can_use;
-        can_use
+    /// A reference to the definition of a pattern. `None` if the pattern cannot be used.
+    fn pattern(&mut self, source: &'a str) -> Option<Value> {
+        let next = self.pattern_numbers.len();
+        let name = format!("pattern-{}", self.pattern_numbers.entry(source).or_insert(next));
+        if !self.shared.contains_key(&name) {
+            let schema = self.parse_pattern(source)?.to_schema();
+            self.shared.insert(name.clone(), schema);
+        }
+        Some(reference(&name))
     }
+
+    fn parse_pattern(&mut self, source: &str) -> Option<Pattern> {
+        let pattern = Pattern::parse(source)?;
+        self.pattern_bytes_left = self.pattern_bytes_left.checked_sub(pattern.compiled_bytes()?)?;
+        Some(pattern)
+    }
+}
+
+fn reference(definition: &str) -> Value {
+    json!({ "$ref": format!("#/$defs/{definition}") })
 }
 
 /// Adds `null` to the value of `type`.

@@ -5,6 +5,8 @@ use serde_json::{Map, Value, json};
 use super::Conformance::{self, Accepted, Disputed, Rejected};
 use super::OutputSchema;
 
+const DRAFT_7: &str = "http://json-schema.org/draft-07/schema#";
+
 fn check(schema: &Value, content: &Value) -> Conformance {
     OutputSchema::new(schema.clone()).check(content)
 }
@@ -26,9 +28,10 @@ fn a_missing_field_or_a_wrong_type_is_rejected() {
         "$defs": { "order line": { "type": "object", "required": ["sku"] } },
     }));
     for (content, expected) in [
-        (json!({ "id": "7", "count": 2.0, "note": null, "owner": null, "other": 1 }), Accepted),
+        (json!({ "id": "7", "count": 2.0, "note": "a", "owner": null, "other": 1 }), Accepted),
         (json!({ "id": "7", "lines": [{ "sku": 1 }], "owner": { "sku": 1 }, "prices": { "a": 1 } }), Accepted),
         (json!({ "id": "7", "parent": { "id": "6", "parent": null } }), Accepted),
+        (json!({ "id": "7", "note": null }), Disputed),
         (Value::Null, Rejected),
         (json!([]), Rejected),
         (json!({}), Rejected),
@@ -72,10 +75,11 @@ fn any_other_keyword_is_disputed() {
         [{ "format": "uuid" }, "0b986fcd-627b-439f-96f1-0638e2eb50f6", "7"],
         [{ "uniqueItems": true }, [1, 2], [1, 1]],
         [{ "contains": { "type": "string" } }, [1, ""], [1]],
-        [{ "prefixItems": [{}], "items": false }, [1], [1, 2]],
-        [{ "items": [{ "type": "string" }], "additionalItems": false }, [""], [1]],
-        [{ "items": [{ "type": "string" }], "additionalItems": false }, [""], ["", ""]],
-        [{ "$schema": "http://json-schema.org/draft-07/schema#", "$ref": "#/definitions/a", "minimum": 1, "definitions": { "a": {} } }, 1, 0],
+        // The TypeScript SDK does not know `prefixItems`, so it applies `items` to every item.
+        [{ "prefixItems": [{}], "items": false }, [], [1]],
+        [{ "$schema": DRAFT_7, "items": [{ "type": "string" }], "additionalItems": false }, [""], [1]],
+        [{ "$schema": DRAFT_7, "items": [{ "type": "string" }], "additionalItems": false }, [""], ["", ""]],
+        [{ "$schema": DRAFT_7, "$ref": "#/definitions/a", "minimum": 1, "definitions": { "a": {} } }, 1, 0],
     ]);
     for row in rows.as_array().unwrap() {
         assert_eq!([check(&row[0], &row[1]), check(&row[0], &row[2])], [Accepted, Disputed], "{row}");
@@ -83,30 +87,55 @@ fn any_other_keyword_is_disputed() {
 }
 
 #[test]
-fn a_part_that_cannot_be_used_neither_hides_the_rest_nor_disputes_a_result() {
+fn a_value_is_accepted_only_if_both_sdks_accept_it() {
+    let rows = json!([
+        [{ "format": "date-time" }, "2024-02-29T10:00:00+0000", "2100-02-29T10:00:00Z"],
+        [{ "format": "email" }, "root@shop.test", "root@localhost"],
+        [{ "format": "url" }, "https://shop.test/1", "/1"],
+        [{ "format": "int32" }, 7, 3_000_000_000_u64],
+        [{ "format": "byte" }, "YWI=", "a-b_"],
+        [{ "format": "currency", "maxLength": 3 }, "EUR", "EURO"],
+        [{ "anyOf": [{ "format": "date" }, { "format": "time" }] }, "10:00:00Z", "noon"],
+        [{ "oneOf": [{ "type": "string", "format": "date" }, { "format": "time" }] }, 1, "10:00:00Z"],
+        [{ "$schema": DRAFT_7, "pattern": r"^(?!\.)(?=.*a)[a-z.]+$" }, "b.a", ".a"],
+        [{ "not": { "pattern": r"^\w$" } }, "-", "é"],
+        [{ "pattern": "^.{1,255}$" }, "a", ""],
+        [{ "maximum": 1_u64 << 53 }, 7, (1_u64 << 53) + 1],
+        [{ "properties": { "constructor": { "type": "string" } } }, { "constructor": "" }, {}],
+        [{ "$schema": "http://json-schema.org/draft-04/schema#", "type": "integer" }, 1, 1.0],
+    ]);
+    for row in rows.as_array().unwrap() {
+        let schema = OutputSchema::new(row[0].clone());
+        assert_eq!([schema.check(&row[1]), schema.check(&row[2])], [Accepted, Disputed], "{row}");
+    }
+}
+
+#[test]
+fn a_part_that_cannot_be_used_disputes_every_result_but_does_not_hide_the_shape() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let remote = format!("http://{}/schema.json", listener.local_addr().unwrap());
     for part in [
-        json!({ "pattern": "^(?!\\.)x" }),
+        json!({ "pattern": "a(?!b)" }),
+        json!({ "pattern": r"\p{L}" }),
         json!({ "pattern": "(x{1000}){1000}" }),
-        json!({ "format": "currency" }),
+        json!({ "description": null }),
         json!({ "$ref": remote }),
         json!({ "$ref": "#/$defs/missing" }),
         json!({ "not": { "$ref": remote } }),
-        json!({ "oneOf": [{ "pattern": "^(?=a)" }, { "pattern": "^(?=b)" }] }),
+        json!({ "$defs": { "unused": { "type": "text" } } }),
     ] {
         let schema = json!({
             "$schema": remote, "required": ["a"], "properties": { "a": part }, "additionalProperties": false,
         });
         let found = [json!({ "a": "a" }), json!({ "a": "a", "b": 1 }), json!({})].map(|it| check(&schema, &it));
-        assert_eq!(found, [Accepted, Disputed, Rejected], "{part}");
+        assert_eq!(found, [Disputed, Disputed, Rejected], "{part}");
     }
     assert!(listener.accept().is_err(), "the validator fetched a schema");
 }
 
 #[test]
-fn an_invalid_circular_or_explosive_schema_accepts_everything() {
+fn an_invalid_circular_or_explosive_schema_disputes_everything() {
     let next = |level: usize| json!({ "$ref": format!("#/levels/{}", level + 1) });
     let levels = |width| (0..8).map(|level| json!({ "allOf": vec![next(level); width] })).collect::<Value>();
     let members: Map<_, _> = (0..10_000).map(|number| (number.to_string(), json!({}))).collect();
@@ -117,7 +146,7 @@ fn an_invalid_circular_or_explosive_schema_accepts_everything() {
         json!({ "properties": members }),
     ] {
         schema["required"] = json!(["id"]);
-        assert_eq!(check(&schema, &json!({})), Accepted);
+        assert_eq!(check(&schema, &json!({})), Disputed);
     }
 }
 
@@ -128,7 +157,7 @@ fn nested_lists(depth: usize) -> Value {
 #[test]
 fn a_validation_that_would_never_end_is_disputed() {
     let list = json!({ "items": { "$ref": "#" } });
-    assert_eq!(check(&json!({ "allOf": [list, list] }), &nested_lists(100)), Disputed);
+    assert_eq!(check(&json!({ "allOf": [list, list, list, list] }), &nested_lists(20)), Disputed);
 }
 
 #[test]

@@ -54,11 +54,18 @@ impl Proxy<'_> {
     pub(super) fn finish(&mut self, send: &OpenSend, response: Option<&Message>) {
         let outcome = response.map_or(Outcome::Unknown, |response| {
             let may_be_passed_on = send.may_have_started && !response.json["error"].is_null();
-            match classify(response, send.request.for_reader(), self.options.strict) {
+            let lacks_type = send.request.requires_result_type() && response.json["result"]["resultType"].is_null();
+            let outcome = match classify(response, send.request.for_reader(), self.options.strict) {
                 Outcome::Rejected if may_be_passed_on => Outcome::Failed,
-                outcome => check_output(outcome, response, send.request.tool.output_schema.as_deref()),
-            }
+                Outcome::Success if lacks_type => Outcome::DisputedSuccess,
+                outcome => outcome,
+            };
+            check_output(outcome, response, send.request.tool.output_schema.as_deref())
         });
+        if let (Outcome::Task { id, .. }, Some(schema)) = (&outcome, &send.request.tool.output_schema) {
+            self.task_schemas.insert(id, schema);
+        }
+
         let text = response.map(|response| response.text.as_str());
         let actions = self.coordinator.finish(&mut self.journal, send.ticket, outcome, text, now());
         self.perform(actions);

@@ -3,12 +3,16 @@
 //! In revision 2025-11-25, `tasks/result` returns the result. In the 2026-07-28 extension, `tasks/get` and
 //! `notifications/tasks` include it.
 
+use std::collections::VecDeque;
+use std::rc::Rc;
+
 use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
 use crate::evidence::reader::{Call, INVALID_PARAMS};
 use crate::guard::coordinator::TaskEnd;
-use crate::guard::outcome::{classify, is_unknown_task, task_lifetime};
+use crate::guard::outcome::{check_output, classify, is_unknown_task, task_lifetime};
+use crate::guard::output_schema::OutputSchema;
 use crate::guard::record::{Outcome, Timestamp, now};
 use crate::guard::request::{member, with_member};
 use crate::mcp::message::Message;
@@ -28,6 +32,22 @@ enum Method {
     /// The response is that of the tool call itself.
     Result,
     Cancel,
+}
+
+/// The output schemas of the latest tasks, by task ID. They outlive the task, whose result can be fetched again.
+#[derive(Debug, Default)]
+pub(super) struct TaskSchemas(VecDeque<(String, Rc<OutputSchema>)>);
+
+impl TaskSchemas {
+    pub(super) fn insert(&mut self, task: &str, schema: &Rc<OutputSchema>) {
+        self.0.push_front((task.to_owned(), Rc::clone(schema)));
+        self.0.truncate(OPEN_CALLS_MAX);
+    }
+
+    fn get(&self, task: &str) -> Option<&OutputSchema> {
+        let (_, schema) = self.0.iter().find(|(id, _)| id == task)?;
+        Some(schema)
+    }
 }
 
 impl Proxy<'_> {
@@ -56,14 +76,14 @@ impl Proxy<'_> {
 
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
         let end = if request.method == Method::Result {
-            let end = self.task_end(&response);
+            let end = self.task_end(&request.task, &response);
             Some(if is_about_missing_task(&response, &request.task) {
                 TaskEnd { outcome: Outcome::Unknown, ..end }
             } else {
                 end
             })
         } else if let Some(status) = member(&response.text, "result") {
-            self.read_task_status(status)
+            self.read_task_status(&request.task, status)
         } else {
             if is_unknown_task(&response) {
                 self.coordinator.lose_task(&mut self.journal, request.task, response.text.clone());
@@ -86,7 +106,8 @@ impl Proxy<'_> {
 
     pub(super) fn on_task_notification(&mut self, notification: Message) {
         let task = plain(&notification.json["params"]["taskId"]);
-        if let Some(end) = member(&notification.text, "params").and_then(|status| self.read_task_status(status)) {
+        if let Some(end) = member(&notification.text, "params").and_then(|status| self.read_task_status(&task, status))
+        {
             let receipt = self.coordinator.finish_task(&mut self.journal, task, end, String::new(), now());
             self.deliver(notification.text, receipt, true);
         } else {
@@ -95,11 +116,11 @@ impl Proxy<'_> {
     }
 
     /// `None` while the task runs, or until its result is fetched.
-    fn read_task_status(&self, status: &str) -> Option<TaskEnd> {
+    fn read_task_status(&self, task: &str, status: &str) -> Option<TaskEnd> {
         for name in ["result", "error"] {
             if let Some(value) = member(status, name).filter(|value| *value != "null") {
                 let response = with_member(r#"{"jsonrpc":"2.0","id":null}"#, name, value)?;
-                return Some(self.task_end(&Message::parse(response)));
+                return Some(self.task_end(task, &Message::parse(response)));
             }
         }
         // A task may have taken effect before it failed, or after it was cancelled.
@@ -108,18 +129,18 @@ impl Proxy<'_> {
         let cause = fields["statusMessage"].as_str().map(|cause| format!(": {cause}")).unwrap_or_default();
         let response =
             rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {state}{cause}"));
-        let end = self.task_end(&Message::parse(response.to_string()));
+        let end = self.task_end(task, &Message::parse(response.to_string()));
         let is_stop = state == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::HiddenCause);
         Some(if is_stop { TaskEnd { outcome: Outcome::Stopped, ..end } } else { end })
     }
 
-    fn task_end(&self, response: &Message) -> TaskEnd {
+    fn task_end(&self, task: &str, response: &Message) -> TaskEnd {
         let error = &response.json["error"];
         let outcome = match classify(response, Call::default(), self.options.strict) {
             // Such an error may be about the poll, as for an expired task, whose result is then lost.
             _ if error["code"] == INVALID_PARAMS => Outcome::Unknown,
             Outcome::Rejected if !error.is_null() => Outcome::Unknown,
-            outcome => outcome,
+            outcome => check_output(outcome, response, self.task_schemas.get(task)),
         };
         TaskEnd { outcome, response: response.text.clone() }
     }

@@ -111,7 +111,8 @@ fn describe(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> Stri
         State::Succeeded if is_seen => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
         State::Disputed => {
-            "succeeded. You may have seen an error instead, because its result may not fit the tool's output schema."
+            "succeeded. You may have seen an error instead, because its result may not fit the tool's output schema \
+             or the protocol."
         }
         State::Applied => "took effect, as a person confirmed.",
         State::Accepted => "had not finished when the tool answered, and may take effect.",

@@ -1,0 +1,128 @@
+//! The ways in which a schema is read, and the keywords that count in each.
+
+use serde_json::Value;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Dialect {
+    /// Only required fields and types, read as leniently as any SDK reads them.
+    Shape,
+    /// The TypeScript SDK uses Ajv. It reads every schema as draft 7, honours `nullable`, and checks formats.
+    TypeScript,
+    /// The Python SDK uses `jsonschema`. It reads a schema in the draft that `$schema` names, and ignores formats.
+    Python(Draft),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Draft {
+    V4,
+    V6,
+    V7,
+    V2019,
+    V2020,
+}
+
+impl Draft {
+    pub(super) const ALL: [Self; 5] = [Self::V4, Self::V6, Self::V7, Self::V2019, Self::V2020];
+
+    pub(super) const fn metaschema(self) -> &'static str {
+        match self {
+            Self::V4 => "http://json-schema.org/draft-04/schema",
+            Self::V6 => "http://json-schema.org/draft-06/schema",
+            Self::V7 => "http://json-schema.org/draft-07/schema",
+            Self::V2019 => "https://json-schema.org/draft/2019-09/schema",
+            Self::V2020 => "https://json-schema.org/draft/2020-12/schema",
+        }
+    }
+
+    /// The draft that the Python SDK chooses. `None` for draft 3, which our validator lacks.
+    pub(super) fn of(schema: &Value) -> Option<Self> {
+        let address = schema["$schema"].as_str().unwrap_or_default().trim_end_matches('#');
+        if address == "http://json-schema.org/draft-03/schema" {
+            return None;
+        }
+        Some(Self::ALL.into_iter().find(|draft| draft.metaschema() == address).unwrap_or(Self::V2020))
+    }
+}
+
+impl Dialect {
+    /// Whether a keyword counts, provided that it has a [`Form`].
+    pub(super) fn has(self, keyword: &str) -> bool {
+        let draft = match self {
+            Self::Shape => return SHAPE_KEYWORDS.contains(&keyword),
+            Self::TypeScript => Draft::V7,
+            Self::Python(draft) => draft,
+        };
+        match keyword {
+            "$defs" | "definitions" | "contentSchema" => false,
+            "format" => self == Self::TypeScript,
+            "const" | "contains" | "propertyNames" => draft >= Draft::V6,
+            "if" | "then" | "else" => draft >= Draft::V7,
+            "dependencies" => draft <= Draft::V7,
+            "dependentRequired"
+            | "dependentSchemas"
+            | "minContains"
+            | "maxContains"
+            | "unevaluatedItems"
+            | "unevaluatedProperties" => draft >= Draft::V2019,
+            "prefixItems" => draft == Draft::V2020,
+            _ => true,
+        }
+    }
+
+    pub(super) fn ignores_keywords_beside_ref(self) -> bool {
+        matches!(self, Self::Python(draft) if draft <= Draft::V7)
+    }
+}
+
+const SHAPE_KEYWORDS: [&str; 12] = [
+    "type",
+    "required",
+    "properties",
+    "additionalProperties",
+    "items",
+    "prefixItems",
+    "allOf",
+    "anyOf",
+    "oneOf",
+    "$ref",
+    "$dynamicRef",
+    "$recursiveRef",
+];
+
+/// What a keyword's value is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Form {
+    Literal,
+    /// A schema or a list of schemas for the same value.
+    Schemas,
+    /// The same by the name of a member, or else a list of required names.
+    Dependencies,
+    /// A schema or a list of schemas for members or items.
+    Children,
+    NamedChildren,
+}
+
+impl Form {
+    /// `None` for an annotation or an unknown keyword.
+    pub(super) fn of(keyword: &str) -> Option<Self> {
+        Some(match keyword {
+            "$ref" | "$dynamicRef" | "$recursiveRef" | "type" | "required" | "enum" | "const" | "minimum"
+            | "maximum" | "exclusiveMinimum" | "exclusiveMaximum" | "multipleOf" | "minLength" | "maxLength"
+            | "pattern" | "format" | "minItems" | "maxItems" | "uniqueItems" | "minContains" | "maxContains"
+            | "minProperties" | "maxProperties" | "dependentRequired" => Self::Literal,
+            "allOf" | "anyOf" | "oneOf" | "not" | "if" | "then" | "else" => Self::Schemas,
+            "dependencies" | "dependentSchemas" => Self::Dependencies,
+            "items"
+            | "prefixItems"
+            | "additionalItems"
+            | "unevaluatedItems"
+            | "contains"
+            | "additionalProperties"
+            | "unevaluatedProperties"
+            | "propertyNames"
+            | "contentSchema" => Self::Children,
+            "properties" | "patternProperties" | "$defs" | "definitions" => Self::NamedChildren,
+            _ => return None,
+        })
+    }
+}

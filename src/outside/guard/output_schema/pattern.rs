@@ -1,0 +1,186 @@
+//! Regular expressions, which JavaScript, Python and our validator each read in their own way.
+//!
+//! A pattern is *portable* if it has only the syntax that they share. Even then they disagree about some text: `\w`
+//! matches `é` in Python, but not in JavaScript. Such text is *disputed*.
+
+use std::collections::BTreeSet;
+
+use regex::RegexBuilder;
+use regex_syntax::ast::parse::Parser;
+use regex_syntax::ast::{
+    AssertionKind, Ast, ClassPerl, ClassPerlKind, ClassSet, ClassSetItem, ErrorKind, GroupKind, HexLiteralKind,
+    Literal, LiteralKind, Span,
+};
+use serde_json::{Value, json};
+
+use super::validator::doubt;
+
+const BYTES_MAX: usize = 1024;
+/// The sizes to which a compiled expression is rounded up. `.{1,255}` already needs the larger one.
+const COMPILED_BYTES: [usize; 2] = [256 * 1024, 2 * 1024 * 1024];
+const NOT_ASCII: &str = r"[^\x00-\x7F]";
+
+/// A portable pattern.
+///
+/// Our validator has no lookaheads, but those at the start, as in Zod's pattern for an email address, can be checked
+/// separately. `^(?!a)b` means that `^b` is required and `^a` is forbidden.
+#[derive(Default)]
+pub(super) struct Pattern {
+    required: Vec<String>,
+    forbidden: Vec<String>,
+    /// The patterns that find disputed text.
+    disputed: BTreeSet<&'static str>,
+}
+
+impl Pattern {
+    /// `None` if the pattern is too long or not portable.
+    pub(super) fn parse(source: &str) -> Option<Self> {
+        if source.len() > BYTES_MAX {
+            return None;
+        }
+
+        let mut pattern = Self::default();
+        let mut rest = source.to_owned();
+        while let Some(tail) = rest.strip_prefix("^(?=").or_else(|| rest.strip_prefix("^(?!")) {
+            let (inside, after) = split_at_group_end(tail)?;
+            let lookahead = format!("^(?:{inside})");
+            pattern.read(&lookahead)?;
+            if rest.starts_with("^(?=") {
+                pattern.required.push(lookahead);
+            } else {
+                pattern.forbidden.push(lookahead);
+            }
+            rest = format!("^{after}");
+        }
+
+        // In `^(?!a)b|c`, the lookahead applies only to the first alternative.
+        let has_alternatives = matches!(pattern.read(&rest)?, Ast::Alternation(_));
+        if has_alternatives && rest != source {
+            return None;
+        }
+        pattern.required.push(rest);
+        Some(pattern)
+    }
+
+    /// An upper bound on the memory that the validator needs for it. `None` if a part is too large.
+    pub(super) fn compiled_bytes(&self) -> Option<usize> {
+        self.required.iter().chain(&self.forbidden).map(|part| compiled_bytes(part)).sum()
+    }
+
+    /// A schema that does the work of the keyword `pattern`, and doubts disputed text.
+    pub(super) fn to_schema(&self) -> Value {
+        let required = self.required.iter().map(|part| json!({ "pattern": part }));
+        let forbidden = self.forbidden.iter().map(|part| json!({ "not": { "type": "string", "pattern": part } }));
+        let parts: Value = required.chain(forbidden).collect();
+        json!({ "if": self.disputed_text(), "then": doubt(), "else": { "allOf": parts } })
+    }
+
+    /// A schema that only disputed text fits.
+    pub(super) fn disputed_text(&self) -> Value {
+        if self.disputed.is_empty() {
+            return Value::Bool(false);
+        }
+        let alternatives: Vec<&str> = self.disputed.iter().copied().collect();
+        json!({ "type": "string", "pattern": alternatives.join("|") })
+    }
+
+    /// Parses a part without lookaheads, and notes the text that it disputes. `None` if it is not portable.
+    fn read(&mut self, source: &str) -> Option<Ast> {
+        let tree = Parser::new().parse(source).ok()?;
+        self.read_node(&tree, source)?;
+        Some(tree)
+    }
+
+    fn read_node(&mut self, node: &Ast, source: &str) -> Option<()> {
+        match node {
+            Ast::Empty(_) => {}
+            Ast::Flags(_) | Ast::ClassUnicode(_) => return None,
+            Ast::Literal(literal) => read_literal(literal)?,
+            Ast::Dot(_) => self.dispute(r"[\r\u2028\u2029]"),
+            Ast::ClassPerl(class) => self.read_perl_class(class),
+            Ast::Assertion(assertion) => match assertion.kind {
+                AssertionKind::StartLine => {}
+                AssertionKind::EndLine => self.dispute(r"\n$"),
+                AssertionKind::WordBoundary => self.dispute(NOT_ASCII),
+                _ => return None,
+            },
+            Ast::ClassBracketed(class) => {
+                let ClassSet::Item(item) = &class.kind else { return None };
+                let text = text_at(source, class.span);
+                if text.contains("--") || text.starts_with("[]") || text.starts_with("[^]") {
+                    return None;
+                }
+                self.read_class_item(item)?;
+            }
+            Ast::Repetition(repetition) => {
+                let has_space = text_at(source, repetition.op.span).contains(char::is_whitespace);
+                if has_space || matches!(*repetition.ast, Ast::Repetition(_) | Ast::Assertion(_)) {
+                    return None;
+                }
+                self.read_node(&repetition.ast, source)?;
+            }
+            Ast::Group(group) => {
+                let has_flags = group.flags().is_some_and(|flags| !flags.items.is_empty());
+                if has_flags || matches!(group.kind, GroupKind::CaptureName { .. }) {
+                    return None;
+                }
+                self.read_node(&group.ast, source)?;
+            }
+            Ast::Alternation(choice) => choice.asts.iter().try_for_each(|part| self.read_node(part, source))?,
+            Ast::Concat(sequence) => sequence.asts.iter().try_for_each(|part| self.read_node(part, source))?,
+        }
+        Some(())
+    }
+
+    fn read_class_item(&mut self, item: &ClassSetItem) -> Option<()> {
+        match item {
+            ClassSetItem::Literal(literal) => read_literal(literal)?,
+            ClassSetItem::Range(range) => read_literal(&range.start).and(read_literal(&range.end))?,
+            ClassSetItem::Perl(class) => self.read_perl_class(class),
+            ClassSetItem::Union(union) => union.items.iter().try_for_each(|item| self.read_class_item(item))?,
+            ClassSetItem::Empty(_) | ClassSetItem::Ascii(_) | ClassSetItem::Unicode(_) | ClassSetItem::Bracketed(_) => {
+                return None;
+            }
+        }
+        Some(())
+    }
+
+    fn read_perl_class(&mut self, class: &ClassPerl) {
+        self.dispute(match class.kind {
+            ClassPerlKind::Digit => r"[\p{Nd}--0-9]",
+            ClassPerlKind::Space => r"[\x1C-\x1F\x85\uFEFF\pZ--\x20]",
+            ClassPerlKind::Word => NOT_ASCII,
+        });
+    }
+
+    fn dispute(&mut self, text: &'static str) {
+        self.disputed.insert(text);
+    }
+}
+
+fn compiled_bytes(expression: &str) -> Option<usize> {
+    // The validator gives these classes only ASCII characters. Those of Unicode would soon exceed the limit.
+    let expression = expression.replace(r"\d", "[0-9]").replace(r"\w", "[0-9A-Za-z_]");
+    COMPILED_BYTES.into_iter().find(|bytes| RegexBuilder::new(&expression).size_limit(*bytes).build().is_ok())
+}
+
+/// `None` for an escape that Python or JavaScript lacks, such as `\u{E9}`.
+const fn read_literal(literal: &Literal) -> Option<()> {
+    match literal.kind {
+        LiteralKind::HexBrace(_) | LiteralKind::HexFixed(HexLiteralKind::UnicodeLong) => None,
+        _ => Some(()),
+    }
+}
+
+/// Splits text at the first `)` that it has not opened. The parser finds it, because it knows escapes and classes.
+fn split_at_group_end(text: &str) -> Option<(&str, &str)> {
+    let error = Parser::new().parse(text).err()?;
+    if *error.kind() != ErrorKind::GroupUnopened {
+        return None;
+    }
+    Some((&text[..error.span().start.offset], &text[error.span().end.offset..]))
+}
+
+fn text_at(source: &str, span: Span) -> &str {
+    &source[span.start.offset..span.end.offset]
+}

@@ -1,0 +1,107 @@
+//! Checks a schema itself, including the parts that no result reaches.
+//!
+//! The Python SDK does so only after the tool has run. If the schema is invalid, it throws on every result.
+
+use std::sync::OnceLock;
+
+use boon::{Compiler, SchemaIndex, Schemas};
+use serde_json::{Map, Value};
+
+use super::dialect::{Draft, Form};
+use super::pattern::Pattern;
+
+/// Python runs out of stack on a much deeper schema.
+const DEPTH_MAX: usize = 48;
+const SUBSCHEMAS_MAX: usize = 20_000;
+/// The keywords that one SDK obeys, and that we do not imitate.
+const UNSUPPORTED_KEYWORDS: [&str; 7] = [
+    "$async",
+    "$dynamicRef",
+    "$recursiveRef",
+    "formatMinimum",
+    "formatMaximum",
+    "formatExclusiveMinimum",
+    "formatExclusiveMaximum",
+];
+
+/// Whether a schema is valid in its draft, and has only parts whose meaning to both SDKs is known.
+pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
+    let mut survey = Survey { draft, subschemas: 0, has_reference: false, has_inner_id: false };
+    let mut without_patterns = schema.clone();
+    if survey.visit(&mut without_patterns, 0).is_none() {
+        return false;
+    }
+
+    // An inner `$id` changes the targets of the references below it.
+    let has_moved_targets = survey.has_reference && survey.has_inner_id;
+    !has_moved_targets && fits_metaschema(&without_patterns, draft)
+}
+
+struct Survey {
+    draft: Draft,
+    subschemas: usize,
+    has_reference: bool,
+    has_inner_id: bool,
+}
+
+impl Survey {
+    /// Visits a schema or a list of schemas. `None` if a part is not supported.
+    fn visit(&mut self, schema: &mut Value, depth: usize) -> Option<()> {
+        self.subschemas += 1;
+        if depth > DEPTH_MAX || self.subschemas > SUBSCHEMAS_MAX {
+            return None;
+        }
+        if schema.get("$schema").is_some() && Draft::of(schema) != Some(self.draft) {
+            return None;
+        }
+
+        match schema {
+            Value::Array(schemas) => schemas.iter_mut().try_for_each(|schema| self.visit(schema, depth)),
+            Value::Object(keywords) => self.visit_keywords(keywords, depth),
+            _ => Some(()),
+        }
+    }
+
+    fn visit_keywords(&mut self, keywords: &mut Map<String, Value>, depth: usize) -> Option<()> {
+        if UNSUPPORTED_KEYWORDS.iter().any(|keyword| keywords.contains_key(*keyword)) {
+            return None;
+        }
+        self.has_reference |= keywords.contains_key("$ref");
+        self.has_inner_id |= depth > 0 && (keywords.contains_key("$id") || keywords.contains_key("id"));
+
+        // The pattern is removed, because `boon` would reject its lookaheads when it checks the metaschema.
+        if let Some(pattern) = keywords.remove("pattern") {
+            Pattern::parse(pattern.as_str()?)?;
+        }
+        if let Some(members) = keywords.get("patternProperties") {
+            for pattern in members.as_object()?.keys() {
+                Pattern::parse(pattern)?;
+            }
+        }
+
+        for (keyword, value) in keywords {
+            match Form::of(keyword) {
+                None | Some(Form::Literal) => {}
+                Some(Form::Schemas | Form::Children) => self.visit(value, depth + 1)?,
+                Some(Form::Dependencies | Form::NamedChildren) => {
+                    for member in value.as_object_mut()?.values_mut() {
+                        self.visit(member, depth + 1)?;
+                    }
+                }
+            }
+        }
+        Some(())
+    }
+}
+
+fn fits_metaschema(schema: &Value, draft: Draft) -> bool {
+    static COMPILED: [OnceLock<(Schemas, SchemaIndex)>; Draft::ALL.len()] =
+        [const { OnceLock::new() }; Draft::ALL.len()];
+
+    let (schemas, root) = COMPILED[draft as usize].get_or_init(|| {
+        let mut schemas = Schemas::new();
+        let root = Compiler::new().compile(draft.metaschema(), &mut schemas).expect("boon embeds the metaschemas");
+        (schemas, root)
+    });
+    schemas.validate(schema, *root).is_ok()
+}
