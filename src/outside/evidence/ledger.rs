@@ -32,11 +32,14 @@ mod links;
 mod lost_tasks;
 mod misattribution;
 mod responses;
+mod retries;
 mod writes;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use self::attribution::Attribution;
+use self::retries::ChangedRetries;
+pub(crate) use self::retries::{ChangedRetry, Names};
 pub(crate) use self::writes::Prelude;
 use super::assessment::{Doubt, Expectation, Remark};
 use super::identity::Identity;
@@ -124,6 +127,7 @@ struct Account {
 pub struct Ledger {
     counting: Counting,
     tasks: Tasks,
+    changed_retries: ChangedRetries,
     accounts: Vec<Account>,
     deliveries: Vec<Delivery>,
     in_flight: usize,
@@ -193,7 +197,10 @@ impl Ledger {
     pub fn add_call(&mut self, identity: &Identity) -> usize {
         self.has_invalid_write = false;
         let task = self.tasks.add_call(identity);
-        self.accounts.resize_with(self.tasks.all.len(), Account::default);
+        if task == self.accounts.len() {
+            self.accounts.push(Account::default());
+            self.changed_retries.add(task, &self.tasks.all);
+        }
         task
     }
 

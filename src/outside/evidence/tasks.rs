@@ -55,7 +55,7 @@ impl Task {
         self.failure == Some(Failure::Rejected)
     }
 
-    const fn awaits_retry(&self) -> bool {
+    pub(super) const fn awaits_retry(&self) -> bool {
         self.failure.is_some() && !self.is_acknowledged()
     }
 

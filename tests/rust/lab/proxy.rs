@@ -14,6 +14,7 @@ mod groupings;
 mod identity;
 mod interference;
 mod mcp;
+mod roles;
 mod server;
 mod shop;
 mod suites;

@@ -7,6 +7,7 @@ use super::at_most_once::Violation;
 use super::doubts::doubt_warning;
 use super::key::{KeyPlace, KeyPlaces};
 use super::reach::{Baseline, Shortfall};
+use super::repeats::{RepeatedEffect, Repeats};
 use super::retry::{PathChange, RetryBody};
 use super::state::State;
 use super::{Engine, Setup};
@@ -50,6 +51,8 @@ pub(crate) struct Judgement {
     pub untested: Vec<String>,
     /// A description of each task whose route never changed the count.
     pub uncounted: Vec<String>,
+    /// The effects that explain a duplicate, if they are known.
+    pub repeated_effect: Option<RepeatedEffect>,
     pub expectation: Option<Expectation>,
     pub is_mcp: bool,
     pub shortfall: Option<Shortfall>,
@@ -94,6 +97,13 @@ pub(crate) struct Judgement {
     pub retry_body: Option<RetryBody>,
     /// The count, if it seems to be stuck at the size of a page.
     pub full_page: Option<u64>,
+}
+
+impl Judgement {
+    fn drop_untested_warning(&mut self, setup: &Setup, options: &Options) {
+        let untested = untested_warning(&self.untested, setup, options);
+        self.warnings.retain(|warning| Some(warning) != untested.as_ref());
+    }
 }
 
 impl Engine {
@@ -141,7 +151,14 @@ impl State {
         }
         let Some(evidence) = &mut self.evidence else { return self.live.finish(horizon) };
         self.live.finish_with(horizon, |live| {
-            let judgement = evidence.judge(live, &self.setup, options);
+            let mut judgement = evidence.judge(live, &self.setup, options);
+            let has_defect =
+                matches!(self.current.attempts.retry_body(&judgement, live), Some(RetryBody::Defective(_)));
+            // The ledger takes a defective retry for a task. The run fails because of that defect anyway.
+            if has_defect {
+                judgement.drop_untested_warning(&self.setup, options);
+            }
+
             for warning in &judgement.warnings {
                 live.warn(warning);
             }
@@ -150,14 +167,12 @@ impl State {
             let is_duplicate = *verdict == Some(Verdict::Duplicate);
             let shows_duplicate = live.charged_each().iter().any(|charges| *charges > 1);
             if is_duplicate && !shows_duplicate {
-                live.warn(DUPLICATE_NOT_SHOWN);
+                live.warn(&hidden_duplicate_warning(judgement.repeated_effect.as_ref()));
             } else if shows_duplicate && *verdict == Some(Verdict::ExactlyOnce) {
                 live.warn(REPEAT_EXPECTED);
             }
             // A trace that lacks the duplicate must not read as a pass.
             let hides_duplicate = is_duplicate && (!shows_duplicate || live.dropped_events() > 0);
-            let has_defect =
-                matches!(self.current.attempts.retry_body(&judgement, live), Some(RetryBody::Defective(_)));
             let hides_defect = has_defect && *verdict == Some(Verdict::ExactlyOnce);
             if !doubts.is_empty() || hides_duplicate || hides_defect {
                 live.mark_unknown();
@@ -187,8 +202,7 @@ impl State {
         judgement.has_stopped_at_injected_error =
             !judgement.is_mcp && !has_stray_retry && self.stopped_at_injected_error();
         if has_stray_retry {
-            let untested = untested_warning(&judgement.untested, &self.setup, options);
-            judgement.warnings.retain(|warning| Some(warning) != untested.as_ref());
+            judgement.drop_untested_warning(&self.setup, options);
         }
         let is_untested = judgement.shortfall.is_some_and(Shortfall::is_untested);
         if options.at_most_once && !is_untested && !has_defect && self.live.calls() > 0 {
@@ -261,16 +275,21 @@ impl Evidence {
         Self { ledger, ..Self::default() }
     }
 
-    fn judge(&mut self, live: &Live, setup: &Setup, options: &Options) -> Judgement {
-        if let Some(conclusion) = &self.conclusion {
-            return conclusion.clone();
-        }
+    /// Gives the ledger the charges that the mock has made since the last time.
+    pub(super) fn sync_mock_effects(&mut self, live: &Live) {
         if is_mock(live) {
             for entry in &live.charges()[self.synced_charges..] {
                 self.ledger.record_effect(entry.call as usize - 1);
             }
             self.synced_charges = live.charges().len();
         }
+    }
+
+    fn judge(&mut self, live: &Live, setup: &Setup, options: &Options) -> Judgement {
+        if let Some(conclusion) = &self.conclusion {
+            return conclusion.clone();
+        }
+        self.sync_mock_effects(live);
         for call in live.faulted_calls() {
             self.ledger.mark_tested(call as usize - 1);
         }
@@ -280,8 +299,10 @@ impl Evidence {
         let assessment = self.ledger.assess();
         let expectation = self.ledger.expectation();
         let has_fault = !setup.scenario.fault.plan.is_empty() || live.faulted_calls().next().is_some();
-        let untested = if has_fault { assessment.untested.as_slice() } else { &[] };
-        let untested = describe_calls(live, untested);
+        let repeats = Repeats::find(&self.ledger, &assessment, live);
+        let mut untested = if has_fault { assessment.untested.clone() } else { Vec::new() };
+        untested.retain(|call| !repeats.calls.contains(call));
+        let untested = describe_calls(live, &untested);
         let uncounted = describe_calls(live, &assessment.uncounted);
 
         let mut warnings: Vec<String> = assessment.doubts.iter().map(|doubt| doubt_warning(*doubt, options)).collect();
@@ -295,6 +316,7 @@ impl Evidence {
             warnings,
             untested,
             uncounted,
+            repeated_effect: repeats.example,
             expectation,
             is_mcp: false,
             shortfall: None,
@@ -341,6 +363,11 @@ fn describe_calls(live: &Live, indices: &[usize]) -> Vec<String> {
 fn list(descriptions: &[String]) -> Option<String> {
     let shown = descriptions.chunks(TASKS_SHOWN).next()?.join(", ");
     Some(if descriptions.len() > TASKS_SHOWN { shown + " and more (--format json lists all)" } else { shown })
+}
+
+fn hidden_duplicate_warning(repeat: Option<&RepeatedEffect>) -> String {
+    let Some(RepeatedEffect { first, second, .. }) = repeat else { return DUPLICATE_NOT_SHOWN.to_owned() };
+    format!("Request {} is probably a retry of request {}, and both took effect.", second.call, first.call)
 }
 
 fn several_kinds_warning(options: &Options) -> String {

@@ -184,12 +184,18 @@ impl State {
         if let Some(ledger) = self.ledger() {
             ledger.expect(expectation);
         }
-        // The trace shows a surplus as a duplicate, if it is certain.
+        self.live.limit_tasks(self.task_limit());
+    }
+
+    /// The number of tasks beyond which the events call an effect a duplicate. `None` if that would be a guess.
+    fn task_limit(&self) -> Option<usize> {
+        let ledger = &self.evidence.as_ref()?.ledger;
+        let (Expectation::Stated(tasks) | Expectation::FaultFree(tasks)) = ledger.expectation()? else { return None };
         let is_counted = self.upstream.as_ref().is_none_or(|link| link.counting == Counting::Total);
-        self.live.limit_tasks(match expectation {
-            Some(Expectation::Stated(tasks) | Expectation::FaultFree(tasks)) if is_counted => Some(tasks),
-            _ => None,
-        });
+
+        // If an earlier retry was shown as a task, the effect that exceeds the number is a real task's first.
+        let may_blame_other_task = tasks > 1 && ledger.has_earlier_repeat();
+        if is_counted && !may_blame_other_task { Some(tasks) } else { None }
     }
 
     pub(super) fn ledger(&mut self) -> Option<&mut Ledger> {
@@ -258,6 +264,8 @@ impl State {
                 self.current.aim.before_call(&call.identity, write_evidence, &evidence.ledger, &mut self.live);
             }
             self.live.assign_next_call(evidence.ledger.add_call(&call.identity));
+            evidence.sync_mock_effects(&self.live);
+            self.live.limit_tasks(self.task_limit());
         }
         let write = call.write;
         if let Some(UrlWrite::Resource(write)) = write {

@@ -7,6 +7,7 @@ use retryscope_core::internal::recipe;
 use serde::Serialize;
 
 pub(super) use self::context::Context;
+use self::context::Service;
 use super::problem::Problem;
 use crate::evidence::Doubt;
 use crate::lab::engine::{DefectKind, Shortfall, Violation};
@@ -92,6 +93,7 @@ impl Problem {
             Self::NoKey
                 | Self::KeylessApi
                 | Self::OnlyName
+                | Self::NewName
                 | Self::NewKey
                 | Self::KeyNotLocked
                 | Self::KeyReleased
@@ -163,9 +165,24 @@ impl Problem {
                      call, also in the SDK, and report unknown.",
                 ]),
             ),
-            Self::OnlyName => (
+            Self::OnlyName if context.service == Service::Upstream => (
                 "The request has no idempotency key, and the service does not deduplicate by the --key field.",
+                Fix::client(&[recipe::SUMMARY, &context.without_keys()]),
+            ),
+            Self::OnlyName => (
+                "The request has no idempotency key, and the mock does not deduplicate by the --key field.",
                 Fix::client(&[recipe::SUMMARY, context.honour_name(), &context.without_keys()]),
+            ),
+            Self::NewName => (
+                "The client sends a new value in the --key field with its retry, so the retry looks like a new task.",
+                Fix::client(&[recipe::SUMMARY, context.honour_name(), &context.without_keys()]),
+            ),
+            Self::CallerChanged => (
+                "The retry has the same key but other credentials, and a service may keep separate keys for each caller.",
+                Fix::test(&[
+                    "Send every attempt as the same user. If the client only renewed its token, check that the service \
+                     deduplicates, and scopes its keys by user and not by token.",
+                ]),
             ),
             Self::MisplacedKey => (
                 "The idempotency key is not in the place from which the service reads it.",

@@ -6,12 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::result::KeyUse;
 use super::summary::RunSummary;
-use crate::evidence::{Doubt, Remark};
+use crate::evidence::{Doubt, Names, Remark};
 use crate::lab::config::options::Options;
-use crate::lab::engine::{DefectKind, Judgement, Shortfall, Violation};
+use crate::lab::engine::{DefectKind, Judgement, RepeatedEffect, Shortfall, Violation};
 use crate::model::contract::{Keys, StoredOutcomes};
-use crate::model::fault::{CallFault, RequestDelivery, ServiceOutcome};
-use crate::sim::live::{Entry, Live};
+use crate::model::fault::{CallFault, ServiceOutcome};
+use crate::sim::live::Live;
 use crate::trace::{OutcomeKind, Refusal, Verdict};
 
 /// What the evidence of a failed run points to.
@@ -34,8 +34,12 @@ pub(super) enum Problem {
     KeylessApi,
     /// The client resent under its key, which the mock ignored only because of `--at-most-once`.
     KeysTurnedOff,
-    /// The requests have the field that `--key` names, and no idempotency key.
+    /// The requests have the same value in the field that `--key` names, and no idempotency key.
     OnlyName,
+    /// The retry has a new value in that field, and no idempotency key.
+    NewName,
+    /// The retry has the same key or name, but other credentials.
+    CallerChanged,
     /// The key is not where the contract or `--key` says that it belongs.
     MisplacedKey,
     /// The mock's contract refused the key, or its absence.
@@ -173,24 +177,30 @@ impl Problem {
     }
 
     fn of_duplicate(judgement: &Judgement, live: &Live, options: &Options) -> Self {
-        let pair = repeated_effect(live);
-        if pair.is_none() && !judgement.may_have_retry {
-            return Self::ExtraEffects;
-        }
-        // The trace shows the value of `--key` as the key.
-        if judgement.assessment.has_only_names {
-            return Self::OnlyName;
-        }
-
         let scenario = live.trace().scenario();
         let is_mock = live.trace().knows_contract();
         let takes_no_keys = is_mock && matches!(scenario.contract.keys, Keys::Ignored | Keys::Refused);
-        let Some([first, second]) = pair else {
+        let Some(RepeatedEffect { first, second, names, has_same_caller }) = &judgement.repeated_effect else {
+            // The trace shows the value of `--key` as the key, so its keys prove nothing about the service.
+            if !judgement.may_have_retry || judgement.assessment.has_only_names {
+                return Self::ExtraEffects;
+            }
             return if takes_no_keys { Self::KeylessApi } else { Self::of_unpaired_retry(live) };
         };
 
         let are_copies = first.call == second.call;
         let were_simultaneous = are_copies && live.longest_request_delay() <= scenario.network.latency;
+        if !is_mock && !has_same_caller && first.key.is_some() && first.key == second.key {
+            return Self::CallerChanged;
+        }
+        match names {
+            Some(Names::Different) if judgement.may_have_retry => return Self::NewName,
+            Some(Names::Different) => return Self::ExtraEffects,
+            Some(Names::Same) if were_simultaneous && !is_mock => return Self::KeyNotLocked,
+            Some(Names::Same) => return Self::OnlyName,
+            None => {}
+        }
+
         let has_lost_its_keys = takes_no_keys && options.at_most_once && options.has_default_contract;
         let has_service_failed = fault_of(live, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
         match (first.key, second.key) {
@@ -222,21 +232,6 @@ impl Problem {
             Self::ExtraEffects
         }
     }
-}
-
-/// Two effects of one task that come from separate deliveries. Several effects of one delivery, as in a batch, are no repeat.
-fn repeated_effect(live: &Live) -> Option<[&Entry; 2]> {
-    let is_copy =
-        |fault: &CallFault| matches!(fault.request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. });
-    let mut first_by_task = BTreeMap::new();
-    for entry in live.charges() {
-        let first = *first_by_task.entry(entry.task.index()).or_insert(entry);
-        let is_other_delivery = first.call != entry.call || fault_of(live, entry.call).is_some_and(is_copy);
-        if first.charge != entry.charge && is_other_delivery {
-            return Some([first, entry]);
-        }
-    }
-    None
 }
 
 fn fault_of(live: &Live, call: u32) -> Option<&CallFault> {

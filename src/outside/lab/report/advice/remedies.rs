@@ -102,7 +102,7 @@ impl Context<'_> {
     /// For a client that may send its key under its vendor's own name. A vendor's contract leaves no such doubt.
     pub(super) fn name_repeated_id(&self, problem: Problem) -> Option<String> {
         let place = self.repeated_ids.first()?;
-        let lacks_key = matches!(problem, Problem::NoKey | Problem::OnlyName)
+        let lacks_key = matches!(problem, Problem::NoKey | Problem::OnlyName | Problem::NewName)
             || (problem == Problem::KeylessApi && self.options.has_default_contract);
         let is_named = self.options.key.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(place.name()));
         if !lacks_key || is_named || self.has_vendor_contract {
