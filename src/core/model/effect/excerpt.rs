@@ -9,7 +9,7 @@ use crate::model::text::{Text, width};
 /// A string's text, or any other value's JSON, sanitised. It is either whole, or well over `columns` wide.
 pub(super) fn start(value: &Value, columns: usize) -> String {
     // Sanitising drops some characters, so no fixed number of bytes is always enough.
-    let mut limit = 4 * columns;
+    let mut limit = 4 * columns.max(1);
     loop {
         let bytes = first_bytes(value, limit);
         let text = Text::new(bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid()));
