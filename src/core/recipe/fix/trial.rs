@@ -6,6 +6,7 @@ use crate::judgement::caveat;
 use crate::model::Text;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, Parts, Pin, Policy, RunSpec};
+use crate::sim::Simulator;
 use crate::trace::OutcomeKind;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,10 +56,17 @@ const fn outcome_to_accept(circumstance: &Circumstance) -> OutcomeKind {
 
 /// A request that is still in flight at the horizon counts too.
 pub(super) fn is_at_worst(spec: &RunSpec, limit: OutcomeKind) -> bool {
-    spec.simulate().is_ok_and(|run| {
-        let in_the_end = caveat::late_request(&run).map_or(Some(run.worst()), |late| late.outcome);
-        run.worst() <= limit && in_the_end.is_some_and(|kind| kind <= limit)
-    })
+    // Asking a trace for its outcome would index it, which costs more than counting the run again.
+    let is_within_limit = spec.outcome_with(&mut Simulator::default()).is_ok_and(|(_, worst)| worst <= limit);
+    if !is_within_limit {
+        return false;
+    }
+
+    let Ok(run) = spec.simulate() else { return false };
+    match caveat::late_request(&run) {
+        Some(late) => late.outcome.is_some_and(|kind| kind <= limit),
+        None => true,
+    }
 }
 
 pub(super) fn applied(run: &RunSpec, changes: &[FixChange]) -> RunSpec {

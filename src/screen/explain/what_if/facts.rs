@@ -158,12 +158,19 @@ impl<'a> Facts<'a> {
         })
     }
 
-    /// Who caused each of the agent's requests after its first.
-    pub(super) fn initiators(self) -> Vec<Initiator> {
+    /// Who caused the agent's second request.
+    pub(super) fn first_initiator(self) -> Option<Initiator> {
         let world = Snapshot::at(self.0, self.0.end());
         let history = History { trace: self.0, world: &world };
-        let intervals = self.requests().take(1).flat_map(|first| history.intervals_after(first));
-        intervals.map(|interval| interval.initiator).collect()
+        Some(history.intervals_after(self.requests().next()?).next()?.initiator)
+    }
+
+    /// Whether this initiator caused any of the agent's requests after its first.
+    pub(super) fn has_request_by(self, initiator: Initiator) -> bool {
+        let Some(first) = self.requests().next() else { return false };
+        let world = Snapshot::at(self.0, self.0.end());
+        let history = History { trace: self.0, world: &world };
+        history.intervals_after(first).any(|interval| interval.initiator == initiator)
     }
 
     pub(super) fn has_event(self, is_wanted: impl Fn(EventKind) -> bool) -> bool {

@@ -21,7 +21,8 @@ pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
     let before = Facts(original);
     let after = Facts(changed);
     // The usual sentences know nothing of a person, and would call their request a retry.
-    if after.initiators().contains(&Initiator::Person) && question != Question::SecondOperation {
+    let has_person = changed.spec().person_waits().is_some();
+    if has_person && after.has_request_by(Initiator::Person) && question != Question::SecondOperation {
         return after.explanation();
     }
 
@@ -71,10 +72,10 @@ fn restart(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
 
     let noun = run.noun();
     let attempts = run.effective_attempts();
-    let is_resent = run.initiators().first() == Some(&Initiator::Restart);
+    let is_resent = run.first_initiator() == Some(Initiator::Restart);
     let is_repeated = is_resent && attempts.contains(&1) && attempts.contains(&2);
     if is_repeated && run.effects() <= before.effects() {
-        let is_retried = before.is_duplicated_by_retry() && before.initiators().first() == Some(&Initiator::Agent);
+        let is_retried = before.is_duplicated_by_retry() && before.first_initiator() == Some(Initiator::Agent);
         let other_cause = if is_retried { "its retry does the same" } else { "there is a duplicate too" };
         return Some(format!("The restarted agent sends request 1 again. Without the restart, {other_cause}."));
     }
@@ -370,11 +371,7 @@ fn no_retry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
 fn no_responses(run: Facts<'_>) -> Option<String> {
     let noun = run.noun();
     let has_failed = matches!(run.0.tally().reports[0], Some(Report::Failed));
-    if has_failed
-        && run.initiators().contains(&Initiator::Agent)
-        && run.is_duplicated_by_retry()
-        && run.retry_adds_effect()
-    {
+    if has_failed && run.has_request_by(Initiator::Agent) && run.is_duplicated_by_retry() && run.retry_adds_effect() {
         return Some(
             "The requests take effect, but the agent takes silence for failure and keeps retrying.".to_owned(),
         );
