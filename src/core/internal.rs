@@ -94,7 +94,7 @@ pub mod recipe {
 }
 
 pub mod spec {
-    pub use crate::model::spec::conversion::{found_in, rewording_in};
+    pub use crate::model::spec::conversion::{changes_only_prose, found_in, rewording_in};
     #[cfg(feature = "schema")]
     pub use crate::model::spec::schema::schema_of_file;
     pub use crate::model::spec::{HasSpec, KeySource, Parts, Pin, Policy, RunSpec, Settings, Setup};

@@ -12,6 +12,7 @@ mod explore;
 mod findings;
 mod frame;
 mod game;
+mod key_bar;
 mod keys;
 mod ladder;
 mod lesson;

@@ -85,10 +85,7 @@ impl App {
             None if self.is_locked() => Some("Locked to the presentation keys. Ctrl-L unlocks."),
             None => None,
         };
-        // While an answer plays, its narration is still to come.
-        let words = self.talk.lesson.page_text();
-        let (say, next) =
-            if self.is_playing_answer() { (Vec::new(), words) } else { (words, self.talk.lesson.next_page_text()) };
+        let (say, next) = self.words_now_and_next();
         PresenterNotes {
             title: Text::new(&self.talk.lesson.title()),
             talked_s: self.talk.time.as_secs(),
@@ -97,6 +94,21 @@ impl App {
             note: self.talk.lesson.note().cloned(),
             answers: answers.collect(),
             next,
+        }
+    }
+
+    /// The words that the room sees, and those that it sees next. A page's own words may wait for the end of its run.
+    fn words_now_and_next(&self) -> (Vec<Text>, Vec<Text>) {
+        let lesson = &self.talk.lesson;
+        let own = lesson.text_with_question(lesson.page());
+        let is_playing_summary = self.is_page_unfinished() && self.picture() == View::Summary;
+
+        if let Some(sentence) = self.interim_sentence() {
+            (vec![sentence.clone()], own)
+        } else if self.is_playing_answer() || is_playing_summary {
+            (Vec::new(), own)
+        } else {
+            (own, lesson.next_page_text())
         }
     }
 

@@ -5,12 +5,15 @@ use retryscope_core::internal::details::{Topic, by_topic};
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
 
 use super::wording;
-use crate::model::key::intent_key;
 use crate::model::text::{capital, shown};
-use crate::model::{AgentId, Strategy};
+use crate::model::{AgentId, Strategy, Time};
 use crate::runs::grid::Grid;
 use crate::sim::details::sources;
-use crate::trace::Trace;
+use crate::trace::{Key, Payload, Trace};
+
+/// The most keys that are spelled out, and the number of messages that are searched for them.
+const KEYS_MAX: usize = 3;
+const MESSAGES_SEARCHED: usize = 64;
 
 pub(crate) type Paragraph = (Topic, String);
 
@@ -58,11 +61,13 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
     all.extend(reported(&[Topic::Warning]));
     if is_simulated {
         all.extend(strategy(trace));
-        all.extend(key(trace));
+        all.extend(keys(trace, disclosure));
         all.push((
             Topic::Tool,
             format!("{}, for the operation {}.", shown(&scenario.task.tool), shown(&scenario.task.id)),
         ));
+    } else {
+        all.extend(keys(trace, disclosure));
     }
     // The first agent of a simulated run has been described above.
     all.extend(reported(&[Topic::Task, Topic::Strategy]).skip(if is_simulated { 2 } else { 0 }));
@@ -114,13 +119,44 @@ fn strategy(trace: &Trace) -> [Paragraph; 3] {
     ]
 }
 
-/// How an intent key is made, and what becomes of it on a retry.
-fn key(trace: &Trace) -> Option<Paragraph> {
-    let task = &trace.scenario().task;
-    let on_retry = match trace.spec().key() {
+/// The first keys, each beside its badge from the stage, and then how a key is made.
+fn keys(trace: &Trace, disclosure: Disclosure) -> Option<Paragraph> {
+    // A second key could be the answer to the audience's question.
+    let most = if disclosure == Disclosure::Settings { 1 } else { KEYS_MAX };
+    let mut sentences = Vec::new();
+    for key in first_keys(trace).into_iter().take(most) {
+        let badge = wording::key_name(trace, key);
+        let text = trace.key_text(key);
+        if badge != text {
+            sentences.push(format!("{badge} stands for {}.", shown(&text)));
+        }
+    }
+    if trace.observed().is_none() {
+        sentences.extend(origin_of_key(trace.spec().key()));
+    }
+
+    if sentences.is_empty() { None } else { Some((Topic::Key, sentences.join(" "))) }
+}
+
+/// The distinct keys of the first requests, in the order in which they were sent.
+fn first_keys(trace: &Trace) -> Vec<Key> {
+    let mut keys = Vec::new();
+    for message in trace.sent_since(Time::ZERO).take(MESSAGES_SEARCHED) {
+        if let Payload::Request { key: Some(key), .. } = message.payload
+            && !keys.contains(&key)
+        {
+            keys.push(key);
+        }
+    }
+    keys
+}
+
+/// How a key is derived from the call, and what becomes of it on a retry.
+fn origin_of_key(source: &KeySource) -> Option<String> {
+    let on_retry = match source {
         KeySource::Hashed => {
-            let text = "It is hashed from the tool and the arguments of every call, so other words change it.";
-            return Some((Topic::Key, text.to_owned()));
+            let text = "The key is hashed from the tool and the arguments of every call, so other words change it.";
+            return Some(text.to_owned());
         }
         KeySource::Pinned(pin) if pin.sends_once() => return None,
         KeySource::Pinned(_) => "It is pinned: saved with those arguments, and resent with them.",
@@ -128,9 +164,7 @@ fn key(trace: &Trace) -> Option<Paragraph> {
         KeySource::PerIntent => "The harness keeps no record of the operation.",
         KeySource::None | KeySource::PerAttempt | KeySource::PerRun | KeySource::AfterFirst => return None,
     };
-    let key = intent_key(&task.id, &task.tool, &task.args.to_value());
-    let made = "is made from the operation ID, the tool and a hash of the first arguments";
-    Some((Topic::Key, format!("{} {made}. {on_retry}", shown(&key))))
+    Some(format!("The key is made from the operation ID, the tool and a hash of the first arguments. {on_retry}"))
 }
 
 fn service(trace: &Trace) -> Vec<Paragraph> {

@@ -5,10 +5,12 @@ use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::{caveat, fault, names, outcome};
 
 use crate::model::by_name::Preset as _;
+use crate::model::key::fingerprint;
 use crate::model::strategy::{KeyPolicy, Verify};
-use crate::model::{AgentId, Contract, Fault, FaultPlan, Strategy};
+use crate::model::text::width;
+use crate::model::{AgentId, Contract, Effect, Fault, FaultPlan, Strategy};
 use crate::runs::grid::Grid;
-use crate::trace::{Message, OutcomeKind, Payload, Trace};
+use crate::trace::{Key, Message, OutcomeKind, Payload, Trace};
 
 /// What happened to the task, and what the agent reported.
 pub(crate) const fn outcome(kind: OutcomeKind) -> &'static str {
@@ -153,4 +155,39 @@ pub(crate) fn operation_of(trace: &Trace, agent: AgentId) -> Option<&str> {
     let id = |agent| &*trace.task_of(agent).id;
     let are_distinct = || trace.agents().all(|one| trace.agents().all(|other| one == other || id(one) != id(other)));
     (trace.agents().len() > 1 && trace.observed().is_none() && are_distinct()).then(|| id(agent))
+}
+
+/// The ways to count the effects of several operations, if some have too many and others none. Longest first.
+///
+/// A total would hide both errors: two charges for one invoice and none for another are "2 for 2 operations". An
+/// effect is called missing only if the counts are final.
+pub(crate) fn uneven_counts(effect: &Effect, counts: &[u32], is_final: bool) -> Option<Vec<String>> {
+    let extra: u32 = counts.iter().map(|count| count.saturating_sub(1)).sum();
+    let missing = counts.iter().filter(|count| **count == 0).count();
+    if extra == 0 || missing == 0 {
+        return None;
+    }
+
+    let mut forms = Vec::new();
+    if is_final {
+        forms.push(format!("{} too many, {missing} missing", effect.counted(extra)));
+        forms.push(format!("{extra} extra, {missing} missing"));
+    }
+    forms.push(effect.counted_each(counts));
+    forms.push(counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/"));
+    Some(forms)
+}
+
+/// The short name of a key: a hash, because keys that differ often start and end alike.
+pub(crate) fn key_name(trace: &Trace, key: Key) -> String {
+    /// The length of the hash.
+    const DIGITS: usize = 4;
+    /// A real client's key is its own short name up to this width.
+    const OWN_NAME_MAX: usize = 8;
+
+    let text = trace.key_text(key);
+    if trace.observed().is_some() && matches!(key, Key::Given(_)) && (1..=OWN_NAME_MAX).contains(&width(&text)) {
+        return text;
+    }
+    fingerprint(text.as_bytes())[..DIGITS].to_uppercase()
 }

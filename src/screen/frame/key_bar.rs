@@ -7,8 +7,8 @@ use crate::model::text::width;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, write};
 
-/// The label that replaces that of the space bar after a duplicate.
-pub(crate) const SEE_THE_FIX: &str = "see the fix";
+const MARGIN: &str = " ";
+const GAP: &str = "  ";
 
 /// Entries get their columns in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,43 +41,32 @@ impl KeyHint {
 }
 
 pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, hints: &[KeyHint]) {
-    let mut entries = hints.to_vec();
-    let columns = usize::from(row.width);
-    let essential: usize = entries.iter().filter(|entry| entry.rank <= Rank::Core).map(|entry| entry.width() + 2).sum();
-    let is_tight = essential > columns + 1;
-    let (margin, gap) = if is_tight { ("", " ") } else { (" ", "  ") };
-    if is_tight {
-        for entry in &mut entries {
-            entry.key = abbreviated(&entry.key).to_owned();
-            entry.label = abbreviated(entry.label);
-        }
-    }
-    let mut shown: Vec<usize> = (0..entries.len()).collect();
-    shown.sort_by_key(|index| entries[*index].rank);
-    let mut room = columns + gap.len() - margin.len();
-    shown.retain(|index| {
-        let remaining = room.checked_sub(entries[*index].width() + gap.len());
-        room = remaining.unwrap_or(room);
-        remaining.is_some()
-    });
-    shown.sort_unstable();
-    let mut line = LineBuilder::new(appearance).text(StyleRole::Text, margin);
-    for KeyHint { key, label, is_suggested, .. } in shown.into_iter().map(|index| &entries[index]) {
+    let mut line = LineBuilder::new(appearance).text(StyleRole::Text, MARGIN);
+    for index in fitting(hints, row.width.into()) {
+        let KeyHint { key, label, is_suggested, .. } = &hints[index];
         line = if *is_suggested {
-            line.styled_text(format!("{key} {label}"), appearance.filled(StyleRole::Key)).text(StyleRole::Text, gap)
+            line.styled_text(format!("{key} {label}"), appearance.filled(StyleRole::Key)).text(StyleRole::Text, GAP)
         } else {
-            line.text(StyleRole::Key, key.clone()).text(StyleRole::Dim, format!(" {label}{gap}"))
+            line.text(StyleRole::Key, key.clone()).text(StyleRole::Dim, format!(" {label}{GAP}"))
         };
     }
     write(frame, row, &line.line());
 }
 
-/// A shorter key name or label for narrow terminals.
-fn abbreviated(key: &str) -> &str {
-    match key {
-        "←→" => "→",
-        "space" => "spc",
-        SEE_THE_FIX => "the fix",
-        _ => key,
+/// The indices of the hints that fit in `columns`, in display order.
+fn fitting(hints: &[KeyHint], columns: usize) -> Vec<usize> {
+    let mut by_rank: Vec<usize> = (0..hints.len()).collect();
+    by_rank.sort_by_key(|index| hints[*index].rank);
+
+    // The last hint needs no gap.
+    let mut room = columns + GAP.len() - MARGIN.len();
+    let mut shown = Vec::new();
+    for index in by_rank {
+        if let Some(remaining) = room.checked_sub(hints[index].width() + GAP.len()) {
+            room = remaining;
+            shown.push(index);
+        }
     }
+    shown.sort_unstable();
+    shown
 }

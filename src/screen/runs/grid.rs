@@ -111,9 +111,10 @@ impl Grid {
         self.own_runs[0] = opened;
     }
 
-    /// The standard grid around an existing run.
+    /// The standard grid around an existing run. The other strategies take its timeout.
     pub fn around(run: Trace) -> Self {
-        let mut grid = Self::around_spec(run.spec());
+        let own = run.spec();
+        let mut grid = Self::of(own, Sets::default(), [own.clone(), own.clone()], Circumstances::with_timeout_of(own));
         if run.observed().is_some() {
             grid.seen = Some(Arc::new(run));
             grid.shows_seen = true;
@@ -127,7 +128,7 @@ impl Grid {
     /// Builds the grid with `base` selected, and computes every cell's outcome.
     fn of(base: &RunSpec, sets: Sets, own_runs: [RunSpec; 2], circumstances: Circumstances) -> Self {
         let own_columns = [&own_runs[0], &own_runs[1], base].map(Column::of_run);
-        let columns = columns::list(&sets, &own_columns, circumstances.has_rewording());
+        let columns = columns::list(&sets, &own_columns, circumstances.has_rewording(), circumstances.timeout);
         let (mut strategies, keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
 
@@ -346,7 +347,7 @@ impl Grid {
     /// Whether these are the runs of the standard grid around `own`, whichever of them is selected.
     pub(crate) fn has_runs_around(&self, run: &RunSpec) -> bool {
         let own = run.plain();
-        let standard = columns::list(&self.sets, &[Column::of_run(run)], self.has_rewording());
+        let standard = columns::list(&self.sets, &[Column::of_run(run)], self.has_rewording(), None);
         let base = Scenario { strategy: own.strategy.clone(), fault: own.fault.clone(), ..self.base.clone() };
         let is_listed = |other: &Scenario| {
             (other.strategy == own.strategy || self.sets.strategies.contains(&other.strategy))
@@ -355,6 +356,7 @@ impl Grid {
         self.seen.is_none()
             && self.circumstances() == run.circumstances()
             && standard.iter().map(|column| &column.key).eq(&self.keys)
+            && standard.iter().zip(&self.strategies).all(|(column, shown)| column.strategy.timeout == shown.timeout)
             && self.sets == Sets::default()
             && base == *own
             && self.strategies.contains(&own.strategy)

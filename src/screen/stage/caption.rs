@@ -6,9 +6,8 @@ use retryscope_core::internal::steps;
 
 use super::opening;
 use super::scene::Scene;
-use super::sequence::key_name;
 use crate::explain::causes::{Explanation, History};
-use crate::explain::wording::{agent_name, message_name, operation_of};
+use crate::explain::wording::{agent_name, key_name, message_name, operation_of};
 use crate::model::text::capital;
 use crate::model::{AgentId, Time};
 use crate::theme::StyleRole;

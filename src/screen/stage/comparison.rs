@@ -28,14 +28,14 @@ pub(crate) fn scene<'a>(input: &'a ViewInput<'a>, trace: &'a Trace) -> Scene<'a>
     Scene { future: scene.future && input.is_lesson_page(), until: trace.end(), ..scene }
 }
 
-/// Draws a headline, the first of the alternative sentences that fits, and any remark. Returns the rest of the area.
+/// Draws a headline, the first of the alternative sentences that fits, and any remarks. Returns the rest of the area.
 pub(crate) fn draw_text(
     frame: &mut Frame<'_>,
     area: Rect,
     input: &ViewInput<'_>,
     headline: &str,
     sentences: &[String],
-    remark: Option<Line<'static>>,
+    remarks: impl IntoIterator<Item = Line<'static>>,
 ) -> Rect {
     input.announce(Topic::Goal, headline);
     let columns = columns_in(area);
@@ -47,7 +47,7 @@ pub(crate) fn draw_text(
     let sentences = if offers_jump { hinted.collect() } else { sentences.to_vec() };
     text.add(Priority::Required, two_rows(input.appearance, headline, &sentences, columns));
     text.add(Priority::Required, circumstances::line(input, "In each run,", columns));
-    text.add(Priority::Required, remark);
+    text.add(Priority::Required, remarks);
     text.add(Priority::Low, [Line::default()]);
     text.fit(area.height.saturating_sub(PICTURE_ROWS));
     paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())

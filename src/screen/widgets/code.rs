@@ -35,7 +35,7 @@ pub(crate) fn size(code: &CodeView, is_generated: bool) -> Size {
     Size::new(if is_generated { longest.max(GENERATED_COLUMNS) } else { longest + 1 }, extent(code.lines.len()))
 }
 
-/// Draws the lines that fit, in the middle of the area. The title gets a spare row, or a free corner.
+/// Draws the lines that fit, in the middle of the area. The title appears only if there is a spare row for it.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, code: &CodeView) {
     if area.is_empty() {
         return;
@@ -51,6 +51,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, co
     if has_title_row {
         return write(frame, split(area, 1)[1], &caption);
     }
+    if shown.len() == code.lines.len() {
+        return;
+    }
+
+    // The number of hidden lines goes into a free corner.
     let start = area.width.saturating_sub(extent(caption.width() + 1));
     if let Some(index) = widths.iter().position(|width| width + 2 <= start) {
         write(frame, split(lower(area, index), start)[1], &caption);

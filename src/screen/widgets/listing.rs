@@ -170,6 +170,10 @@ impl Spacing {
             spare -= if is_affordable { extent(rows) } else { 0 };
             u16::from(is_affordable)
         };
+        if !listing.steps.is_empty() {
+            // This row stays blank, between the last step and the key bar.
+            afford(1);
+        }
         Self {
             above_steps: afford(1),
             padding: afford(2),

@@ -1,5 +1,6 @@
 //! The Compare screen.
 
+mod fairness;
 mod truth;
 
 use insta::assert_snapshot;

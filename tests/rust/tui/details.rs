@@ -6,7 +6,8 @@ use retryscope::tui::app::Screen;
 use retryscope::tui::theme::Appearance;
 
 use crate::tui::lesson::{each_page, is_question, lesson};
-use crate::tui::paint::{at_end, case, open, opened, press, screen, words};
+use crate::tui::paint::{at_end, case, open, open_file, opened, press, screen, words};
+use crate::tui::stage::Stage;
 
 #[test]
 fn the_details_list_all_parameters() {
@@ -83,4 +84,23 @@ fn the_details_describe_the_fault_before_it_happens() {
     let shown = words(&screen(&app));
     assert!(shown.contains("Fault On call 1, the request") && shown.contains("90 s"), "{shown}");
     assert!(!shown.contains("Outcome"), "{shown}");
+}
+
+#[test]
+fn each_badge_of_the_stage_stands_beside_its_full_key() {
+    let badge = regex_lite::Regex::new("key ([0-9A-F]{4})").expect("a pattern");
+    for key in ["pinned", "hashed", "per-attempt"] {
+        let mut app = open_file(&format!(r#"{{"strategy": {{"key": "{key}"}}, "fault": "lost-ack"}}"#));
+        press(&mut app, "End");
+        let ledger = Stage::of(&app, (120, 40)).ledger().join(" ");
+        let mut badges = badge.captures_iter(&ledger);
+
+        press(&mut app, "d");
+        let details = words(&screen(&app));
+        for effect in app.trace().ledger() {
+            let full = app.trace().key_text(effect.key.expect("a key"));
+            let sentence = format!("{} stands for {full}.", &badges.next().expect("a badge")[1]);
+            assert!(details.contains(&sentence), "{sentence}\n{details}");
+        }
+    }
 }

@@ -67,9 +67,10 @@ fn the_core_controls_are_visible_at_every_width() {
     for columns in sampled(60..=200, 5) {
         let buffer = paint(&app, (columns, 18));
         let footer = row(&buffer, 17);
-        for label in ["tick", "play", "x what if", "c compare", "s summary", "? help", "q quit"] {
+        for label in ["tick", "play", "x what if", "c compare", "? help", "q quit"] {
             assert!(footer.contains(label), "{columns}: {footer}");
         }
+        assert_eq!(footer.contains("s summary"), columns >= 70, "{footer}");
         let strategies = row(&buffer, 0);
         assert!(strategies.contains("[2 verify then retry]") && strategies.contains("4 pin"), "{strategies}");
         assert!(row(&buffer, 1).contains("Fault  f  none  lost-ack [late-commit] redelivery"));

@@ -4,11 +4,13 @@ mod entries;
 mod labels;
 mod motion;
 mod names;
+mod operations;
 mod properties;
 mod reader;
 mod record;
 mod seeking;
 mod truth;
+mod unseen;
 
 pub(crate) use motion::stops;
 pub(crate) use reader::{Row, Stage, time_in};

@@ -111,16 +111,19 @@ fn the_key_bar_and_the_status_line_stay_in_place_while_the_clock_runs() {
             let places = |app: &App| {
                 let buffer = paint(app, size);
                 let status = (!opener.starts_with('c')).then(|| Stage::on(&buffer).bottom);
-                // After a duplicate, the key for the fix takes the place of the space bar.
-                let key_bar =
-                    row(&buffer, size.1 - 1).replace("4 see the fix", "space play ").replace("4 the fix", "spc play ");
-                (key_bar, status)
+                (row(&buffer, size.1 - 1), status)
             };
             let at_start = places(&app);
             while app.at() < app.end_of_run() {
                 let key = if app.trace().events_at(app.at()).is_empty() { "]" } else { "→" };
                 press_unchecked(&mut app, key);
-                assert_eq!(places(&app), at_start, "{opener:?} at {}", app.at());
+                let (key_bar, status) = places(&app);
+                assert_eq!(status, at_start.1, "{opener:?} at {}", app.at());
+                if app.at() == app.end_of_run() && !opener.starts_with('c') {
+                    assert!(key_bar.starts_with(" → summary  4 see the fix  x what if  "), "{key_bar}");
+                } else {
+                    assert_eq!(key_bar, at_start.0, "{opener:?} at {}", app.at());
+                }
             }
         }
     }

@@ -23,12 +23,17 @@ pub fn found_in(scenario: &Scenario) -> Vec<Circumstance> {
 /// rewording.
 pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
     let drift = scenario.strategy.drift.as_ref()?;
+    let is_rewording = drift.from_attempt.get() == 2 && changes_only_prose(drift);
+    is_rewording.then(|| Rewording::to(&scenario.task, drift.args.clone()))
+}
+
+/// Whether a drift says the same in other words.
+pub fn changes_only_prose(drift: &Drift) -> bool {
     let is_prose = |(name, value): (&String, &Value)| {
         let Some(text) = value.as_str() else { return false };
         is_free_text(name, text) || (drift.key_follows && name != "customer" && text.contains(' '))
     };
-    let is_rewording = drift.from_attempt.get() == 2 && !drift.args.is_empty() && drift.args.iter().all(is_prose);
-    is_rewording.then(|| Rewording::to(&scenario.task, drift.args.clone()))
+    !drift.args.is_empty() && drift.args.iter().all(is_prose)
 }
 
 impl Drift {

@@ -12,6 +12,7 @@ use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::names;
 use retryscope_core::internal::what_if::{Obstacle, Question};
 
+use crate::explain::wording;
 use crate::model::text::capital;
 use crate::model::{Effect, Scenario};
 use crate::trace::{OutcomeKind, Report, Tally, Trace};
@@ -102,6 +103,12 @@ impl Ending {
             }];
         }
 
+        if self.duplicates() > 0 && self.missing() > 0 {
+            let there_are = if self.duplicates() == 1 { "there is" } else { "there are" };
+            let extra = effect.counted(self.duplicates());
+            return vec![format!("{there_are} {extra} too many, and {} missing", self.missing())];
+        }
+
         let count = effect.counted(self.total());
         let operations = self.counts.len();
         let is_same = (&self.counts, self.kind, None) == (&before.counts, before.kind, before.caveat)
@@ -136,15 +143,18 @@ impl Ending {
 }
 
 /// The phrase of a question's row, longest first.
-pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> [String; 2] {
+pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> Vec<String> {
     let phrases = match answer {
-        Ok(ending) => return ending.phrases(effect),
+        Ok(ending) => {
+            let uneven = wording::uneven_counts(effect, &ending.counts, true);
+            return uneven.unwrap_or_else(|| ending.phrases(effect).into());
+        }
         Err(Obstacle::AlreadySo) => ["already true"; 2],
         Err(Obstacle::NoStoredKeys) => ["no key is stored", "no keys"],
         Err(Obstacle::UndecidedKey) => ["depends on the key", "it depends"],
         Err(Obstacle::TooLarge | Obstacle::Contradiction) => ["cannot be shown", "not shown"],
     };
-    phrases.map(str::to_owned)
+    phrases.map(str::to_owned).into()
 }
 
 /// The headline for a question about `run`, longest first.

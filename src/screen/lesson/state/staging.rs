@@ -63,10 +63,13 @@ impl LessonState {
 
     /// The words of the next page, with its question. Empty on a last page.
     pub(crate) fn next_page_text(&self) -> Vec<Text> {
-        let Some(next) = self.next_index().map(|index| self.pages[index]) else { return Vec::new() };
-        let mut texts = self.text_of(next);
-        if next.kind == PageKind::Question {
-            texts.extend(self.lesson.beats[next.beat].question.as_ref().map(|question| question.ask.clone()));
+        self.next_index().map_or_else(Vec::new, |index| self.text_with_question(self.pages[index]))
+    }
+
+    pub(crate) fn text_with_question(&self, page: Page) -> Vec<Text> {
+        let mut texts = self.text_of(page);
+        if page.kind == PageKind::Question {
+            texts.extend(self.lesson.beats[page.beat].question.as_ref().map(|question| question.ask.clone()));
         }
         texts
     }

@@ -8,7 +8,7 @@ use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, found_in};
 use retryscope_core::internal::what_if::RunChange;
 
 use super::{Cell, Grid, Sets};
-use crate::model::Scenario;
+use crate::model::{Scenario, SimDuration};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Circumstances {
@@ -18,6 +18,8 @@ pub(super) struct Circumstances {
     stated: Vec<Circumstance>,
     /// Whether a question was asked.
     has_question: bool,
+    /// The timeout of the user's own strategy, which the presets take. A lesson's comparisons have none.
+    pub(super) timeout: Option<SimDuration>,
 }
 
 impl Circumstances {
@@ -25,9 +27,14 @@ impl Circumstances {
         Self { listed: spec.circumstances().to_vec(), ..Self::default() }
     }
 
-    /// Like [`Self::of`], and a restart or a rewording in the strategy happens to the other strategies too.
+    /// Like [`Self::of`], and the presets take the strategy's timeout.
+    pub(super) fn with_timeout_of(spec: &RunSpec) -> Self {
+        Self { timeout: Some(spec.plain().strategy.timeout), ..Self::of(spec) }
+    }
+
+    /// Like [`Self::with_timeout_of`], and a restart or a rewording in the strategy happens to the other strategies too.
     pub(super) fn sharing(spec: &RunSpec) -> Self {
-        Self { stated: found_in(spec.plain()), ..Self::of(spec) }
+        Self { stated: found_in(spec.plain()), ..Self::with_timeout_of(spec) }
     }
 
     /// In the order in which they were added.

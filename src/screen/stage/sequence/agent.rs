@@ -6,31 +6,19 @@ use retryscope_core::internal::{names, steps};
 use retryscope_core::lesson::Pane;
 
 use super::Stage;
-use super::diagram::{Activity, AgentEntry, Cell, Emphasis, Origin, Row, Wait, longest_pause};
+use super::diagram::{Activity, AgentEntry, Cell, Emphasis, Origin, Row, longest_pause};
 use super::label::{Label, Rank};
-use crate::model::key::fingerprint;
+use crate::explain::wording::key_name;
 use crate::model::text::width;
 use crate::model::{AgentId, Time};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::event::any_event;
-use crate::trace::{EventKind, Key, MessageId, Payload, Report, Response, Trace};
+use crate::trace::{EventKind, Key, MessageId, Payload, Report, Response};
 use crate::widgets::lines::{approximately, time_left, write};
 use crate::widgets::outcome::reported;
 
-/// The length of a key's short name.
-const KEY_NAME: usize = 4;
-/// A real client's key is its own short name up to this width, and is shown in full up to the second.
-const OWN_NAME_MAX: usize = 8;
+/// A real client's key is shown in full up to this width.
 const FULL_KEY_MAX: usize = 40;
-
-/// The short name of a key: a hash, because keys that differ often start and end alike.
-pub(crate) fn key_name(trace: &Trace, key: Key) -> String {
-    let text = trace.key_text(key);
-    if trace.observed().is_some() && matches!(key, Key::Given(_)) && (1..=OWN_NAME_MAX).contains(&width(&text)) {
-        return text;
-    }
-    fingerprint(text.as_bytes())[..KEY_NAME].to_uppercase()
-}
 
 /// The words for the crash and the restart that stand for a repeated turn.
 pub(super) const fn turn_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static str]) {
@@ -112,8 +100,10 @@ impl Stage<'_> {
             let is_sent = cell.at <= self.scene.revealed();
             return is_sent.then(|| self.toned(self.saved_arguments_label(cell.agent, args), index - 1));
         }
-        let wait = row.wait().filter(|wait| wait.is_labelled && wait.until <= self.scene.revealed())?;
-        Some(self.wait_label(wait, row.agents.activity)?.faded())
+        if !row.has_wait_label() {
+            return None;
+        }
+        Some(self.wait_label(index)?.faded())
     }
 
     pub(super) fn has_agent_text(&self, index: usize) -> bool {
@@ -121,18 +111,23 @@ impl Stage<'_> {
         row.is_some_and(|row| self.agent_label(index, row).is_some() || self.indented_label(index, row).is_some())
     }
 
-    /// What the agent did during a wait that is over.
-    fn wait_label(&self, wait: Wait, activity: Activity) -> Option<Label> {
-        let (verb, since) = match activity {
+    /// What the agent did between two of its own entries, once that is over.
+    ///
+    /// Events that it cannot see may divide that time into several waits. The last of them has the label for all.
+    fn wait_label(&self, index: usize) -> Option<Label> {
+        let (verb, since) = match self.diagram.rows[index].agents.activity {
             Activity::Idle => return None,
             Activity::Waiting { since } => ("waits", since),
             Activity::BackingOff { since } => ("backs off", since),
             Activity::Down { since } => ("is down for", since),
         };
-        // The agent does not notice its request arrive, so its wait began when it sent that.
-        let is_whole = wait.from.since(since) <= longest_pause(self.scene.trace);
-        let until = Some(self.end_of_activity(wait)).filter(|until| *until <= self.scene.revealed())?;
-        let (duration, more) = if is_whole { (until.since(since), "") } else { (until.since(wait.from), " more") };
+        let until = self.end_of_activity(index).filter(|until| *until <= self.scene.revealed())?;
+        let previous_entry = self.diagram.rows[..index].iter().rev().find_map(|row| row.agent)?;
+
+        // A progress notification is an entry in the middle of a wait.
+        let is_continued = previous_entry.at > since + longest_pause(self.scene.trace);
+        let (from, more) = if is_continued { (previous_entry.at, " more") } else { (since, "") };
+        let duration = until.since(from);
         let rounded = approximately(duration);
         let forms = [
             format!("{verb} {}{more}", time_left(duration)),
@@ -142,11 +137,24 @@ impl Stage<'_> {
         Some(self.label().with(StyleRole::Text, forms).whole_or_nothing())
     }
 
-    /// An event in the service ends a wait, but the agent goes on for as long as the next rows are too brief to be one.
-    fn end_of_activity(&self, wait: Wait) -> Time {
-        let later = self.diagram.rows.iter().skip_while(|row| row.at < wait.until);
-        let next = later.take_while(|row| row.wait().is_none()).find(|row| row.agent.is_some());
-        next.map_or(wait.until, |row| row.at)
+    /// The time of the agent's next entry or activity after a row. `None` if another wait comes first.
+    fn end_of_activity(&self, index: usize) -> Option<Time> {
+        let activity = self.diagram.rows[index].agents.activity;
+        for row in &self.diagram.rows[index + 1..] {
+            // One pause can follow another without an entry.
+            if let Activity::BackingOff { since } = row.agents.activity
+                && row.agents.activity != activity
+            {
+                return Some(since);
+            }
+            if let Some(entry) = row.agent {
+                return Some(entry.at);
+            }
+            if row.has_wait_label() {
+                return None;
+            }
+        }
+        None
     }
 
     fn entry_label(&self, row: &Row, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {

@@ -43,10 +43,27 @@ impl Stage<'_> {
             2.. => {
                 let is_time_below = self.duplicate_line(charge, beside_time, FLAG).is_none();
                 let room = if is_time_below { columns } else { beside_time };
-                let text = [FLAG, SHORT_FLAG].into_iter().find_map(|flag| self.duplicate_line(charge, room, flag));
-                let text = text.unwrap_or_else(|| self.shortest_duplicate_line(charge, room));
+                let flagged = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
+
+                // The values move down before the flag is shortened, so more room never gives a shorter flag.
+                let (text, second) = match self.duplicate_line(charge, room, FLAG) {
+                    Some(text) => (text, second),
+                    None if width(&flagged) <= room.into() => (flagged, Some(self.line_below_flag(index, charge))),
+                    None => (self.shortest_duplicate_line(charge, room), second),
+                };
                 Entry { first: self.label().with(StyleRole::Alarm, [text]), second, is_time_below }
             }
+        }
+    }
+
+    /// The second line of a duplicate whose first has no values. The amount matters most, and then the key.
+    fn line_below_flag(&self, index: usize, charge: &Charge) -> Label {
+        let values = self.own_values(charge);
+        match (amount_in(&values), charge.key) {
+            (Some(amount), Some(key)) => self.with_stored_key(self.label_for(&values[amount..]), index, key),
+            (Some(amount), None) => self.label_for(&values[amount..]),
+            (None, Some(key)) => self.key_line(index, charge, key),
+            (None, None) => self.label_for(name_in(&values).map_or(&[], |name| &values[name..=name])),
         }
     }
 
@@ -117,11 +134,10 @@ impl Stage<'_> {
         identities.find(|identity| width(identity) <= room.into()).map(|identity| format!("{identity} {flag}"))
     }
 
-    /// A duplicate in too few `columns` for both its flag and the value that identifies it.
+    /// A duplicate in too few `columns` for its ID and the whole flag.
     fn shortest_duplicate_line(&self, charge: &Charge, columns: u16) -> String {
-        let flagged = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
-        if amount_in(&self.own_values(charge)).is_none() && width(&flagged) <= columns.into() {
-            return flagged;
+        if let Some(line) = self.duplicate_line(charge, columns, SHORT_FLAG) {
+            return line;
         }
         // A cross after an amount would read as a multiplication sign.
         format!("{} {}", self.scene.appearance.glyph(Glyph::Failed), self.identity(charge, columns.saturating_sub(2)))

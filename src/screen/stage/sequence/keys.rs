@@ -16,10 +16,10 @@ use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::lesson::Pane;
 
 use super::Stage;
-use super::agent::key_name;
 use super::columns::CARD_LANE_COLUMNS;
 use super::diagram::{CARD_MARGIN, Emphasis, Row, SIGN_ROWS};
 use super::label::{Label, Rank};
+use crate::explain::wording::key_name;
 use crate::model::text::width;
 use crate::runs::schedule::FRAME;
 use crate::theme::StyleRole;

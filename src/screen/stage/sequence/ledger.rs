@@ -14,7 +14,7 @@ use crate::model::contract::StoredOutcomes;
 use crate::model::number::counted;
 use crate::model::text::width;
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::{EventKind, Expiry, Key, MessageId, Payload};
+use crate::trace::{ChargeId, EventKind, Expiry, Key, MessageId, Payload};
 use crate::widgets::lines::{extent, put, replacing, write};
 
 /// A narrower column shows fractions of a second only if the axis does.
@@ -58,11 +58,24 @@ impl Stage<'_> {
                 self.restore_number(frame, line, &words, index);
             }
 
-            let room = self.draw_own_time(frame, below, time_below, 0);
-            if let Some(second) = second {
-                write(frame, Rect { width: room, ..below }, &self.toned(second, index).fit(room).line());
+            let second = self.toned(second.unwrap_or_else(|| self.label()), index);
+            self.draw_second_line(frame, below, second, time_below);
+        }
+    }
+
+    /// The axis may give this row a later time, so the entry's own reads `at 00:33` if there is room.
+    fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
+        if let Some(time) = &time {
+            let words = label.clone().fit(line.width.saturating_sub(extent(time.len()) + 1));
+            let gap = if words.width() > 0 { " " } else { "" };
+            let dated = words.text(StyleRole::Dim, format!("{gap}at {time}"));
+            if dated.width() <= line.width.into() {
+                return write(frame, line, &dated.line());
             }
         }
+
+        let room = self.draw_own_time(frame, line, time, 0);
+        write(frame, Rect { width: room, ..line }, &label.fit(room).line());
     }
 
     /// The text area of a row of the Ledger column.
@@ -129,12 +142,16 @@ impl Stage<'_> {
                 let charge = self.scene.trace.ledger().get(charge.index())?;
                 Some(self.effect_entry(index, charge, columns, time_columns))
             }
-            LedgerEntry::Event(event @ EventKind::Replayed { charge: Some(_), .. }) => {
+            LedgerEntry::Event(event @ EventKind::Replayed { charge: Some(charge), request }) => {
                 let noun = &self.scene.trace.task_of(cell.agent).effect().noun;
-                let forms = [&*format!("no new {noun}"), "nothing new", "not new", "same"];
+                let mut forms = vec![format!("no new {noun}"), "nothing new".into(), "not new".into(), "same".into()];
+                let role = self.replay_role(request, charge);
+                if role == StyleRole::Bad {
+                    forms.insert(0, format!("{} no new {noun}", self.scene.appearance.glyph(Glyph::Failed)));
+                }
                 Some(Entry {
                     first: self.decision_label(event),
-                    second: Some(self.label().with(StyleRole::Good, forms)),
+                    second: Some(self.label().with(role, forms)),
                     is_time_below: time_columns > 0 && columns < SEEN_BEFORE_COLUMNS + time_columns,
                 })
             }
@@ -196,6 +213,17 @@ impl Stage<'_> {
         self.key_of(request).map_or_else(|| self.label(), |key| self.with_chip(self.label(), Rank::High, key))
     }
 
+    /// A replay is wrong if it returns the effect of another operation, because the request's own is then left undone.
+    pub(super) fn replay_role(&self, request: MessageId, returned: ChargeId) -> StyleRole {
+        let trace = self.scene.trace;
+        // The trace of a real client does not say to which operation a replayed request belongs.
+        if trace.observed().is_some() {
+            return StyleRole::Good;
+        }
+        let operation = trace.task_id_of(trace.message(request).agent);
+        if trace.ledger()[returned.index()].task == Some(operation) { StyleRole::Good } else { StyleRole::Bad }
+    }
+
     /// How the service handled a message without committing an effect.
     pub(super) fn decision_label(&self, event: EventKind) -> Label {
         let trace = self.scene.trace;
@@ -205,10 +233,12 @@ impl Stage<'_> {
             label.with(StyleRole::Lost, self.with_glyph(glyph, forms.iter().copied()))
         };
         match event {
-            EventKind::Replayed { charge: Some(_), request } => {
+            EventKind::Replayed { charge: Some(charge), request } => {
                 let is_tiny = self.columns.ledger.width < SEEN_BEFORE_COLUMNS;
-                self.label_with_key(request)
-                    .with(StyleRole::Good, if is_tiny { ["seen before", "seen"] } else { ["seen before"; 2] })
+                self.label_with_key(request).with(
+                    self.replay_role(request, charge),
+                    if is_tiny { ["seen before", "seen"] } else { ["seen before"; 2] },
+                )
             }
             EventKind::Replayed { charge: None, request } => {
                 trouble(self.label_with_key(request), Glyph::Trouble, &["returns a false success", "empty success"])

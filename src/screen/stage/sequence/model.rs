@@ -13,7 +13,7 @@
 
 use ratatui::style::Modifier;
 use retryscope_core::internal::circumstance::Rewording;
-use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::internal::spec::{HasSpec as _, changes_only_prose};
 use serde_json::{Map, Value};
 
 use super::Stage;
@@ -66,7 +66,10 @@ impl Stage<'_> {
 
     /// Whether a call's words are prose, and not some other change to its arguments.
     pub(super) fn has_words(&self, agent: AgentId, call: ModelCall) -> bool {
-        self.scripted(agent, call).is_some() || self.scene.trace.spec().rewording().is_some()
+        let trace = self.scene.trace;
+        self.scripted(agent, call).is_some()
+            || trace.spec().rewording().is_some()
+            || trace.strategy_of(agent).drift.as_ref().is_some_and(changes_only_prose)
     }
 
     /// Whether the model writes the attempt after this one, so that it is the one to read a timeout.

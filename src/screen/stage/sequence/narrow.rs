@@ -150,24 +150,29 @@ fn draw_frame(frame: &mut Frame<'_>, area: Rect, run: &Run<'_>) -> Rect {
     inside
 }
 
+/// The ways to say how many effects there are so far, longest first.
+fn count_forms(scene: &Scene<'_>) -> Vec<String> {
+    if let Some(forms) = scene.uneven_counts() {
+        return forms;
+    }
+
+    let effect = scene.trace.scenario().task.effect();
+    let total = scene.world.charged();
+    let mut forms = vec![scene.counted()];
+    if let operations @ 2.. = scene.operations() {
+        forms.push(format!("{total} for {operations} operations"));
+    }
+    forms.extend([effect.counted_each(&scene.world.charged_each()), effect.counted(total), total.to_string()]);
+    forms
+}
+
 /// The number of effects so far. It is on a solid colour, with the outcome's symbol, once the run can be judged.
 fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
     let Scene { trace, world, appearance, .. } = scene;
     if trace.unknown_verdict_reason().is_some() {
         return centered(frame, row, "unknown", appearance.style(StyleRole::Unknown));
     }
-    let effect = trace.scenario().task.effect();
-    let each = effect.counted_each(&world.charged_each());
-    let counted = scene.counted();
-    let operations = scene.operations();
-    let without_noun = (operations > 1).then(|| format!("{} for {operations} operations", world.charged()));
-    let mut texts = vec![
-        counted.clone(),
-        without_noun.unwrap_or(counted),
-        each,
-        effect.counted(world.charged()),
-        world.charged().to_string(),
-    ];
+    let mut texts = count_forms(scene);
     // A duplicate is wrong as soon as it exists, whatever the agent reports later.
     let kind = scene.outcome().or(world.is_duplicate().then_some(OutcomeKind::QuietDuplicate));
     let mut style = appearance.style(StyleRole::Title);

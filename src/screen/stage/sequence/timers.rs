@@ -122,9 +122,20 @@ impl Stage<'_> {
         line.styled_text(text + &remaining + word, appearance.line_style(ROLE))
     }
 
+    /// The time from which the rows of the current wait count. An event that no agent sees does not interrupt the wait.
+    fn start_of_wait(&self) -> Option<Time> {
+        let present = self.diagram.rows.get(self.present)?;
+        if let Some(wait) = present.wait() {
+            return Some(wait.from);
+        }
+        let mut since_last_entry =
+            self.diagram.rows[..=self.present].iter().rev().take_while(|row| row.agent.is_none());
+        if since_last_entry.any(|row| row.wait().is_some()) { Some(present.until) } else { None }
+    }
+
     /// Draws the timers that have no row of their own, and the deadlines. Both appear only during a wait.
     pub(super) fn draw_timers(&self, frame: &mut Frame<'_>) {
-        let Some(wait) = self.diagram.rows.get(self.present).and_then(Row::wait) else { return };
+        let Some(wait_start) = self.start_of_wait() else { return };
         if !self.has_timers() {
             return;
         }
@@ -151,7 +162,7 @@ impl Stage<'_> {
         let below_timers = first_free;
         let mut rows_of_deadlines = Vec::new();
         for (deadline, agent) in deadlines {
-            let row = self.draw_way_to_deadline(frame, wait.from, deadline, first_free);
+            let row = self.draw_way_to_deadline(frame, wait_start, deadline, first_free);
             for index in (below_timers..row).filter(|index| !rows_of_deadlines.contains(index)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Dashed);
             }

@@ -5,14 +5,16 @@ use proptest::sample::{Index, select};
 use ratatui::buffer::Buffer;
 use retryscope::model::Time;
 use retryscope::trace::{EventKind, Trace};
+use retryscope::tui::app::App;
 use retryscope::tui::theme::Appearance;
+use serde_json::json;
 
 use crate::support::generators::{sensible, times};
-use crate::tui::paint::{open, paint, part_of_row, press_unchecked, row, text};
+use crate::tui::paint::{open, open_file, paint, part_of_row, press_unchecked, row, text};
 use crate::tui::stage::time_in;
 
-/// The rows of one narrow stage, each with the second that the axis gives it.
-type Rows = Vec<(u64, String)>;
+/// The rows of one narrow stage, each with the second that the axis gives it. A view may begin with rows that have none.
+type Rows = Vec<(Option<u64>, String)>;
 
 fn second(at: Time) -> u64 {
     at.as_ms() / 1_000
@@ -34,7 +36,7 @@ fn read(buffer: &Buffer) -> Vec<Rows> {
             // The first border is the axis.
             let is_border = |x: u16| if x == first { "│┃┊●" } else { "│" }.contains(buffer[(x, y)].symbol());
             assert!(is_border(*left) && is_border(*right), "{}", text(buffer));
-            rows.extend(time.map(|time| (time, part_of_row(buffer, y, left + 1..*right).replace('▌', " "))));
+            rows.push((time, part_of_row(buffer, y, left + 1..*right).replace('▌', " ")));
         }
     }
     runs
@@ -42,6 +44,7 @@ fn read(buffer: &Buffer) -> Vec<Rows> {
 
 fn assert_true(rows: &Rows, trace: &Trace, now: Time, screen: &str) {
     for (time, words) in rows {
+        let Some(time) = time else { continue };
         assert!(*time <= second(now), "{screen}");
         let mut events = trace.during(Time::from_ms(time * 1_000), Time::from_ms(time * 1_000 + 999).min(now)).iter();
         let entry = words.split_whitespace().find(|word| word.starts_with("ch_")).filter(|_| !words.contains("finds"));
@@ -60,8 +63,45 @@ fn assert_true(rows: &Rows, trace: &Trace, now: Time, screen: &str) {
     }
 }
 
+/// Checks that every narrow stage has words or a message in flight. The bar of an effect alone is not enough.
+fn assert_no_empty_column(app: &App, size: (u16, u16)) {
+    let buffer = paint(app, size);
+    for rows in read(&buffer) {
+        assert!(rows.iter().any(|(_, words)| !words.trim().is_empty()), "{}", text(&buffer));
+    }
+}
+
+#[test]
+fn a_run_that_has_scrolled_out_of_view_says_when_it_ended() {
+    for attempts in [8, 100] {
+        let strategy = json!({"key": "none", "maxAttempts": attempts});
+        let file = json!({"strategy": strategy, "fault": "none", "contract": {"processing": "40s"}});
+        let mut app = open_file(&file.to_string());
+        press_unchecked(&mut app, "c End");
+        for size in [(60, 18), (80, 24), (120, 24)] {
+            assert_no_empty_column(&app, size);
+        }
+
+        let shown = text(&paint(&app, (120, 24)));
+        let note = shown.lines().find(|row| row.contains("▲ ended at")).expect("a note");
+        assert!(note.matches('▌').count() >= 4, "the bars of the effects stay\n{shown}");
+        assert!(shown.contains(&format!(" {} ", app.visible_runs()[0].end())), "{shown}");
+    }
+}
+
 proptest! {
     #![proptest_config(times(200))]
+
+    #[test]
+    fn no_finished_column_is_empty(
+        scenario in sensible().boxed(),
+        keys in select(vec!["c End", "c c End", "x"]),
+        size in prop_oneof![Just((80, 24)), (60..170_u16, 18..40_u16)],
+    ) {
+        let mut app = open(&scenario, Appearance::default());
+        press_unchecked(&mut app, keys);
+        assert_no_empty_column(&app, size);
+    }
 
     #[test]
     fn every_entry_is_on_the_row_of_its_time(

@@ -72,7 +72,7 @@ fn slides_with_any_text_fit_every_size_and_theme() {
         for appearance in appearances.filter(|appearance| word.is_ascii() || *appearance == Appearance::default()) {
             each_page(present(&beats, appearance), |app| {
                 for size in sampled([(44, 16), (60, 18), SIZE, (76, 19), (120, 40), (200, 55)], 2) {
-                    assert!(words(&text(&paint(app, size))).contains("quit"));
+                    assert!(words(&text(&paint(app, size))).contains("? help"));
                 }
                 press_unchecked(app, "n g");
             });

@@ -115,7 +115,9 @@ fn a_page_that_talks_about_code_shows_all_of_it() {
         let code = app.code().expect("the page's code");
         for size in SIZES {
             let shown = text(&paint(app, size));
-            assert!(size.0 < 80 || shown.contains(&code.title), "{shown}");
+            // Above a run, the title needs a spare row.
+            let is_above_run = app.lesson_state().staging().slide.is_none();
+            assert!(size.0 < 80 || is_above_run || shown.contains(&code.title), "{shown}");
             // A narrow screen leaves out comments.
             let mut lines = code.lines.iter().map(|line| match line.text.split_once("  #") {
                 Some((code, _)) if size < SIZE => code,

@@ -4,7 +4,7 @@ use retryscope::model::Scenario;
 use serde_json::json;
 
 use super::Stage;
-use crate::tui::paint::{SIZE, at_end, case};
+use crate::tui::paint::{SIZE, at_end, case, find, sampled};
 
 fn ledger(file: &serde_json::Value, size: (u16, u16)) -> Vec<String> {
     Stage::of(&at_end(&Scenario::from_json(&file.to_string()).expect("a scenario")), size).ledger()
@@ -65,5 +65,44 @@ fn a_slow_service_is_not_shown_checking_the_key_when_it_commits() {
         let entries = Stage::of(&at_end(&case("lock-ends-before-the-work")), size).ledger();
         let remark = entries.last().expect("entries");
         assert!(remark.starts_with("with key") && remark.ends_with("again"), "{entries:?}");
+    }
+}
+
+#[test]
+fn a_time_below_its_entry_cannot_be_taken_for_that_of_its_row() {
+    let app = at_end(&Scenario::from_json(r#"{"strategy": "naive-retry", "fault": "lost-ack"}"#).expect("a scenario"));
+    for size in [(70, 24), (100, 30)] {
+        let screen = Stage::of(&app, size).screen;
+        let [entry, time] = ["ch_2 $49", "at 00:33"].map(|words| find(&screen, words));
+        assert_eq!((time.x, time.y), (entry.x, entry.y + 1), "{screen}");
+    }
+}
+
+#[test]
+fn a_duplicate_has_its_whole_flag_at_every_width() {
+    let charge = json!({"id": "t", "tool": "create_charge", "args": {"customer": "acme", "amountCents": 123_456}});
+    let message = json!({"id": "t", "tool": "send_sms", "args": {"to": "+447700900123"}});
+    for task in [charge, message] {
+        let file = json!({"strategy": "naive-retry", "fault": "lost-ack", "task": task});
+        for columns in sampled(60..=130, 5) {
+            let entries = ledger(&file, (columns, 30));
+            assert!(entries.concat().contains("DUPLICATE"), "{columns}: {entries:?}");
+        }
+    }
+}
+
+#[test]
+fn a_drift_is_a_rewording_only_if_it_changes_prose() {
+    let task =
+        json!({"id": "t", "tool": "create_charge", "args": {"amountCents": 4_900, "description": "March invoice"}});
+    let changes = [
+        (json!({"description": "Bill for March"}), "in other words"),
+        (json!({"amountCents": 9_900}), "with a change"),
+    ];
+    for (args, words) in changes {
+        let strategy = json!({"key": "per-intent", "drift": {"args": args, "fromAttempt": 2, "keyFollows": false}});
+        let file = json!({"strategy": strategy, "fault": "lost-ack", "task": task});
+        let stage = Stage::of(&at_end(&Scenario::from_json(&file.to_string()).expect("a scenario")), (120, 50));
+        assert!(stage.agent().contains(&format!("model retries {words}")), "{}", stage.screen);
     }
 }

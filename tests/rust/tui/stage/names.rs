@@ -84,7 +84,7 @@ fn compare_does_not_play_down_runs_that_all_fail() {
 #[test]
 fn the_fix_of_ones_own_policy_does_not_share_its_name_with_the_preset() {
     let mut app = at_end(&scenario(
-        &json!({ "strategy": { "name": "mine", "key": "none", "timeout": "10s" }, "fault": "lost-ack" }),
+        &json!({ "strategy": { "name": "mine", "key": "none", "maxAttempts": 5 }, "fault": "lost-ack" }),
     ));
     press(&mut app, "w Enter");
     assert!(text(&paint(&app, SIZE)).contains("own pinned key]"), "{}", text(&paint(&app, SIZE)));

@@ -44,7 +44,7 @@ fn assert_dated_truly(trace: &Trace, stage: &Stage) {
         let says = |words: &[&str]| words.iter().any(|word| entry.contains(word));
         let time_at_end = |entry: &str| entry.split_whitespace().next_back().and_then(second);
         let is_second_line = |below: &&Row| {
-            let starts = ["with", "no new", "nothing new", "not new", "same"];
+            let starts = ["at ", "$", "with", "no new", "× no new", "nothing new", "not new", "same"];
             below.ledger.split_whitespace().count() <= 2 && !below.ledger.contains(char::is_lowercase)
                 || starts.iter().any(|start| below.ledger.starts_with(start))
         };

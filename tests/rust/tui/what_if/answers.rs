@@ -68,6 +68,12 @@ fn is_phrase_true(phrase: &str, run: &Trace) -> bool {
     let fails_with =
         |effects| run.agents().any(|agent| has_failed(run, agent) && effects_of_operation(run, agent) == effects);
 
+    if duplicates > 0 && missing > 0 {
+        let each: String = counts.iter().map(usize::to_string).collect::<Vec<_>>().join("/");
+        return phrase == format!("{duplicates} extra, {missing} missing")
+            || phrase.replace(' ', "").starts_with(&each);
+    }
+
     let (number, words) = match phrase.split_once(' ').and_then(|(first, rest)| Some((first.parse().ok()?, rest))) {
         Some((number, rest)) => (number, rest.trim_start_matches("charges").trim_start_matches("charge").trim()),
         None => (0, phrase),
@@ -140,6 +146,14 @@ fn false_claim(headline: &str, original: &Trace, run: &Trace) -> Option<&'static
     let result = headline.rsplit_once("500, ").map_or(headline, |(_, result)| result);
     let total = |run| counts(run).iter().sum::<usize>();
     let says = |words| result.contains(words);
+
+    let extra: usize = counts(run).iter().map(|count| count.saturating_sub(1)).sum();
+    let undone = counts(run).iter().filter(|count| **count == 0).count();
+    if extra > 0 && undone > 0 {
+        let stated = [" charge", " missing"].map(|words| number_before(result, words));
+        return if says("too many") && stated == [Some(extra), Some(undone)] { None } else { Some("both errors") };
+    }
+
     let missing = number_before(result, " of the ");
     let earlier = result.split_once("instead of ").and_then(|(_, rest)| rest.split([',', '.']).next()?.parse().ok());
 

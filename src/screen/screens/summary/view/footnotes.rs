@@ -4,7 +4,7 @@ use ratatui::text::Line;
 use retryscope_core::internal::recipe;
 
 use super::heading::{count, is_duplicate, totals};
-use super::rewording;
+use super::{GAPS_FROM, rewording};
 use crate::explain::wording;
 use crate::lesson::input::PageInput;
 use crate::lesson::page;
@@ -35,7 +35,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     let appearance = input.view.appearance;
     let grid = input.view.grid;
     let mut text = TextBlock::default();
-    text.add_space();
+    text.add(Priority::Low, [Line::default()]);
     // A page's own headline gives the totals.
     if let Some(lesson) = input.open_lesson().filter(|lesson| lesson.staging().headline.is_none()) {
         let priority = if lesson.is_at_end() { Priority::High } else { Priority::Required };
@@ -45,7 +45,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
         text.add(Priority::High, other_outcomes(input, columns));
         let score = page::score(appearance, input.lesson, columns);
         text.add(if input.view.is_lesson_page() { Priority::Required } else { Priority::Low }, score);
-        add_fix(&mut text, input, columns);
+        add_fix(&mut text, input, columns, screen_rows);
         add_stored_errors(&mut text, input, columns);
         text.add(Priority::Required, page::handout_notice(input, columns));
     }
@@ -58,11 +58,14 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
         }
     }
     text.add(Priority::Required, page::notes(input, columns, page::NOTE_ROWS));
+    if text.rows() > 1 {
+        text.add(Priority::Low, [Line::default()]);
+    }
     text
 }
 
 /// The recipe and where to get it, unless the table shows that a fixed key is not enough with this service.
-fn add_fix(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
+fn add_fix(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
     let appearance = input.view.appearance;
     let grid = input.view.grid;
     let has_duplicate = |strategy| {
@@ -83,9 +86,12 @@ fn add_fix(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
         let closing = best_fit(appearance, &CLOSING, columns);
         text.add(Priority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
         // A lesson's recipe has named the command already.
-        let is_named = input.open_lesson().is_some_and(LessonState::has_recipe);
-        let next_step = prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns);
-        return text.add(Priority::Required, next_step.into_iter().filter(|_| !is_named));
+        if !input.open_lesson().is_some_and(LessonState::has_recipe) {
+            let yields_to_gaps = screen_rows >= GAPS_FROM && !input.view.is_lesson_page();
+            let priority = if yields_to_gaps { Priority::Spacing } else { Priority::Required };
+            text.add(priority, prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
+        }
+        return;
     }
     let lines = [
         wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns),

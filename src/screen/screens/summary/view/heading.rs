@@ -8,7 +8,7 @@ use crate::lesson::page;
 use crate::model::{Fault, Text};
 use crate::runs::grid::{Cell, Grid};
 use crate::search::explore::Counts;
-use crate::stage::circumstances;
+use crate::stage::{circumstances, retry_settings};
 use crate::theme::StyleRole;
 use crate::trace::OutcomeKind;
 use crate::widgets::headline;
@@ -23,7 +23,10 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let appearance = input.view.appearance;
     if sole_survivor(input.view.grid).is_none() {
         headline::add(text, appearance, &totals(input, columns.saturating_sub(4)), columns);
-        return text.add(Priority::Required, circumstances::line(input.view, "In each run,", columns));
+        text.add(Priority::Required, circumstances::line(input.view, "In each run,", columns));
+        let grid = input.view.grid;
+        let row = (0..grid.strategies.len()).map(|strategy| grid.run(Cell { strategy, ..grid.chosen }));
+        return text.add(Priority::Required, retry_settings::line(appearance, "Column", row, columns));
     }
     headline::add(text, appearance, ONLY_THE_PINNED_KEY, columns);
     text.add_space();

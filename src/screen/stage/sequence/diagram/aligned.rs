@@ -160,5 +160,7 @@ fn on_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period: &Range
         lane.top = if has_landed || has_not_left { Some(rows.len()) } else { lane.top.and_then(|top| places[top]) };
         lane.bottom = lane.bottom.and_then(|bottom| places[bottom]);
     }
-    Diagram { rows, spacing: axis.spacing, ..diagram }
+
+    let earlier = diagram.earlier_than(diagram.rows.partition_point(|row| row.at < *period.start()));
+    Diagram { rows, spacing: axis.spacing, earlier, ..diagram }
 }

@@ -106,7 +106,7 @@ impl Spreader {
 
     /// Adds a row. It goes one further down if the second line of an entry above needs its place.
     fn append(&mut self, row: &Row) {
-        let has_agent_text = row.agent.is_some() || row.wait().is_some_and(|wait| wait.is_labelled);
+        let has_agent_text = row.agent.is_some() || row.has_wait_label();
         let is_taken = self.rows.last().is_some_and(|last| {
             (last.has_long_entry && row.ledger.is_some()) || (last.resent_arguments().is_some() && has_agent_text)
         });

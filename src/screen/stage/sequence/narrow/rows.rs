@@ -4,6 +4,7 @@ use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use retryscope_core::internal::names;
 
+use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::arrows::Track;
 use crate::stage::sequence::diagram::{Lane, Row, Wire};
@@ -63,6 +64,28 @@ impl Stage<'_> {
             }
             self.draw_narrow_wait(frame, text, index);
             self.draw_narrow_lanes(frame, text.y, index, row, &passing);
+        }
+        self.draw_note_on_end(frame, &tracks);
+    }
+
+    /// Says when the run ended, if its attempts and effects have all scrolled out of view.
+    fn draw_note_on_end(&self, frame: &mut Frame<'_>, tracks: &[Track<'_>]) {
+        let Scene { trace, world, appearance, .. } = self.scene;
+        if !world.ended || self.rows().any(|(_, row)| row.agent.is_some() || row.effect().is_some()) {
+            return;
+        }
+        let last_used = self.rows().filter(|(_, row)| row.wire.is_some() || row.ledger.is_some()).last();
+        let first_free = last_used.map_or(self.top, |(index, _)| index + 1);
+        if tracks.iter().any(|track| track.passes(first_free)) {
+            return;
+        }
+
+        let inside = self.columns.rows();
+        let text = inside.inner(Margin::new(padding(inside), 0));
+        let lines = [format!("{} ended at", appearance.arrowhead(UP)), trace.end().to_string()];
+        for (index, words) in (first_free..).zip(lines) {
+            let label = self.label().with(StyleRole::Text, [words]);
+            write(frame, self.line_of(text, index), &label.fit(text.width).line());
         }
     }
 

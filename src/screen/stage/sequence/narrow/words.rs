@@ -154,8 +154,8 @@ impl Stage<'_> {
                     flags,
                 )
             }
-            Some(LedgerEntry::Event(EventKind::Replayed { charge: Some(_), .. })) => {
-                label.with(StyleRole::Good, ["seen before", "seen"])
+            Some(LedgerEntry::Event(EventKind::Replayed { charge: Some(charge), request })) => {
+                label.with(self.replay_role(request, charge), ["seen before", "seen"])
             }
             Some(LedgerEntry::Event(EventKind::Replayed { charge: None, .. })) => {
                 label.with(StyleRole::Lost, ["empty success", "empty"])
