@@ -232,19 +232,25 @@ fn positive_up_to(max: u64) -> String {
 
 /// Parses `[h:]m:s[.mmm]`. Every part except the first must be below 60.
 fn read_clock(text: &str) -> Option<SimDuration> {
-    let number = |digits: &str| -> Option<u64> {
-        let plain = (1..=4).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit());
-        if plain { digits.parse().ok() } else { None }
-    };
     let (clock, ms) = match text.split_once('.') {
-        Some((clock, ms)) if ms.len() == 3 => (clock, number(ms)?),
+        Some((clock, ms)) if ms.len() == 3 => (clock, clock_part(ms)?),
         Some(_) => return None,
         None => (text, 0),
     };
-    let parts: Vec<u64> = clock.split(':').map(number).collect::<Option<_>>()?;
-    let sixties = parts.iter().skip(1).all(|part| *part < 60);
-    let secs = parts.iter().fold(0, |sum, part| sum * 60 + part);
-    ((2..=3).contains(&parts.len()) && sixties).then(|| SimDuration::ms(secs * 1_000 + ms))
+
+    let parts: Vec<u64> = clock.split(':').map(clock_part).collect::<Option<_>>()?;
+    let total_secs = match parts[..] {
+        [minutes, secs @ 0..60] => minutes * 60 + secs,
+        [hours, minutes @ 0..60, secs @ 0..60] => hours * 3_600 + minutes * 60 + secs,
+        _ => return None,
+    };
+    Some(SimDuration::ms(total_secs * 1_000 + ms))
+}
+
+/// Parses one to four digits.
+fn clock_part(digits: &str) -> Option<u64> {
+    let is_valid = (1..=4).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit());
+    if is_valid { digits.parse().ok() } else { None }
 }
 
 impl Serialize for SimDuration {

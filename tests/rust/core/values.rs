@@ -174,6 +174,14 @@ fn the_clock_shows_minutes_hours_and_parts_of_a_second() {
 }
 
 #[test]
+fn a_clock_with_too_many_parts_is_refused_without_an_overflow() {
+    for parts in 4..40 {
+        let text = vec!["59"; parts].join(":");
+        assert!(text.parse::<Time>().is_err(), "{text}");
+    }
+}
+
+#[test]
 fn probabilities_keep_their_significant_digits() {
     let said = [0.0, 8e-7, 8e-8, 1.0 / 12_500.0, 0.000_8, 0.25, 0.999_95, 1.0].map(percent);
     assert_eq!(
