@@ -48,7 +48,10 @@ impl Args {
     }
 
     fn validate(map: &Map<String, Value>) -> Result<(), String> {
-        Self::first_invalid(map).map_or(Ok(()), |InvalidArgument { name, problem }| Err(format!("{name}: {problem}")))
+        match Self::first_invalid(map) {
+            Some(InvalidArgument { name, problem }) => Err(format!("{name}: {problem}")),
+            None => Ok(()),
+        }
     }
 
     pub(crate) fn first_invalid(map: &Map<String, Value>) -> Option<InvalidArgument> {
@@ -75,7 +78,8 @@ impl Args {
     /// The names in the order of their file, or else sorted.
     pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         let Arguments { by_name, written_order } = &*self.0;
-        written_order.iter().chain(by_name.keys().filter(|_| written_order.is_empty())).map(String::as_str)
+        let sorted = if written_order.is_empty() { Some(by_name.keys()) } else { None };
+        written_order.iter().chain(sorted.into_iter().flatten()).map(String::as_str)
     }
 
     /// The arguments by name.
@@ -97,9 +101,14 @@ impl Args {
     pub fn patched(&self, patch: &Map<String, Value>) -> Result<Self, String> {
         let mut map = self.map().clone();
         map.extend(patch.iter().map(|(name, value)| (name.clone(), value.clone())));
-        let added = patch.keys().filter(|name| !self.map().contains_key(*name)).cloned();
-        let order = self.0.written_order.iter().cloned().chain(added.filter(|_| !self.0.written_order.is_empty()));
-        Self::validate(&map).map(|()| Self::in_order(map, order.collect()))
+        Self::validate(&map)?;
+
+        // New names come last. Arguments without a written order stay without one.
+        let mut order = self.0.written_order.clone();
+        if !order.is_empty() {
+            order.extend(patch.keys().filter(|name| !self.map().contains_key(*name)).cloned());
+        }
+        Ok(Self::in_order(map, order))
     }
 
     /// The arguments as a JSON object.

@@ -147,6 +147,11 @@ pub struct Network {
     pub latency: SimDuration,
 }
 
+/// The path of an agent's field in a file: `task` for agent 0, and `others[0].task` for agent 1.
+pub(super) fn agent_path(agent: usize, field: &str) -> String {
+    if agent == 0 { field.to_owned() } else { format!("others[{}].{field}", agent - 1) }
+}
+
 pub(super) const fn default_horizon() -> SimDuration {
     Scenario::HORIZON
 }
@@ -213,10 +218,13 @@ impl Scenario {
 
     /// The task, strategy and start time of agent `n`, from 0. Panics if there is no such agent.
     pub fn agent_settings(&self, n: usize) -> (&Task, &Strategy, SimDuration) {
-        let other = n.checked_sub(1).map(|n| &self.others[n]);
-        let task = other.and_then(|other| other.task.as_ref()).unwrap_or(&self.task);
-        let strategy = other.and_then(|other| other.strategy.as_ref()).unwrap_or(&self.strategy);
-        (task, strategy, other.map_or(SimDuration::ZERO, |other| other.starts_at))
+        if n == 0 {
+            return (&self.task, &self.strategy, SimDuration::ZERO);
+        }
+        let other = &self.others[n - 1];
+        let task = other.task.as_ref().unwrap_or(&self.task);
+        let strategy = other.strategy.as_ref().unwrap_or(&self.strategy);
+        (task, strategy, other.starts_at)
     }
 
     /// The task, strategy and start time of each agent.

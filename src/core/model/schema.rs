@@ -21,8 +21,8 @@ pub(super) const ALIAS: &str = "alias";
 
 /// The alternatives of an `anyOf` or `oneOf`, excluding aliases.
 pub fn choices(schema: &'static Value) -> impl Iterator<Item = &'static Value> {
-    let is_second = |form: &&Value| form["$comment"] == ALIAS;
-    ["anyOf", "oneOf"].iter().filter_map(|word| schema[word].as_array()).flatten().filter(move |form| !is_second(form))
+    let alternatives = ["anyOf", "oneOf"].iter().filter_map(|word| schema[word].as_array()).flatten();
+    alternatives.filter(|form| form["$comment"] != ALIAS)
 }
 
 /// Follows a `$ref`. Returns any other schema unchanged.

@@ -1,4 +1,17 @@
-//! The agent's retry policy, as data.
+//! The agent's retry policy, as data: which key it sends, how long it waits, and what it does after a failure.
+//!
+//! For example, this is the policy of `naive-retry`:
+//!
+//! ```text
+//! { "key": "none", "maxAttempts": 3, "timeout": "30s", "backoff": "1s", "onExhausted": "fail" }
+//! ```
+//!
+//! The agent sends a request without an idempotency key. If no response comes within 30 s, it waits 1 s and sends
+//! another. After the third timeout, it reports `failed`. Add `"verify": "look-alike"`, and it looks for its charge
+//! before each retry, as `verify-then-retry` does. No strategy has code of its own: `sim/harness.rs` runs them all.
+//!
+//! The four main strategies need only the fields of [`Strategy`] up to `on_exhausted`. The later ones are for rarer
+//! cases, such as a reaction to one kind of error, an SDK's own retries, or a crash.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -95,6 +108,29 @@ pub struct Strategy {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "Crash"))]
     pub crash: Option<Crash>,
+}
+
+impl Strategy {
+    /// The summary's four strategies: naive-retry, verify-then-retry, new-key-per-attempt and pinned-intent-key.
+    pub fn presets() -> [Self; 4] {
+        Self::known().first_chunk().expect("more than four").clone()
+    }
+
+    /// Looks up a built-in strategy, such as `naive-retry`.
+    pub fn preset(name: &str) -> Option<Self> {
+        Self::named(name)
+    }
+
+    /// The display name, with spaces for hyphens: `verify then retry`.
+    pub fn title(&self) -> String {
+        self.name.replace('-', " ")
+    }
+
+    /// Whether the agent reports right after attempt `nth`, with no retry or lookup left.
+    #[inline]
+    pub(crate) const fn ends_after(&self, nth: u32) -> bool {
+        nth >= self.max_attempts.get() && matches!(self.verify, Verify::None)
+    }
 }
 
 /// A number of attempts.
@@ -273,27 +309,4 @@ pub(super) const fn default_timeout() -> SimDuration {
 
 pub(super) const fn default_backoff() -> Backoff {
     Backoff::fixed(SimDuration::secs(1))
-}
-
-impl Strategy {
-    /// The summary's four strategies: naive-retry, verify-then-retry, new-key-per-attempt and pinned-intent-key.
-    pub fn presets() -> [Self; 4] {
-        Self::known().first_chunk().expect("more than four").clone()
-    }
-
-    /// Looks up a built-in strategy, such as `naive-retry`.
-    pub fn preset(name: &str) -> Option<Self> {
-        Self::named(name)
-    }
-
-    /// The display name, with spaces for hyphens: `verify then retry`.
-    pub fn title(&self) -> String {
-        self.name.replace('-', " ")
-    }
-
-    /// Whether the agent reports right after attempt `nth`, with no retry or lookup left.
-    #[inline]
-    pub(crate) const fn ends_after(&self, nth: u32) -> bool {
-        nth >= self.max_attempts.get() && matches!(self.verify, Verify::None)
-    }
 }

@@ -159,13 +159,14 @@ pub fn wrap(text: &str, columns: usize) -> Vec<String> {
     let mut words = text.split_whitespace().peekable();
     while let Some(word) = words.next() {
         // Keep a number and its unit on one line.
-        let is_unit = |next: &&str| {
-            word.ends_with(|c: char| c.is_ascii_digit())
-                && matches!(next.trim_end_matches(['.', ',', ':', ';']), "s" | "ms" | "%")
+        let is_number = word.ends_with(|c: char| c.is_ascii_digit());
+        let word = match words.next_if(|next| is_number && is_unit(next)) {
+            Some(unit) => Cow::Owned(format!("{word} {unit}")),
+            None => Cow::Borrowed(word),
         };
-        let word = words.next_if(is_unit).map_or(Cow::Borrowed(word), |unit| format!("{word} {unit}").into());
-        let more = width(&word);
-        if used > 0 && used + 1 + more > columns {
+
+        let word_width = width(&word);
+        if used > 0 && used + 1 + word_width > columns {
             lines.push(std::mem::take(&mut line));
             used = 0;
         }
@@ -174,10 +175,14 @@ pub fn wrap(text: &str, columns: usize) -> Vec<String> {
             used += 1;
         }
         line.push_str(&word);
-        used += more;
+        used += word_width;
     }
     lines.push(line);
     lines
+}
+
+fn is_unit(word: &str) -> bool {
+    matches!(word.trim_end_matches(['.', ',', ':', ';']), "s" | "ms" | "%")
 }
 
 impl Deref for Text {

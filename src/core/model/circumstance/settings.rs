@@ -37,9 +37,10 @@ impl Circumstance {
     /// hold only one.
     pub(crate) fn second_crash_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
         let Self::Restart { crash, hits_all } = self else { return None };
-        let is_hit = agent.checked_sub(1).is_none_or(|index| *hits_all && settings.others[index].strategy.is_none());
-        let own = settings.agent_settings(agent).1.crash.as_ref()?;
-        (is_hit && !own.overlaps(crash)).then_some(crash)
+        let is_hit = agent == 0 || (*hits_all && settings.others[agent - 1].strategy.is_none());
+        let (_, strategy, _) = settings.agent_settings(agent);
+        let own = strategy.crash.as_ref()?;
+        if is_hit && !own.overlaps(crash) { Some(crash) } else { None }
     }
 
     /// A clause that names it with the value that a run uses, which is the file's own if that goes further.
@@ -123,8 +124,12 @@ fn add_agent(scenario: &mut Scenario, starts_at: SimDuration, task: Option<Task>
     if scenario.others.len() + 1 >= Scenario::AGENTS_MAX {
         return Err(TooManyAgents);
     }
-    let misses_crash = scenario.strategy.crash.as_ref().is_some_and(|crash| crash.at < starts_at);
-    let strategy = misses_crash.then(|| Strategy { crash: None, ..scenario.strategy.clone() });
+
+    // The agent shares the first one's strategy, but not a crash from before its own start.
+    let strategy = match &scenario.strategy.crash {
+        Some(crash) if crash.at < starts_at => Some(Strategy { crash: None, ..scenario.strategy.clone() }),
+        _ => None,
+    };
     scenario.others.push(Agent { starts_at, task, strategy });
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! An effect's arguments as an audience reads them. `acme` and `$49.00` stand alone, but `1` needs its name: `quantity 1`.
+//! An effect's arguments as an audience reads them. `acme` and `$49.00` stand alone, but `1` needs its name:
+//! `quantity 1`.
 
 use std::fmt;
 
@@ -32,7 +33,9 @@ impl Argument {
         let names = effect.shown_names(args);
         let is_phrase = |name: &str| args.map()[name].is_string() && Effect::part(name, args).contains(' ');
         let has_several_phrases = names.iter().filter(|name| is_phrase(name)).count() > 1;
-        let argument = |name: &str| {
+
+        let mut arguments = Vec::with_capacity(names.len());
+        for name in names {
             let value = Effect::part_within(name, args, columns);
             let value = if has_several_phrases && is_phrase(name) { format!("\"{value}\"") } else { value };
             let needs_name = match &args.map()[name] {
@@ -40,9 +43,10 @@ impl Argument {
                 Value::String(text) => !text.is_empty() && text.len() <= CODE_COLUMNS && name != "customer",
                 Value::Array(_) | Value::Object(_) => false,
             };
-            Self { name: needs_name.then(|| fit(&Text::new(name), SHOWN_COLUMNS, "...")), value }
-        };
-        names.into_iter().map(argument).collect()
+            let name = if needs_name { Some(fit(&Text::new(name), SHOWN_COLUMNS, "...")) } else { None };
+            arguments.push(Self { name, value });
+        }
+        arguments
     }
 
     /// The same, as texts.

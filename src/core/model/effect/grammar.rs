@@ -35,7 +35,8 @@ pub(super) fn infinitive(phrase: &str) -> String {
     format!("{}{rest}", base.as_deref().unwrap_or(verb))
 }
 
-/// Replaces phrases that start and end at word boundaries. The first match applies, and its replacement is not searched.
+/// Replaces phrases that start and end at word boundaries. The first match applies, and its replacement is not
+/// searched.
 ///
 /// A phrase that ends in `_` is a prefix, and needs no boundary after it.
 pub(super) fn replace_phrases(sentence: &str, replacements: &[(&str, String)]) -> String {

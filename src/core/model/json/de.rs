@@ -44,8 +44,10 @@ impl<'de> Deserializer<'de> for Strict<'de> {
                 let mut access = Items { rest: items.iter().enumerate(), order: self.order };
                 let value = visitor.visit_seq(&mut access)?;
                 // Fixed-size arrays must not have leftover items.
-                let more = |(taken, _)| Error::found(format!("{} items", items.len()), format!("{taken} items"));
-                access.rest.next().map_or(Ok(value), |left| Err(more(left)))
+                match access.rest.next() {
+                    None => Ok(value),
+                    Some((taken, _)) => Err(Error::found(format!("{} items", items.len()), format!("{taken} items"))),
+                }
             }
             Value::Object(map) => visitor.visit_map(Members::of(map, self.order)),
         }
@@ -81,7 +83,11 @@ impl<'de> Deserializer<'de> for Strict<'de> {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
-        let variant = Variant::of(self.value, name == BY_MEMBER, variants)?;
+        let variant = if name == BY_MEMBER {
+            Variant::by_member(self.value, variants)?
+        } else {
+            Variant::by_name(self.value, variants)?
+        };
         MapAccessDeserializer::new(variant).deserialize_enum(name, variants, visitor)
     }
 
@@ -161,28 +167,31 @@ struct Variant<'de> {
 }
 
 impl<'de> Variant<'de> {
-    /// Accepts `"name"` or `{"name": data}`. With `by_member`, accepts an object in which exactly one field names a
-    /// variant.
-    fn of(value: &'de Value, by_member: bool, variants: &'static [&'static str]) -> Result<Self, Error> {
-        match value {
-            Value::Object(map) if by_member => {
-                let mut members = variants.iter().filter(|variant| map.contains_key(**variant));
-                let number = match (members.next(), members.next()) {
-                    (Some(name), None) => return Ok(Self { name, data: Some(value), is_nested: false }),
-                    (None, _) => "none",
-                    _ => "several",
-                };
-                Err(Error::found(format_args!("{number} of these fields"), format_args!("one of {}", one_of(variants))))
-            }
-            other if by_member => Err(no_object(other)),
-            Value::String(name) => Ok(Self { name, data: None, is_nested: false }),
-            other => match other.as_object().map(|map| (map.len(), map.iter().next())) {
-                Some((1, Some((name, data)))) if !data.is_null() => {
-                    Ok(Self { name, data: Some(data), is_nested: true })
-                }
-                _ => Err(Error::found(described(other), one_of(variants))),
-            },
+    /// Accepts `"name"` or `{"name": data}`.
+    fn by_name(value: &'de Value, variants: &'static [&'static str]) -> Result<Self, Error> {
+        if let Value::String(name) = value {
+            return Ok(Self { name, data: None, is_nested: false });
         }
+        if let Value::Object(map) = value
+            && map.len() == 1
+            && let Some((name, data)) = map.iter().next()
+            && !data.is_null()
+        {
+            return Ok(Self { name, data: Some(data), is_nested: true });
+        }
+        Err(Error::found(described(value), one_of(variants)))
+    }
+
+    /// Accepts an object in which exactly one field names a variant, as `call` does in `{"call": 1, "request": …}`.
+    fn by_member(value: &'de Value, variants: &'static [&'static str]) -> Result<Self, Error> {
+        let Value::Object(map) = value else { return Err(no_object(value)) };
+        let mut members = variants.iter().filter(|variant| map.contains_key(**variant));
+        let number = match (members.next(), members.next()) {
+            (Some(name), None) => return Ok(Self { name, data: Some(value), is_nested: false }),
+            (None, _) => "none",
+            _ => "several",
+        };
+        Err(Error::found(format_args!("{number} of these fields"), format_args!("one of {}", one_of(variants))))
     }
 }
 

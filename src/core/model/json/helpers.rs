@@ -25,7 +25,8 @@ pub fn text<'de, D: Deserializer<'de>, T>(
     read: impl FnOnce(&str) -> Result<T, String>,
 ) -> Result<T, D::Error> {
     let value = Value::deserialize(deserializer)?;
-    value.as_str().map_or_else(|| Err(wrong(&value, allowed)), |text| read(text).map_err(D::Error::custom))
+    let Some(text) = value.as_str() else { return Err(wrong(&value, allowed)) };
+    read(text).map_err(D::Error::custom)
 }
 
 fn wrong<E: serde::de::Error>(found: &Value, allowed: impl Display) -> E {

@@ -16,8 +16,10 @@ pub(super) enum Order {
 impl Order {
     /// The order within the value at `path`.
     pub(super) fn at(&self, path: &str) -> &Self {
+        if path.is_empty() {
+            return self;
+        }
         let inner = match self {
-            _ if path.is_empty() => Some(self),
             Self::Sorted => None,
             Self::Fields(fields) => {
                 fields.iter().find_map(|(name, field)| Some(field.at(path::strip_field(path, name)?)))

@@ -59,14 +59,15 @@ impl<'a> Source<'a> {
         for (raw_name, raw_value) in members(raw) {
             let name = string(raw_name).map_err(|error| self.locate(error, raw_name))?;
             let (value, order) = self.value(raw_value, depth).map_err(|error| error.in_member(&name))?;
-            let problem = if map.contains_key(&name) {
-                Some("duplicate field, allowed: each field once")
-            } else {
-                name.starts_with(RESERVED).then_some("the name is reserved, allowed: any other")
-            };
-            if let Some(problem) = problem {
-                return Err(self.locate(Error::new(problem).in_member(&name), raw_name));
+
+            let error_in_name = |problem: &str| self.locate(Error::new(problem).in_member(&name), raw_name);
+            if map.contains_key(&name) {
+                return Err(error_in_name("duplicate field, allowed: each field once"));
             }
+            if name.starts_with(RESERVED) {
+                return Err(error_in_name("the name is reserved, allowed: any other"));
+            }
+
             fields.push((name.clone(), order));
             map.insert(name, value);
         }
@@ -127,6 +128,8 @@ fn number(written: &str) -> Result<Value, Error> {
     if let Some(whole) = double.to_string().parse::<i64>().ok().filter(|whole| whole.unsigned_abs() <= WHOLE_MAX) {
         return Ok(whole.into());
     }
+
+    // A large integer is accepted if the double, printed with as many digits, has the digits that were written.
     let wanted = digits(written);
     let is_whole = written.bytes().all(|b| b == b'-' || b.is_ascii_digit());
     if is_whole && digits(&format!("{double:.*e}", wanted.len().saturating_sub(1))) != wanted {

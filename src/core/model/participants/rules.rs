@@ -1,9 +1,10 @@
 //! The part of a run spec that the simulator evaluates as it runs, with every set of arguments numbered.
-
-use serde_json::{Map, Value};
+//!
+//! A call's arguments can change in two ways. Under a *rewording*, the model uses other words after an operation's
+//! first call. A strategy's *drift* changes them from a given attempt on. So an agent has up to four sets of arguments.
 
 use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
-use crate::model::circumstance::{Circumstance, Rewording};
+use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, Parts};
 use crate::model::strategy::Crash;
 use crate::model::task::Args;
@@ -111,23 +112,25 @@ impl<'a> AgentRules<'a> {
     fn new(parts: &'a Parts, index: usize, spec: &AgentSpec<'_>, table: &mut IdTable<'_>) -> Self {
         let key = parts.key_of(index);
         let strategy = spec.strategy;
+        let drift = strategy.drift.as_ref();
+
         // The key `per-intent` keeps its first arguments. The check refuses to call that an answer to a rewording.
-        let new_words = parts.rewording().filter(|_| key.decides_rewording(strategy)).map(Rewording::retry);
-        let mut patched = |args: ArgsId, patch: Option<&Map<String, Value>>| {
-            let changed = patch.and_then(|patch| table.args[args.index()].1.patched(patch).ok());
-            changed.map_or(args, |changed| table.number_args(spec.task, changed))
+        let reworded = match parts.rewording() {
+            Some(rewording) if key.decides_rewording(strategy) => table.number_patched(spec.args, rewording.retry()),
+            _ => spec.args,
+        };
+        // The file's own change comes last, so that a rewording of the same argument does not cancel it.
+        let reworded_and_drifted = match drift {
+            Some(drift) => table.number_patched(reworded, &drift.args),
+            None => reworded,
         };
 
-        let drift = strategy.drift.as_ref();
-        let changes = drift.map(|drift| &drift.args);
-        let reworded = patched(spec.args, new_words);
         Self {
             key,
             second_crash: None,
             drifts_from: drift.map(|drift| drift.from_attempt.get()),
             before_drift: Wordings { first: spec.args, later: reworded },
-            // The file's own change comes last, so that a rewording of the same argument does not cancel it.
-            after_drift: Wordings { first: spec.drifted, later: patched(reworded, changes) },
+            after_drift: Wordings { first: spec.drifted, later: reworded_and_drifted },
         }
     }
 

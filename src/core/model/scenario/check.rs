@@ -1,19 +1,20 @@
 //! Validation across fields: errors for contradictions, and warnings for valid but risky settings.
 
-use super::{Expect, Scenario};
+use super::{Expect, Scenario, agent_path};
+use crate::model::Task;
 use crate::model::by_name::Preset;
 use crate::model::contract::{Contract, Keys, ReadPath};
 use crate::model::json::{Error, Errors, quote};
 use crate::model::participants::AgentId;
 use crate::model::strategy::{KeyPolicy, Reaction, Strategy, Verify};
 use crate::model::task::Args;
-use crate::model::{SimDuration, Task};
 
 impl Scenario {
     /// Rejects contradictory settings and exceeded limits.
     pub fn check(&self) -> Result<(), Errors> {
         let mut errors = Vec::new();
         let mut refuse = |path: &str, message: String| errors.push(Error::at_path(path, message));
+
         let has_too_many_agents = self.others.len() >= Self::AGENTS_MAX;
         if has_too_many_agents {
             refuse("others", format!("found {}, allowed: at most {}", self.others.len(), Self::AGENTS_MAX - 1));
@@ -22,16 +23,10 @@ impl Scenario {
         if prior > Contract::LEDGER_MAX {
             refuse("contract.ledger", format!("found {prior} charges, allowed: at most {}", Contract::LEDGER_MAX));
         }
+
         // Each agent is compared with all before it, so those beyond the limit are left out.
-        for (n, (task, strategy, starts_at)) in self.all_agent_settings().take(Self::AGENTS_MAX).enumerate() {
-            let other = n.checked_sub(1);
-            let place = other.map_or_else(String::new, |n| format!("others[{n}]."));
-            let own = other.is_none_or(|n| self.others[n].strategy.is_some());
-            self.check_agent(&mut refuse, &place, (strategy, own), starts_at);
-            if self.all_agent_settings().take(n).any(|(known, ..)| known.id == task.id && known != task) {
-                let found = format!("found the id {} with a different tool or arguments", task.id);
-                refuse(&format!("{place}task"), found + ", allowed: the same task, or another id");
-            }
+        for agent in (0..=self.others.len()).take(Self::AGENTS_MAX) {
+            self.check_agent(&mut refuse, agent);
         }
         if let Some(expect) = &self.expect
             && !has_too_many_agents
@@ -57,39 +52,39 @@ impl Scenario {
         }
     }
 
-    fn check_agent(
-        &self,
-        refuse: &mut impl FnMut(&str, String),
-        place: &str,
-        (strategy, own): (&Strategy, bool),
-        starts_at: SimDuration,
-    ) {
+    fn check_agent(&self, refuse: &mut impl FnMut(&str, String), agent: usize) {
+        let (task, strategy, starts_at) = self.agent_settings(agent);
+
         // Report an inherited strategy's errors only once, for the first agent.
-        if strategy.verify == Verify::ByKey && own {
-            let path = format!("{place}strategy.verify");
+        let has_own_strategy = agent == 0 || self.others[agent - 1].strategy.is_some();
+        if strategy.verify == Verify::ByKey && has_own_strategy {
+            let path = agent_path(agent, "strategy.verify");
             if !self.contract.stores_keys() {
-                refuse(
-                    &path,
-                    "found by-key, but the service does not store idempotency keys; allowed: none, look-alike, look-alike-since".into(),
-                );
+                let found = "found by-key, but the service does not store idempotency keys";
+                refuse(&path, format!("{found}; allowed: none, look-alike, look-alike-since"));
             }
             if strategy.key == KeyPolicy::None {
-                refuse(
-                    &path,
-                    "found by-key, but the strategy sends no idempotency key; allowed: a key, or look-alike".into(),
-                );
+                let found = "found by-key, but the strategy sends no idempotency key";
+                refuse(&path, format!("{found}; allowed: a key, or look-alike"));
             }
         }
+
         if let Some(crash) = &strategy.crash
             && crash.at < starts_at
         {
             let found = format!("found {}, before the start; allowed: at least {starts_at}", crash.at);
-            refuse(&format!("{place}strategy.crash.at"), found);
+            refuse(&agent_path(agent, "strategy.crash.at"), found);
         }
         if let Some(drift) = &strategy.drift
             && let Some(invalid) = Args::first_invalid(&drift.args)
         {
-            refuse(&format!("{place}strategy.drift.args.{}", invalid.name), invalid.problem);
+            refuse(&agent_path(agent, &format!("strategy.drift.args.{}", invalid.name)), invalid.problem);
+        }
+
+        let mut earlier_tasks = self.all_agent_settings().take(agent).map(|(earlier, ..)| earlier);
+        if earlier_tasks.any(|earlier| earlier.id == task.id && earlier != task) {
+            let found = format!("found the id {} with a different tool or arguments", task.id);
+            refuse(&agent_path(agent, "task"), found + ", allowed: the same task, or another id");
         }
     }
 
@@ -104,10 +99,10 @@ impl Scenario {
                 }
             }
         }
-        // Name the agents only if a warning does not apply to all of them.
-        let of_agents = warnings.into_iter().map(|(warning, agents)| match agents.len() {
-            all if all > self.others.len() => warning,
-            _ => format!("[{}] {warning}", AgentId::named(&agents)),
+
+        let of_agents = warnings.into_iter().map(|(warning, agents)| {
+            let applies_to_all = agents.len() > self.others.len();
+            if applies_to_all { warning } else { format!("[{}] {warning}", AgentId::named(&agents)) }
         });
         of_agents.chain(misleading_name("contract", &self.contract.name, &self.contract)).collect()
     }

@@ -4,6 +4,7 @@ use super::file::short_strategy_json;
 use super::{KeySource, Parts, Pin, RunSpec};
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::json::{Error, Errors, one_of, quote};
+use crate::model::scenario::agent_path;
 use crate::model::text::capital;
 use crate::model::{Scenario, Text};
 
@@ -57,16 +58,21 @@ impl RunSpec {
 
 impl Parts {
     fn circumstance_errors(&self) -> Vec<Error> {
-        let problems = self.circumstances.iter().enumerate().filter_map(|(index, circumstance)| {
-            let is_repeated = self.circumstances[..index].iter().any(|earlier| earlier.kind() == circumstance.kind());
-            let problem = match circumstance {
-                _ if is_repeated => "again, allowed: each circumstance once".to_owned(),
-                Circumstance::Rewording(rewording) => self.problem_with_rewording(rewording)?,
-                _ => return None,
-            };
-            Some(Error::at_path(format!("whatIf[{index}]"), format!("found {} {problem}", circumstance.kind().name())))
-        });
-        problems.collect()
+        let mut errors = Vec::new();
+        for (index, circumstance) in self.circumstances.iter().enumerate() {
+            let kind = circumstance.kind();
+            let error =
+                |problem: &str| Error::at_path(format!("whatIf[{index}]"), format!("found {} {problem}", kind.name()));
+
+            if self.circumstances[..index].iter().any(|earlier| earlier.kind() == kind) {
+                errors.push(error("again, allowed: each circumstance once"));
+            } else if let Circumstance::Rewording(rewording) = circumstance
+                && let Some(problem) = self.problem_with_rewording(rewording)
+            {
+                errors.push(error(&problem));
+            }
+        }
+        errors
     }
 
     /// The end of the sentence "found model-rewords …".
@@ -88,6 +94,8 @@ impl Parts {
         ))
     }
 
+    /// Refuses a name in `material`, the list of arguments that must not change, if no task has that argument.
+    ///
     /// A misspelt name would let a changed amount pass for a retry, so `once` refuses it too.
     fn material_errors(&self, settings: &Scenario) -> Vec<Error> {
         let tasks = settings.tasks();
@@ -95,17 +103,20 @@ impl Parts {
         names.sort_unstable();
         names.dedup();
 
-        let errors = self.owners().into_iter().filter_map(|agent| {
-            let material = self.key_of(agent).pin()?.material.as_ref()?;
-            let unknown = material.iter().find(|name| names.binary_search(&name.as_str()).is_err())?;
-            let place = agent.checked_sub(1).map_or_else(String::new, |index| format!("others[{index}]."));
+        let mut errors = Vec::new();
+        for agent in self.owners() {
+            let Some(Pin { material: Some(material), .. }) = self.key_of(agent).pin() else { continue };
+            let Some(unknown) = material.iter().find(|name| names.binary_search(&name.as_str()).is_err()) else {
+                continue;
+            };
+
             let listed: Vec<String> = names.iter().take(NAMES_LISTED).map(|name| quote(name)).collect();
             let listed = one_of(&listed.iter().map(String::as_str).collect::<Vec<_>>());
             let example = if names.is_empty() { String::new() } else { format!(", such as {listed}") };
             let message = format!("found {}, allowed: the name of an argument of the task{example}", quote(unknown));
-            Some(Error::at_path(format!("{place}strategy.material"), message))
-        });
-        errors.collect()
+            errors.push(Error::at_path(agent_path(agent, "strategy.material"), message));
+        }
+        errors
     }
 }
 

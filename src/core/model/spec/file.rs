@@ -10,7 +10,7 @@ use super::{KeySource, Parts, Pin, Policy, RunSpec};
 use crate::model::by_name::{self, Preset as _, present, unnamed};
 use crate::model::circumstance::WhatIfEntry;
 use crate::model::json::{self, Error, Errors};
-use crate::model::scenario::{About, Agent, Expect, Network, default_horizon};
+use crate::model::scenario::{About, Agent, Expect, Network, agent_path, default_horizon};
 use crate::model::strategy::{
     Attempts, Backoff, Crash, Drift, OnExhausted, Reaction, SuccessCache, Transport, Verify, default_backoff,
     default_max_attempts, default_timeout,
@@ -115,8 +115,12 @@ struct StrategyFile {
 
 impl From<StrategyFile> for PolicyFile {
     fn from(file: StrategyFile) -> Self {
-        let options = [("keyLifetime", file.key_lifetime.is_some()), ("material", file.material.is_some())];
-        let misplaced = options.into_iter().find(|(_, is_given)| *is_given && file.key.pin().is_none());
+        let misplaced = match (&file.key, file.key_lifetime, &file.material) {
+            (KeySource::Pinned(_), _, _) | (_, None, None) => None,
+            (_, Some(_), _) => Some("keyLifetime"),
+            (_, None, Some(_)) => Some("material"),
+        };
+
         let pin = Pin {
             key_lifetime: file.key_lifetime.unwrap_or(Pin::KEY_LIFETIME),
             material: file.material.map(|names| names.into_iter().collect()),
@@ -148,7 +152,7 @@ impl From<StrategyFile> for PolicyFile {
             KeySource::Hashed => KeySource::Hashed,
             _ => KeySource::of(&strategy).clone(),
         };
-        Self { policy: Policy { strategy, key }, is_preset: false, misplaced: misplaced.map(|(name, _)| name) }
+        Self { policy: Policy { strategy, key }, is_preset: false, misplaced }
     }
 }
 
@@ -212,17 +216,16 @@ impl SpecFile {
         (spec, checked)
     }
 
+    /// Refuses an option of a pinned key in a strategy with another key.
     fn check_options(&self) -> Result<(), Errors> {
-        let others = self.others.iter().enumerate();
-        let others = others.filter_map(|(index, other)| Some((format!("others[{index}]."), other.strategy.as_ref()?)));
-        let mut policies = std::iter::once((String::new(), &self.strategy)).chain(others);
-        match policies.find_map(|(place, policy)| Some((place, policy.misplaced?))) {
-            Some((place, name)) => {
+        let others = self.others.iter().map(|other| other.strategy.as_ref());
+        for (agent, policy) in std::iter::once(Some(&self.strategy)).chain(others).enumerate() {
+            if let Some(PolicyFile { misplaced: Some(name), .. }) = policy {
                 let message = format!("found {name} with another key, allowed: if key is \"pinned\"");
-                Err(Error::at_path(format!("{place}strategy.{name}"), message).into())
+                return Err(Error::at_path(agent_path(agent, &format!("strategy.{name}")), message).into());
             }
-            None => Ok(()),
         }
+        Ok(())
     }
 }
 

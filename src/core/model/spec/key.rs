@@ -1,4 +1,8 @@
 //! How a harness makes its key.
+//!
+//! A *pinned* key is saved with the first arguments in a *record*, and resent with them, as the starter's `once` does.
+//! A *hashed* key is computed again from each call. An argument is *material* if another value means another write: an
+//! amount is, but a description is not.
 
 use std::collections::BTreeSet;
 
@@ -142,21 +146,15 @@ impl Pin {
     /// An amount stays material even if a rewording changes it.
     pub fn for_run(parts: &Parts) -> Self {
         let task = &parts.plain.task;
-        let usual = Wordings::name_for(task);
-        let drift = parts.plain.strategy.drift.as_ref().map(|drift| &drift.args);
-        let is_wording = |name: &String| {
-            let is_drifting = drift.is_some_and(|drift| drift.contains_key(name)) && !task.is_material(name);
-            let retry = parts.rewording().and_then(|words| words.retry().get(name));
-            let is_reworded = retry.is_some_and(|new| wording::is_rewording(name, &task.args.map()[name], new));
-            is_drifting || name == usual || is_reworded
-        };
-        let mut material: BTreeSet<String> = task.args.map().keys().filter(|name| !is_wording(name)).cloned().collect();
+        let free_text = Wordings::name_for(task);
+        let names = task.args.map().keys().filter(|name| *name != free_text && !parts.rewords(name));
+        let mut material: BTreeSet<String> = names.cloned().collect();
 
         // Another agent's task may have further arguments.
         for other in parts.plain.others.iter().filter_map(|other| other.task.as_ref()) {
             let further = other.args.map().keys().filter(|name| !task.args.map().contains_key(*name));
-            let free_text = Wordings::name_for(other);
-            material.extend(further.filter(|name| *name != free_text && *name != usual).cloned());
+            let their_free_text = Wordings::name_for(other);
+            material.extend(further.filter(|name| *name != their_free_text && *name != free_text).cloned());
         }
         Self { material: Some(material), ..Self::default() }
     }
@@ -192,5 +190,19 @@ impl Parts {
     /// Makes the first agent pin its key as the recipe says.
     pub fn pin_key(&mut self) {
         self.set_key(KeySource::Pinned(Pin::for_run(self)));
+    }
+
+    /// Whether a retry gives this argument of the first task other words with the same meaning.
+    fn rewords(&self, name: &str) -> bool {
+        let task = &self.plain.task;
+        if let Some(drift) = &self.plain.strategy.drift
+            && drift.args.contains_key(name)
+            && !task.is_material(name)
+        {
+            return true;
+        }
+
+        let Some(rewording) = self.rewording() else { return false };
+        rewording.retry().get(name).is_some_and(|new| wording::is_rewording(name, &task.args.map()[name], new))
     }
 }
