@@ -1,5 +1,5 @@
-//! A deterministic discrete-event simulator. Start with a [`ScenarioFile`], or [`simulate`] a scenario that you build in
-//! code. Reuse a [`Simulator`] for many runs.
+//! A deterministic discrete-event simulator. Start with a [`ScenarioFile`], or [`simulate`] a scenario that you build
+//! in code. Reuse a [`Simulator`] for many runs.
 //!
 //! A run depends only on its scenario: there is no I/O, no system clock, and all randomness comes from the seed.
 #![warn(missing_docs)]
@@ -38,7 +38,8 @@ use agent::Agent;
 use queue::{LookupQuery, PendingCall, Queue};
 use store::Store;
 
-/// The maximum number of events in a run. Together with [`SimDuration::MAX`], this bounds memory and prevents clock overflow.
+/// The maximum number of events in a run. Together with [`SimDuration::MAX`], this bounds memory and prevents clock
+/// overflow.
 pub const EVENTS_MAX: u32 = 10_000;
 
 /// A run had more than [`EVENTS_MAX`] events, and was stopped.
@@ -253,6 +254,8 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
     }
 
+    /// The event loop. Each step moves the clock to the next item of the queue or to the next timer of an agent,
+    /// whichever is earlier, and handles that. The run ends when neither is left.
     fn finish(mut self) -> Result<(), TooManyEvents> {
         self.record_prior_charges();
         if !self.participants.others().is_empty() {
@@ -264,6 +267,8 @@ impl<'a, R: Recorder> Run<'a, R> {
             self.state.shared.reset(1 + self.participants.others().len());
             self.schedule_second_crashes();
         }
+
+        // The number of messages that the horizon cuts off.
         let mut never_landed = 0;
         while self.events <= EVENTS_MAX {
             let timer = self.agent.wakes_at.min(self.others_wake.0);
@@ -284,6 +289,7 @@ impl<'a, R: Recorder> Run<'a, R> {
                 _ if timer == Agent::NEVER => break,
                 _ => {
                     self.now = timer;
+                    // The agent with the earliest timer acts. The lowest id wins a tie.
                     if self.others_wake < (self.agent.wakes_at, self.id) {
                         self.switch_agent(self.others_wake.1);
                     }
@@ -291,6 +297,7 @@ impl<'a, R: Recorder> Run<'a, R> {
                 }
             }
         }
+
         if never_landed > 0 {
             self.now = self.now.max(self.reported_at + self.scenario.horizon);
         }
@@ -304,6 +311,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         listed.filter(|(_, id)| *id != self.id).min().unwrap_or((Agent::NEVER, self.id))
     }
 
+    /// Makes this agent the current one.
     #[inline]
     fn activate(&mut self, id: AgentId) {
         if id != self.id {

@@ -19,7 +19,8 @@ pub fn sources(contract: &Contract) -> (Option<String>, Option<String>) {
     let Some(source) = &contract.source else { return (None, None) };
     let read = format!("Retrieved {} from {}", source.read, source.address);
     let gaps: Vec<&str> = source.unsaid.iter().map(|text| &**text).collect();
-    (Some(read), (!gaps.is_empty()).then(|| format!("Not documented: {}.", gaps.join("; "))))
+    let assumptions = if gaps.is_empty() { None } else { Some(format!("Not documented: {}.", gaps.join("; "))) };
+    (Some(read), assumptions)
 }
 
 /// Describes how the service handles one idempotency key used for two amounts.

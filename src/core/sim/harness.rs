@@ -1,4 +1,20 @@
-//! The client side of a run: the agent's attempts, backoff, lookups and report, and transport-level retries.
+//! The client side of a run. The *harness* is the code that sends an agent's tool call, retries it and reports the
+//! result. It takes its decisions from the agent's `Strategy`.
+//!
+//! For example, this is `naive-retry` if the first response is lost:
+//!
+//! ```text
+//! 00:00  start_attempt     sends request 1, and sets a timer for 30 s
+//! 00:30  time_out          the strategy reacts with a retry, so `pause` sets a timer for 1 s
+//! 00:31  verify_or_retry   the strategy does not verify, so `start_attempt` sends request 2
+//! 00:35  on_response       response 2 is a success, so the agent reports `completed`
+//! ```
+//!
+//! The event loop calls `wake` when a timer fires, and `on_response` or `on_lookup_result` when a message arrives.
+//! `self.record` adds an event to the trace. The ordinary steps come first in this file, and the rarer ones last.
+//!
+//! `self.rules` is set only if the run has a circumstance, or a pinned or hashed key. Those branches lead to `rules.rs`
+//! and `pinning.rs`, and a first reading can skip them.
 
 use super::agent::{Agent, Phase};
 use super::queue::{LookupQuery, LookupResult, PendingCall};
@@ -17,9 +33,11 @@ impl<R: Recorder> Run<'_, R> {
         if self.agent.crashes_at <= self.now {
             return self.crash_harness();
         }
+
         match self.agent.phase {
             Phase::Starting => self.start_attempt(),
             Phase::Attempting(_) | Phase::Resending if self.now >= self.attempt_ends_at() => self.time_out(),
+            // The attempt has time left, so the timer in the next three arms is that of the transport.
             Phase::Attempting(call) if self.may_resend(RetryTrigger::Timeout) => self.resend(call, SimDuration::ZERO),
             Phase::Attempting(_) => self.time_out(),
             Phase::Resending => self.send_again(),
@@ -52,17 +70,6 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// Reports success if the cache covers the next request, and returns whether it did.
-    #[inline]
-    pub(super) fn reports_cached_success(&mut self) -> bool {
-        let is_cached = self.spec.strategy.memo != SuccessCache::None && self.has_cached_success();
-        if is_cached {
-            self.record(self.id, EventKind::Remembered);
-            self.report(Report::Completed);
-        }
-        is_cached
-    }
-
     /// The key of the next attempt, unless it is pinned or hashed.
     #[inline]
     pub(super) fn key_of_strategy(&self) -> Option<Key> {
@@ -75,9 +82,9 @@ impl<R: Recorder> Run<'_, R> {
         match strategy.key {
             KeyPolicy::None => None,
             KeyPolicy::PerAttempt => Some(Key::Attempt(self.id, agent.attempt + 1)),
-            KeyPolicy::PerIntent => Some(intent),
+            KeyPolicy::AfterFirst if agent.nth() == 0 => None,
+            KeyPolicy::PerIntent | KeyPolicy::AfterFirst => Some(intent),
             KeyPolicy::PerRun => Some(Key::Run(self.id, agent.run)),
-            KeyPolicy::AfterFirst => (agent.nth() > 0).then_some(intent),
         }
     }
 
@@ -97,6 +104,7 @@ impl<R: Recorder> Run<'_, R> {
         agent.pauses_until = None;
         agent.resends_at = Time::ZERO;
         agent.attempt_started_at = now;
+
         let ends_at = self.attempt_ends_at();
         self.record(id, EventKind::AttemptStarted { attempt, key, times_out_at: Some(ends_at) });
         self.call(key, ends_at);
@@ -113,19 +121,15 @@ impl<R: Recorder> Run<'_, R> {
     fn call(&mut self, key: Option<Key>, ends_at: Time) {
         let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
         let fault = self.faults.index_of_call(call);
-        let transport_deadline = self.spec.strategy.transport.as_ref().map(|transport| self.now + transport.timeout);
-        self.agent.wait(Phase::Attempting(call), transport_deadline.map_or(ends_at, |until| until.min(ends_at)));
+        let deadline = match &self.spec.strategy.transport {
+            None => ends_at,
+            Some(transport) => ends_at.min(self.now + transport.timeout),
+        };
+        self.agent.wait(Phase::Attempting(call), deadline);
+
         let pending = PendingCall { attempt: self.agent.attempt, call, key, args: self.agent.args, fault };
         self.state.calls.push(pending);
         self.send_request(self.id, pending);
-    }
-
-    fn time_out(&mut self) {
-        self.record(self.id, EventKind::TimedOut { attempt: self.agent.attempt });
-        if self.rules.is_some() && self.store_result(None) {
-            return self.succeed();
-        }
-        self.react(self.spec.strategy.on_timeout, None);
     }
 
     #[inline]
@@ -134,6 +138,8 @@ impl<R: Recorder> Run<'_, R> {
             return self.record(self.id, EventKind::ArrivedToNobody(message));
         }
         self.record(self.id, EventKind::Arrived(message));
+
+        // A failure has the strategy's reaction, and perhaps a trigger on which the transport resends first.
         let strategy = self.spec.strategy;
         let (reaction, trigger) = match answer {
             Response::Success { .. } => {
@@ -153,43 +159,28 @@ impl<R: Recorder> Run<'_, R> {
                 Refusal::RateLimited { .. } => (strategy.on_unavailable, Some(RetryTrigger::TooMany)),
             },
         };
+
         let refusal = if let Response::Refused(refusal) = answer { Some(refusal) } else { None };
         if trigger.is_some_and(|trigger| self.may_resend(trigger)) {
             return self.resend(call, retry_after(refusal));
         }
-        if self.rules.is_some() && self.store_result(Some(answer)) {
+
+        let is_completed = self.rules.is_some() && self.store_result(Some(answer));
+        if is_completed {
             return self.succeed();
         }
         self.react(reaction, refusal);
     }
 
-    // ── Transport-level retries ──────────────────────────────────────────────────────────────────
+    fn time_out(&mut self) {
+        self.record(self.id, EventKind::TimedOut { attempt: self.agent.attempt });
 
-    #[inline]
-    fn may_resend(&self, after: RetryTrigger) -> bool {
-        let transport = self.spec.strategy.transport.as_ref();
-        transport.is_some_and(|transport| self.agent.resent < transport.retries.get() && transport.retry_on.has(after))
-    }
-
-    /// Abandons a call and schedules its resend.
-    #[cold]
-    fn resend(&mut self, call: u32, at_least: SimDuration) {
-        let (Some(transport), resent) = (self.spec.strategy.transport.as_ref(), self.agent.resent) else { return };
-        let draw = |shortest, longest| self.draw_pause((Stream::Resend, u64::from(call)), shortest, longest);
-        let pause = transport.backoff.pause(resent, draw);
-        let until = self.now + pause.max(at_least);
-        let ends_at = self.attempt_ends_at();
-        self.agent.resent += 1;
-        self.agent.resends_at = until;
-        self.agent.wait(Phase::Resending, until.min(ends_at));
-        self.record(self.id, EventKind::Resending { attempt: self.agent.attempt, until });
-    }
-
-    #[cold]
-    fn send_again(&mut self) {
-        let repeats_key = self.spec.strategy.transport.as_ref().is_some_and(|transport| transport.repeats_key);
-        let key = if repeats_key { self.agent.key } else { None };
-        self.call(key, self.attempt_ends_at());
+        // With a pinned key, another agent may have completed the operation meanwhile.
+        let is_completed = self.rules.is_some() && self.store_result(None);
+        if is_completed {
+            return self.succeed();
+        }
+        self.react(self.spec.strategy.on_timeout, None);
     }
 
     // ── After an attempt ─────────────────────────────────────────────────────────────────────────
@@ -211,28 +202,13 @@ impl<R: Recorder> Run<'_, R> {
         if strategy.ends_after(nth) {
             return self.next_attempt();
         }
+
+        // Each attempt of each agent has its own random draw.
         let number = u64::from(self.id.0) << 32 | u64::from(self.agent.attempt);
-        let draw = |shortest, longest| self.draw_pause((Stream::Pause, number), shortest, longest);
+        let draw = |shortest, longest| self.draw_pause(Stream::Pause, number, shortest, longest);
         let pause = strategy.backoff.pause(nth - 1, draw);
         let until = self.now + pause.max(at_least);
         self.pause_until(self.earliest_lookup(until));
-    }
-
-    /// A jittered delay: fixed by the fault plan, or else random.
-    #[cold]
-    fn draw_pause(
-        &mut self,
-        (stream, number): (Stream, u64),
-        shortest: SimDuration,
-        longest: SimDuration,
-    ) -> SimDuration {
-        self.state.drawn.push(DrawnPause { event: self.events, shortest, longest });
-        let nth = u32::try_from(self.state.drawn.len()).unwrap_or(u32::MAX);
-        let drawn = || {
-            let chance = SimDuration::ms(longest.as_ms() - shortest.as_ms());
-            shortest + draw::uniform(draw::bits(self.seed, stream, number), chance)
-        };
-        self.faults.pause(nth).map_or_else(drawn, |lasts| lasts.clamp(shortest, longest))
     }
 
     /// Postpones `at` by the waits that the strategy requires before a lookup.
@@ -253,6 +229,7 @@ impl<R: Recorder> Run<'_, R> {
         self.record(self.id, EventKind::Paused { until });
     }
 
+    /// After the backoff, sends a lookup for the charge if the strategy verifies. Otherwise, tries again.
     #[inline]
     fn verify_or_retry(&mut self) {
         let Agent { attempt, args, key, began_at, .. } = self.agent;
@@ -263,13 +240,15 @@ impl<R: Recorder> Run<'_, R> {
             Verify::LookAlikeSince => look_alike(Some(began_at)),
             Verify::ByKey => key.map(LookupQuery::Key),
         };
+
         let has_lookup = self.scenario.contract.reads.path != ReadPath::None;
-        let (true, Some(query)) = (has_lookup, query) else {
+        if has_lookup && let Some(query) = query {
+            let lookup = self.send_lookup(self.id, attempt, query);
+            self.agent.wait(Phase::LookingUp(lookup), self.now + self.spec.strategy.timeout);
+        } else {
             self.record(self.id, EventKind::NothingToRead { attempt });
-            return self.on_unverified();
-        };
-        let lookup = self.send_lookup(self.id, attempt, query);
-        self.agent.wait(Phase::LookingUp(lookup), self.now + self.spec.strategy.timeout);
+            self.on_unverified();
+        }
     }
 
     /// Handles the arrival of a lookup's result or error.
@@ -319,18 +298,7 @@ impl<R: Recorder> Run<'_, R> {
         self.report(Report::Completed);
     }
 
-    /// Whether the success cache covers the next request.
-    #[cold]
-    fn has_cached_success(&self) -> bool {
-        let AgentSpec { strategy, task: own, .. } = *self.spec;
-        let fingerprint = self.classes.of(self.agent.args).fingerprint;
-        self.state.memo.iter().any(|(task, args)| match strategy.memo {
-            SuccessCache::None => false,
-            SuccessCache::ByTask => *task == own,
-            SuccessCache::ByArguments => self.classes.of(*args).fingerprint == fingerprint,
-        })
-    }
-
+    /// Reports the agent's final status. The agent stays active only if a crash or a repeated turn will start it again.
     #[inline]
     pub(super) fn report(&mut self, mut report: Report) {
         let mut starts_again_at = Agent::NEVER;
@@ -353,6 +321,76 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
+    // ── Resends by the transport: an SDK or HTTP client that retries within one attempt ──────────
+
+    #[inline]
+    fn may_resend(&self, after: RetryTrigger) -> bool {
+        let transport = self.spec.strategy.transport.as_ref();
+        transport.is_some_and(|transport| self.agent.resent < transport.retries.get() && transport.retry_on.has(after))
+    }
+
+    /// Abandons a call and schedules its resend.
+    #[cold]
+    fn resend(&mut self, call: u32, at_least: SimDuration) {
+        let Some(transport) = &self.spec.strategy.transport else { return };
+        let resent = self.agent.resent;
+        let draw = |shortest, longest| self.draw_pause(Stream::Resend, u64::from(call), shortest, longest);
+        let pause = transport.backoff.pause(resent, draw);
+        let until = self.now + pause.max(at_least);
+        let ends_at = self.attempt_ends_at();
+
+        self.agent.resent += 1;
+        self.agent.resends_at = until;
+        self.agent.wait(Phase::Resending, until.min(ends_at));
+        self.record(self.id, EventKind::Resending { attempt: self.agent.attempt, until });
+    }
+
+    #[cold]
+    fn send_again(&mut self) {
+        let repeats_key = self.spec.strategy.transport.as_ref().is_some_and(|transport| transport.repeats_key);
+        let key = if repeats_key { self.agent.key } else { None };
+        self.call(key, self.attempt_ends_at());
+    }
+
+    // ── The success cache, jitter and crashes ────────────────────────────────────────────────────
+
+    /// Reports success if the cache covers the next request, and returns whether it did.
+    #[inline]
+    pub(super) fn reports_cached_success(&mut self) -> bool {
+        let is_cached = self.spec.strategy.memo != SuccessCache::None && self.has_cached_success();
+        if is_cached {
+            self.record(self.id, EventKind::Remembered);
+            self.report(Report::Completed);
+        }
+        is_cached
+    }
+
+    /// Whether the success cache covers the next request.
+    #[cold]
+    fn has_cached_success(&self) -> bool {
+        let AgentSpec { strategy, task: own, .. } = *self.spec;
+        let fingerprint = self.classes.of(self.agent.args).fingerprint;
+        self.state.memo.iter().any(|(task, args)| match strategy.memo {
+            SuccessCache::None => false,
+            SuccessCache::ByTask => *task == own,
+            SuccessCache::ByArguments => self.classes.of(*args).fingerprint == fingerprint,
+        })
+    }
+
+    /// A jittered delay: fixed by the fault plan, or else random.
+    #[cold]
+    fn draw_pause(&mut self, stream: Stream, number: u64, shortest: SimDuration, longest: SimDuration) -> SimDuration {
+        self.state.drawn.push(DrawnPause { event: self.events, shortest, longest });
+        let nth = u32::try_from(self.state.drawn.len()).unwrap_or(u32::MAX);
+        if let Some(planned) = self.faults.pause(nth) {
+            return planned.clamp(shortest, longest);
+        }
+
+        let spread = SimDuration::ms(longest.as_ms() - shortest.as_ms());
+        shortest + draw::uniform(draw::bits(self.seed, stream, number), spread)
+    }
+
+    /// Continues after a crash. An agent that has lost its progress starts again with its first attempt.
     #[cold]
     pub(super) fn resume_with(&mut self, key_kept: bool, progress_kept: bool) {
         let strategy = self.spec.strategy;
@@ -364,11 +402,13 @@ impl<R: Recorder> Run<'_, R> {
             self.agent.forgotten = self.agent.attempt;
         }
         self.record(self.id, EventKind::HarnessResumed { key_kept, progress_kept });
+
         let now = self.now;
         let nth = self.agent.nth();
         if nth == 0 {
             return self.start_attempt();
         }
+
         // Waits that were pending before the crash still apply.
         let until = self.agent.pauses_until.unwrap_or_else(|| self.earliest_lookup(now.max(self.agent.resends_at)));
         if until > now && !strategy.ends_after(nth) { self.pause_until(until) } else { self.verify_or_retry() }

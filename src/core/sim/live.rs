@@ -51,6 +51,9 @@ pub const LIST_MAX: usize = 100;
 
 const NOTES_MAX: usize = 20;
 
+/// The call number of a step that handles a lookup. Calls are numbered from 1.
+const NO_CALL: u32 = 0;
+
 /// The run has reached a limit, or has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Full;
@@ -271,9 +274,12 @@ impl Live {
         let mut found =
             self.state.store.found(&self.names.classes, seen, self.names.lookup_for(query)).collect::<Vec<_>>();
         if let Query::Newest(Newest { object, after, .. }) = query {
-            let is_of = |args: &Args| object.is_none_or(|is| args.map().get("object").is_some_and(|of| of == is));
+            if let Some(after) = after {
+                found.retain(|id| id < after);
+            }
             found.retain(|id| {
-                after.is_none_or(|after| *id < after) && self.row(*id).is_some_and(|(args, ..)| is_of(args))
+                let Some((args, ..)) = self.row(*id) else { return false };
+                object.is_none_or(|wanted| args.map().get("object").is_some_and(|own| own == wanted))
             });
             found.reverse();
         }
@@ -343,8 +349,9 @@ impl Live {
         self.journal.lost = false;
         self.journal.lost_answer = None;
         let task = self.task_of_next_charge(call);
-        let made = self.charges().len();
+        let charges_before = self.charges().len();
         self.journal.task = task;
+
         let faults = self.faults.plan();
         let seed = self.scenario.seed;
         let state = &mut self.state;
@@ -354,11 +361,14 @@ impl Live {
         run.messages = self.messages;
         action(&mut run);
         self.messages = run.messages;
-        if self.charges().len() > made {
+
+        // Later calls with any of these names belong to the task that was just charged.
+        if self.charges().len() > charges_before {
             for name in self.names_of(call) {
                 self.tasks.entry(name).or_insert(task);
             }
         }
+
         let Some(open) = self.open.get_mut(&call) else { return };
         open.lost = self.journal.lost_answer.or(open.lost);
         if self.journal.lost && !self.is_in_flight(call) {
@@ -386,15 +396,20 @@ impl Live {
 
     /// The names of a call's task: the assigned one, or by default its customer, or upstream its key and arguments.
     fn names_of(&self, call: u32) -> impl Iterator<Item = TaskName> + use<> {
-        let names = call.checked_sub(1).map(|index| {
-            let PendingCall { key, args, .. } = self.state.calls[index as usize];
-            match self.assigned_tasks.get(index as usize) {
-                Some(Some(task)) => [Some(TaskName::Assigned(*task)), None],
-                _ if self.upstream.is_some() => [key.map(TaskName::Key), Some(TaskName::Key(Key::Intent(args)))],
-                _ => [Some(TaskName::Customer(payee(self.journal.trace.args(args).map()))), None],
-            }
-        });
-        names.into_iter().flatten().flatten()
+        if call == NO_CALL {
+            return [None, None].into_iter().flatten();
+        }
+
+        let index = call as usize - 1;
+        let PendingCall { key, args, .. } = self.state.calls[index];
+        let names = if let Some(Some(task)) = self.assigned_tasks.get(index) {
+            [Some(TaskName::Assigned(*task)), None]
+        } else if self.upstream.is_some() {
+            [key.map(TaskName::Key), Some(TaskName::Key(Key::Intent(args)))]
+        } else {
+            [Some(TaskName::Customer(payee(self.journal.trace.args(args).map()))), None]
+        };
+        names.into_iter().flatten()
     }
 
     fn emit_if_lookup_lost(&mut self, lookup: MessageId) {

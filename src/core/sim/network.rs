@@ -1,4 +1,9 @@
 //! The simulated network. A message's delivery is decided when it is sent.
+//!
+//! For example, a request that is sent at 00:00 with a latency of 2 s puts `Step::Request` into the queue for 00:02.
+//! The event loop then passes that to `dispatch`. A lost message is recorded as sent, but nothing is queued for it.
+//!
+//! A *leased* request comes through a message queue, which delivers it again unless a response arrives in time.
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, PendingCall, ScheduledEvent, Step};
@@ -110,6 +115,7 @@ impl<R: Recorder> Run<'_, R> {
             RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. } => Delivery::Arrives(on_time),
         };
         let original = self.send(agent, request(None), first, Step::Request(call));
+
         match delivery {
             RequestDelivery::Copied { copies, apart } => {
                 let mut behind = SimDuration::ZERO;
@@ -146,10 +152,10 @@ impl<R: Recorder> Run<'_, R> {
         self.state.queries.push(query);
         let number = u32::try_from(self.state.queries.len()).unwrap_or(u32::MAX);
         let delivery = self.faults.lookup(number).map_or(MessageDelivery::Delivered, |fault| fault.request);
-        let broken = delivery == MessageDelivery::Reset;
-        let delivery = if broken { Delivery::Lost } else { self.delivery(delivery, Stream::Lookup, number) };
+        let is_reset = delivery == MessageDelivery::Reset;
+        let delivery = if is_reset { Delivery::Lost } else { self.delivery(delivery, Stream::Lookup, number) };
         let to = self.send(agent, Payload::Lookup { attempt, number }, delivery, Step::Lookup(number));
-        if broken {
+        if is_reset {
             let delivery = Delivery::Arrives(self.now + self.scenario.network.latency);
             let what = Step::Finding { to, result: LookupResult::Failed };
             self.send(agent, Payload::LookupFailed { to }, delivery, what);
@@ -180,6 +186,7 @@ impl<R: Recorder> Run<'_, R> {
         if self.rules.is_some_and(|rules| rules.loses_responses) { MessageDelivery::Lost } else { planned }
     }
 
+    /// When a message that is sent now arrives. `stream` and `number` select the draw for a random delay.
     #[inline]
     fn delivery(&self, delivery: MessageDelivery, stream: Stream, number: u32) -> Delivery {
         match delivery {

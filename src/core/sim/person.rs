@@ -1,8 +1,8 @@
 //! The person who resolves a record after a report of unknown.
 //!
 //! They list the record at the report, wait, and read the ledger. If the operation has an effect there, they resolve it
-//! as completed. Otherwise they resolve it as failed, and the agent runs it again. For example, a request takes 90 s and
-//! the person waits only 10 s. They find nothing, the agent sends a second request, and both take effect.
+//! as completed. Otherwise they resolve it as failed, and the agent runs it again. For example, a request takes 90 s
+//! and the person waits only 10 s. They find nothing, the agent sends a second request, and both take effect.
 
 use super::Run;
 use super::agent::{Agent, Phase};
@@ -15,14 +15,20 @@ impl<R: Recorder> Run<'_, R> {
     #[cold]
     pub(super) fn ask_person(&mut self) {
         let Some(rules) = self.rules else { return };
-        let (Some(wait), Some(_)) = (rules.person_waits, rules.of(self.id).key.pin()) else { return };
+        let Some(wait) = rules.person_waits else { return };
+        if rules.of(self.id).key.pin().is_none() {
+            return;
+        }
+
         // Neither "completed" nor "failed" says what to do about a call with another amount.
         let has_changed = self.state.shared.steps.last().is_some_and(|step| matches!(step.what, StepKind::Refuses(_)));
         let now = self.now;
         let operation = self.operation();
-        let Some(record) = operation.record.as_ref().filter(|_| operation.listed.is_none() && !has_changed) else {
+        let was_asked = operation.listed.is_some();
+        if was_asked || has_changed {
             return;
-        };
+        }
+        let Some(record) = &operation.record else { return };
 
         operation.listed = Some(record.version(now));
         let at = now + wait;

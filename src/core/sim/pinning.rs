@@ -2,6 +2,9 @@
 //!
 //! The strategy decides whether and when to try again. The [`Record`] decides whether that attempt is sent, and with
 //! which key and arguments.
+//!
+//! For example, attempt 1 saves a key and the arguments in the record, and times out. The model rewords its call for
+//! attempt 2, but the harness sends what it saved. `once` is the starter's real implementation of these rules.
 
 use super::Run;
 use super::agent::Phase;
@@ -85,7 +88,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         // An API without keys has no place for one.
         let has_no_place = pin.sends_once() && !self.scenario.contract.stores_keys();
         self.agent.args = args;
-        self.send_attempt((!has_no_place).then_some(key));
+        self.send_attempt(if has_no_place { None } else { Some(key) });
         self.wake_waiting_agents();
     }
 
@@ -117,10 +120,11 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
     }
 
-    /// Only the record can say that nothing took effect.
+    /// Corrects a report of failure if the record shows that the operation took effect, or may have.
     #[cold]
     pub(super) fn checked_against_record(&mut self, report: Report) -> Report {
-        if self.pin().is_none() || !matches!(report, Report::Failed | Report::FailedBecause(_)) {
+        let is_failure = matches!(report, Report::Failed | Report::FailedBecause(_));
+        if self.pin().is_none() || !is_failure {
             return report;
         }
         match self.operation().record.as_ref().map(|record| record.state) {

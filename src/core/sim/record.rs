@@ -97,7 +97,8 @@ impl Record {
         }
     }
 
-    /// Whether a call must pin a new key (S2). Under the old key, the service may replay its rejection, or refuse corrected arguments.
+    /// Whether a call must pin a new key (S2). Under the old key, the service may replay its rejection, or refuse
+    /// corrected arguments.
     pub(super) fn needs_new_key(&self, call: OnceCall, is_same_write: bool) -> bool {
         match self.state {
             RecordState::Failed => call.known_key != Some(self.key),
@@ -123,18 +124,21 @@ impl Record {
         let in_flight = || self.pending.iter().filter(|attempt| now < attempt.in_flight_until);
         let expires_at = self.opened_at + lifetime;
         if now >= expires_at {
-            // S6
-            return in_flight()
-                .map(|attempt| attempt.in_flight_until)
-                .max()
-                .map_or(RecordDecision::Block, RecordDecision::Wait);
+            // S6: a resend could take effect again, so only an attempt in flight can still settle the outcome.
+            return match in_flight().map(|attempt| attempt.in_flight_until).max() {
+                Some(until) => RecordDecision::Wait(until),
+                None => RecordDecision::Block,
+            };
         }
 
-        let newest = in_flight().map(|attempt| attempt.started_at).max();
-        match newest.map(|started_at| started_at.min(call.called_at) + patience) {
-            Some(until) if now < until && until + SENDING_MARGIN < expires_at => RecordDecision::Wait(until), // S7
-            _ => RecordDecision::Send,                                                                        // S8
+        // S7: give an attempt in flight some time to finish, unless the key would expire meanwhile.
+        if let Some(newest_start) = in_flight().map(|attempt| attempt.started_at).max() {
+            let until = newest_start.min(call.called_at) + patience;
+            if now < until && until + SENDING_MARGIN < expires_at {
+                return RecordDecision::Wait(until);
+            }
         }
+        RecordDecision::Send // S8
     }
 
     pub(super) fn begin(&mut self, attempt: PendingAttempt) {

@@ -1,4 +1,7 @@
-//! The model's calls and the circumstances of a run spec. A run of a plain scenario never gets here.
+//! The parts of a run that a `Scenario` cannot state: a pinned or hashed key, a reworded call, and a repeated turn.
+//! A run of a plain scenario never gets here.
+//!
+//! A *turn* repeats if a later step of the agent fails, so that it runs the operation again without its memory.
 
 use super::Run;
 use super::agent::Phase;
@@ -78,7 +81,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         if is_due { Some(self.rules?.turn_repeats_at?.max(self.now)) } else { None }
     }
 
-    /// The public events can only show this as a crash that takes no time.
+    /// Runs the operation again. The public events can only show this as a crash that takes no time.
     #[cold]
     pub(super) fn repeat_turn(&mut self) {
         self.state.shared.has_repeated_turn = true;
@@ -87,7 +90,10 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.agent.crashes_at = self.next_crash(|_| true);
         self.agent.wait(Phase::Down, self.now);
         self.record(self.id, EventKind::HarnessCrashed { until: self.now });
-        self.resume_with(self.spec.strategy.key != KeyPolicy::PerRun, false);
+
+        let key_kept = self.spec.strategy.key != KeyPolicy::PerRun;
+        let progress_kept = false;
+        self.resume_with(key_kept, progress_kept);
     }
 
     /// The agent forgets its call of `once`, but the record stays.
@@ -105,6 +111,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         &mut self.state.shared.calls[self.id.index()]
     }
 
+    /// Records a step of the harness, which the trace keeps beside its events.
     pub(super) fn step(&mut self, what: StepKind) {
         self.state.shared.steps.push(HarnessStep { at: self.now, agent: self.id, after_events: self.events, what });
     }

@@ -1,4 +1,14 @@
-//! The simulated service: handles requests and lookups according to its contract and the fault plan.
+//! The simulated service. It commits charges, deduplicates requests by their idempotency key, and answers lookups.
+//!
+//! For example, a client sends one key twice, because the first response was lost:
+//!
+//! ```text
+//! 00:02  request 1   the key is new: commit ch_1, store it under the key, and respond with ch_1
+//! 00:33  request 2   the key is known: commit nothing, and respond with ch_1 again
+//! ```
+//!
+//! Without a key, or with a new one, request 2 would commit a second charge. `store.rs` decides that from the
+//! service's contract, and this file carries the decision out. Requests come first, then lookups, then injected faults.
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, PendingCall, ScheduledEvent, Step};
@@ -12,6 +22,125 @@ use crate::trace::{ChargeId, EventKind, Key, MessageId, Recorder, Refusal, Respo
 const PAYMENT_REQUIRED: Refusal = Refusal::Status { status: 402 };
 
 impl<R: Recorder> Run<'_, R> {
+    /// Handles a request: checks its key, commits its charge, and responds.
+    ///
+    /// A request comes here again after it was held, and with `is_done` when its processing time has passed.
+    #[inline]
+    pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, is_done: bool) {
+        let pending = self.pending(call);
+        let outcome = self.service_outcome(pending);
+        let commits_now = is_done || self.admit(agent, request, pending, outcome);
+        if !commits_now {
+            return;
+        }
+
+        match self.outcome_at_commit(outcome) {
+            ServiceOutcome::Works => {
+                let charge = self.commit(agent, request, pending);
+                self.settle(request, pending, KeyState::Charged(charge));
+                let success = Response::Success { charge: Some(charge), replayed: false };
+                self.send_response(agent, request, pending, success);
+            }
+            fault => self.inject_commit_fault(agent, request, call, fault),
+        }
+    }
+
+    /// Returns whether a request is to be committed now. If not, this has answered it, held it or begun to process it.
+    #[expect(clippy::inline_always, reason = "hot path with few callers")]
+    #[inline(always)]
+    fn admit(&mut self, agent: AgentId, request: MessageId, pending: PendingCall, outcome: ServiceOutcome) -> bool {
+        let call = pending.call;
+        if self.reject_if_unavailable(agent, request, pending, outcome) {
+            return false;
+        }
+        if self.rules.is_some_and(|rules| rules.rejects_requests) {
+            self.refuse(agent, request, call, PAYMENT_REQUIRED);
+            return false;
+        }
+
+        let fingerprint = self.classes.of(pending.args).fingerprint;
+        match self.state.store.decide(&self.scenario.contract, self.now, pending.key, fingerprint) {
+            StoreDecision::Run if self.scenario.contract.processing == SimDuration::ZERO => return true,
+            StoreDecision::Run => self.begin(agent, request, call),
+            StoreDecision::Replay(charge) => {
+                self.record(agent, EventKind::Replayed { charge, request });
+                self.respond(agent, request, call, Response::Success { charge, replayed: true });
+            }
+            StoreDecision::ReplayError => {
+                self.record(agent, EventKind::Failed { request, replayed: true });
+                self.respond(agent, request, call, Response::Error { replayed: true });
+            }
+            StoreDecision::Refuse(refusal) => self.refuse(agent, request, call, refusal),
+            StoreDecision::Hold(until) => {
+                if let Some(at) = until {
+                    self.state.queue.push(ScheduledEvent { at, agent, message: request, what: Step::Again(call) });
+                }
+                self.record(agent, EventKind::Held { request, until });
+            }
+        }
+        false
+    }
+
+    /// Adds a request's charge to the ledger.
+    #[expect(clippy::inline_always, reason = "hot path with few callers")]
+    #[inline(always)]
+    pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, pending: PendingCall) -> ChargeId {
+        // In a live run, a PUT that repeats an earlier one adds nothing.
+        if let Some(charge) = self.state.overwritten.take() {
+            return charge;
+        }
+
+        let look_alike = self.classes.of(pending.args).look_alike;
+        let task = self.participants.spec(agent).task;
+        let key = self.key_to_store(pending);
+        let charge = self.state.store.commit(LedgerRow { look_alike: Some(look_alike), at: Some(self.now), key });
+        if let Some(operation) = self.state.shared.operations.get_mut(task.index()) {
+            operation.effect.get_or_insert(charge);
+        }
+        self.record(agent, EventKind::Committed { charge, request, key: pending.key, task, nth: None, earlier: false });
+        charge
+    }
+
+    /// Stores the result of a request under its key, where a retry will find it.
+    #[inline]
+    fn settle(&mut self, request: MessageId, pending: PendingCall, state: KeyState) {
+        if let Some(key) = self.key_to_store(pending) {
+            self.state.store.settle(self.entry(key, request, pending, state));
+        }
+    }
+
+    /// The request's idempotency key, if the service stores keys.
+    #[inline]
+    fn key_to_store(&self, pending: PendingCall) -> Option<Key> {
+        if self.scenario.contract.stores_keys() { pending.key } else { None }
+    }
+
+    fn entry(&self, key: Key, request: MessageId, pending: PendingCall, state: KeyState) -> KeyEntry {
+        KeyEntry { key, request, fingerprint: self.classes.of(pending.args).fingerprint, at: self.now, state }
+    }
+
+    /// Starts processing a request that takes time.
+    fn begin(&mut self, agent: AgentId, request: MessageId, call: u32) {
+        let pending = self.pending(call);
+        let until = self.now + self.scenario.contract.processing;
+        if let Some(key) = self.key_to_store(pending) {
+            self.state.store.insert_key(self.entry(key, request, pending, KeyState::Running { until }));
+        }
+        self.state.queue.push(ScheduledEvent { at: until, agent, message: request, what: Step::Done(call) });
+        self.record(agent, EventKind::Began { request, until });
+    }
+
+    pub(super) fn refuse(&mut self, agent: AgentId, request: MessageId, call: u32, refusal: Refusal) {
+        self.record(agent, EventKind::Refused { refusal, request });
+        self.respond(agent, request, call, Response::Refused(refusal));
+    }
+
+    /// Sends any response other than a new charge, which has its own inlined fast path.
+    #[inline(never)]
+    fn respond(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Response) {
+        self.send_response(agent, request, self.pending(call), answer);
+    }
+
     /// Records the charges that exist before the run.
     #[inline]
     pub(super) fn record_prior_charges(&mut self) {
@@ -21,54 +150,62 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// Handles a request that arrives or is re-examined, or finishes it if `is_done`.
-    #[inline]
-    pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, is_done: bool) {
-        let pending = self.pending(call);
-        let outcome = self.service_outcome(pending);
-        if !is_done {
-            if self.reject_if_unavailable(agent, request, pending, outcome) {
-                return;
-            }
-            if self.rules.is_some_and(|rules| rules.rejects_requests) {
-                return self.refuse(agent, request, call, PAYMENT_REQUIRED);
-            }
-            let fingerprint = self.classes.of(pending.args).fingerprint;
-            match self.state.store.decide(&self.scenario.contract, self.now, pending.key, fingerprint) {
-                StoreDecision::Run if self.scenario.contract.processing == SimDuration::ZERO => {}
-                StoreDecision::Run => return self.begin(agent, request, call),
-                StoreDecision::Replay(charge) => {
-                    self.record(agent, EventKind::Replayed { charge, request });
-                    return self.respond(agent, request, call, Response::Success { charge, replayed: true });
-                }
-                StoreDecision::ReplayError => {
-                    self.record(agent, EventKind::Failed { request, replayed: true });
-                    return self.respond(agent, request, call, Response::Error { replayed: true });
-                }
-                StoreDecision::Refuse(refusal) => return self.refuse(agent, request, call, refusal),
-                StoreDecision::Hold(until) => {
-                    if let Some(at) = until {
-                        self.state.queue.push(ScheduledEvent { at, agent, message: request, what: Step::Again(call) });
-                    }
-                    return self.record(agent, EventKind::Held { request, until });
-                }
-            }
+    // ── Lookups ──────────────────────────────────────────────────────────────────────────────────
+
+    /// Reads the ledger for a lookup, and responds with the first matching charge.
+    pub(super) fn serve_lookup(&mut self, agent: AgentId, lookup: MessageId, number: u32) {
+        let query = self.state.queries[number as usize - 1];
+        self.record(agent, EventKind::Arrived(lookup));
+        let outage = self.faults.outage(self.now);
+        if outage == Some(OutageResponse::Nothing) {
+            return self.record(agent, EventKind::Unheard { message: lookup });
         }
-        if outcome != ServiceOutcome::Works {
-            return self.inject_commit_fault(agent, request, call, outcome);
+
+        let reads = self.scenario.contract.reads;
+        let outcome = self.lookup_outcome(number);
+        let lag = self.lag_of(number);
+        let fails = outage.is_some()
+            || outcome == LookupOutcome::Error
+            || reads.path != ReadPath::Works
+            || (matches!(query, LookupQuery::Key(_)) && !reads.by_key);
+        if fails {
+            self.record(agent, EventKind::ReadFailed { lookup });
+            return self.send_lookup_result(agent, lookup, number, LookupResult::Failed);
         }
-        if self.rules.is_some_and(|rules| rules.fails_first_effect) && !self.state.store.has_new_effect() {
-            return self.inject_commit_fault(agent, request, call, ServiceOutcome::ErrorAfter);
-        }
-        let charge = self.commit(agent, request, pending);
-        self.settle(request, pending, KeyState::Charged(charge));
-        self.send_response(agent, request, pending, Response::Success { charge: Some(charge), replayed: false });
+
+        let seen = self.state.store.visible_count(self.now, lag);
+        let found = self.state.store.found(self.classes, seen, query).next();
+        self.record(agent, EventKind::Read { lookup, found, lag });
+        self.send_lookup_result(agent, lookup, number, LookupResult::Saw(found));
     }
 
-    /// Sends any response other than a new charge, which has its own inlined fast path.
-    #[inline(never)]
-    fn respond(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Response) {
-        self.send_response(agent, request, self.pending(call), answer);
+    /// How far behind the ledger a lookup reads.
+    pub(super) fn lag_of(&self, number: u32) -> SimDuration {
+        match self.lookup_outcome(number) {
+            LookupOutcome::Lag(lag) => lag,
+            _ => self.scenario.contract.reads.lag,
+        }
+    }
+
+    fn lookup_outcome(&self, number: u32) -> LookupOutcome {
+        self.faults.lookup(number).map_or(LookupOutcome::Works, |fault| fault.service)
+    }
+
+    // ── Injected faults ──────────────────────────────────────────────────────────────────────────
+
+    /// What the fault plan makes the service do with a call.
+    #[inline]
+    pub(super) fn service_outcome(&self, pending: PendingCall) -> ServiceOutcome {
+        self.faults.call_at_index(pending.fault).map_or(ServiceOutcome::Works, |fault| fault.service)
+    }
+
+    /// The `planned` outcome, unless a circumstance lets an error follow the run's first effect.
+    #[inline]
+    fn outcome_at_commit(&self, planned: ServiceOutcome) -> ServiceOutcome {
+        let is_error_due = planned == ServiceOutcome::Works
+            && self.rules.is_some_and(|rules| rules.fails_first_effect)
+            && !self.state.store.has_new_effect();
+        if is_error_due { ServiceOutcome::ErrorAfter } else { planned }
     }
 
     /// Rejects a request for an outage, 503 or 429, before its key is examined. Returns whether it did.
@@ -102,61 +239,6 @@ impl<R: Recorder> Run<'_, R> {
         true
     }
 
-    #[inline]
-    pub(super) fn service_outcome(&self, pending: PendingCall) -> ServiceOutcome {
-        self.faults.call_at_index(pending.fault).map_or(ServiceOutcome::Works, |fault| fault.service)
-    }
-
-    pub(super) fn refuse(&mut self, agent: AgentId, request: MessageId, call: u32, refusal: Refusal) {
-        self.record(agent, EventKind::Refused { refusal, request });
-        self.respond(agent, request, call, Response::Refused(refusal));
-    }
-
-    /// The request's idempotency key, if the service stores keys.
-    #[inline]
-    fn key_to_store(&self, pending: PendingCall) -> Option<Key> {
-        if self.scenario.contract.stores_keys() { pending.key } else { None }
-    }
-
-    /// Starts processing a request that takes time.
-    fn begin(&mut self, agent: AgentId, request: MessageId, call: u32) {
-        let pending = self.pending(call);
-        let until = self.now + self.scenario.contract.processing;
-        if let Some(key) = self.key_to_store(pending) {
-            self.state.store.insert_key(self.entry(key, request, pending, KeyState::Running { until }));
-        }
-        self.state.queue.push(ScheduledEvent { at: until, agent, message: request, what: Step::Done(call) });
-        self.record(agent, EventKind::Began { request, until });
-    }
-
-    fn entry(&self, key: Key, request: MessageId, pending: PendingCall, state: KeyState) -> KeyEntry {
-        KeyEntry { key, request, fingerprint: self.classes.of(pending.args).fingerprint, at: self.now, state }
-    }
-
-    #[expect(clippy::inline_always, reason = "hot path with few callers")]
-    #[inline(always)]
-    pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, pending: PendingCall) -> ChargeId {
-        if let Some(charge) = self.state.overwritten.take() {
-            return charge;
-        }
-        let look_alike = self.classes.of(pending.args).look_alike;
-        let task = self.participants.spec(agent).task;
-        let key = self.key_to_store(pending);
-        let charge = self.state.store.commit(LedgerRow { look_alike: Some(look_alike), at: Some(self.now), key });
-        if let Some(operation) = self.state.shared.operations.get_mut(task.index()) {
-            operation.effect.get_or_insert(charge);
-        }
-        self.record(agent, EventKind::Committed { charge, request, key: pending.key, task, nth: None, earlier: false });
-        charge
-    }
-
-    #[inline]
-    fn settle(&mut self, request: MessageId, pending: PendingCall, state: KeyState) {
-        if let Some(key) = self.key_to_store(pending) {
-            self.state.store.settle(self.entry(key, request, pending, state));
-        }
-    }
-
     /// Injects an error or a crash at the commit.
     #[cold]
     fn inject_commit_fault(&mut self, agent: AgentId, request: MessageId, call: u32, outcome: ServiceOutcome) {
@@ -169,6 +251,7 @@ impl<R: Recorder> Run<'_, R> {
                 let stored = if stores_errors { KeyState::Failed } else { KeyState::Charged(charge) };
                 self.settle(request, pending, stored);
             }
+            // The error comes before the commit.
             _ if stores_errors => self.settle(request, pending, KeyState::Failed),
             _ => self.state.store.forget(self.key_to_store(pending), request),
         }
@@ -189,41 +272,5 @@ impl<R: Recorder> Run<'_, R> {
             self.commit(agent, request, pending);
         }
         self.record(agent, EventKind::ServiceCrashed { request, key_recorded });
-    }
-
-    fn lookup_outcome(&self, number: u32) -> LookupOutcome {
-        self.faults.lookup(number).map_or(LookupOutcome::Works, |fault| fault.service)
-    }
-
-    /// How far behind the ledger a lookup reads.
-    pub(super) fn lag_of(&self, number: u32) -> SimDuration {
-        match self.lookup_outcome(number) {
-            LookupOutcome::Lag(lag) => lag,
-            _ => self.scenario.contract.reads.lag,
-        }
-    }
-
-    pub(super) fn serve_lookup(&mut self, agent: AgentId, lookup: MessageId, number: u32) {
-        let query = self.state.queries[number as usize - 1];
-        self.record(agent, EventKind::Arrived(lookup));
-        let outage = self.faults.outage(self.now);
-        if outage == Some(OutageResponse::Nothing) {
-            return self.record(agent, EventKind::Unheard { message: lookup });
-        }
-        let reads = self.scenario.contract.reads;
-        let outcome = self.lookup_outcome(number);
-        let lag = self.lag_of(number);
-        let fails = outage.is_some()
-            || outcome == LookupOutcome::Error
-            || reads.path != ReadPath::Works
-            || (matches!(query, LookupQuery::Key(_)) && !reads.by_key);
-        if fails {
-            self.record(agent, EventKind::ReadFailed { lookup });
-            return self.send_lookup_result(agent, lookup, number, LookupResult::Failed);
-        }
-        let seen = self.state.store.visible_count(self.now, lag);
-        let found = self.state.store.found(self.classes, seen, query).next();
-        self.record(agent, EventKind::Read { lookup, found, lag });
-        self.send_lookup_result(agent, lookup, number, LookupResult::Saw(found));
     }
 }

@@ -1,4 +1,7 @@
 //! The service's storage: the ledger and the idempotency key store.
+//!
+//! `Store::decide` applies the contract to a request. Under the default contract, a new key runs. A known key is
+//! replayed if the request has the same *fingerprint*, which is a number for its tool and arguments, and else refused.
 
 use std::collections::BTreeMap;
 
@@ -118,6 +121,7 @@ impl Store {
             (Some(key), Keys::Stored | Keys::Required) => Self::known(self.bucket(key), contract, now, key),
         };
         let Some(known) = known else { return StoreDecision::Run };
+
         if known.fingerprint != fingerprint && contract.mismatch == Mismatch::Refuse {
             return StoreDecision::Refuse(Refusal::KeyReused);
         }
@@ -135,19 +139,20 @@ impl Store {
         }
     }
 
-    /// Decides how to handle a retry while the first request is in progress. `over` is its end, if it has one.
+    /// Decides how to handle a retry while the first request is in progress. `ends_at` is its end, if it has one.
     #[expect(clippy::inline_always, reason = "keeps the decision in registers on the hot path")]
     #[inline(always)]
-    fn decide_in_progress(contract: &Contract, known: &KeyEntry, over: Option<Time>) -> StoreDecision {
+    fn decide_in_progress(contract: &Contract, known: &KeyEntry, ends_at: Option<Time>) -> StoreDecision {
         // A held request is re-examined when the first finishes or its lock expires.
         let unlocked = contract.lock.limit().map(|locked| known.at + locked);
         match contract.in_progress {
             InProgress::Conflict => StoreDecision::Refuse(Refusal::InProgress),
-            InProgress::Wait => StoreDecision::Hold(over.into_iter().chain(unlocked).min()),
+            InProgress::Wait => StoreDecision::Hold(ends_at.into_iter().chain(unlocked).min()),
             InProgress::BothRun => StoreDecision::Run,
         }
     }
 
+    /// The entry for `key`, unless the key has expired, or its request is in progress and has outlived its lock.
     #[inline]
     fn known<'a>(entries: &'a [KeyEntry], contract: &Contract, now: Time, key: Key) -> Option<&'a KeyEntry> {
         entries.iter().find(|entry| {
@@ -205,7 +210,7 @@ impl Store {
         u32::try_from(seen).unwrap_or(u32::MAX)
     }
 
-    /// The matches for `query` among the first `visible_count` charges.
+    /// The matches for `query` among the first `seen` charges.
     pub(super) fn found(&self, classes: &ArgsClasses, seen: u32, query: LookupQuery) -> impl Iterator<Item = ChargeId> {
         let is_sought = move |id: &ChargeId| {
             let row = &self.charges[id.index()];

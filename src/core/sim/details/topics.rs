@@ -4,7 +4,7 @@ use super::{key_reuse, sources};
 use crate::model::Scenario;
 use crate::model::spec::HasSpec as _;
 use crate::model::text::{capital, shown};
-use crate::trace::{OutcomeKind, Trace};
+use crate::trace::{OutcomeKind, Trace, names};
 
 /// What a paragraph is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,7 +61,6 @@ impl Topic {
 /// The paragraphs of [`of`](super::of).
 pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
     let scenario = trace.scenario();
-    let effect = trace.scenario().task.effect();
     let mut all = Vec::new();
     if !scenario.name.is_empty() {
         all.push((Topic::Scenario, shown(&scenario.name)));
@@ -70,21 +69,40 @@ pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
         all.push((Topic::About, about.what.to_string()));
         all.extend(about.sources.iter().map(|source| (Topic::Source, source.to_string())));
     }
-    let mut warnings = if with_future { trace.all_warnings() } else { trace.warnings() };
+
     if with_future {
         all.push((Topic::Outcome, outcome(trace)));
     }
-    warnings.extend(trace.observed().into_iter().flat_map(|observed| &observed.notes).map(ToString::to_string));
+    let mut warnings = if with_future { trace.all_warnings() } else { trace.warnings() };
+    if let Some(observed) = trace.observed() {
+        warnings.extend(observed.notes.iter().map(ToString::to_string));
+    }
+    if let Err(errors) = trace.spec().check() {
+        warnings.push(format!("This scenario is invalid: {errors}."));
+    }
     all.extend(warnings.into_iter().map(|warning| (Topic::Warning, warning)));
-    all.extend(
-        trace.spec().check().err().map(|errors| (Topic::Warning, format!("This scenario is invalid: {errors}."))),
-    );
+
     all.extend(agents(trace));
-    all.extend(circumstances(trace));
+    let circumstances = trace.spec().setup().circumstances;
+    if !circumstances.is_empty() {
+        all.push((Topic::WhatIf, capital(&circumstances.join("; ")) + "."));
+    }
     if with_future {
         all.push((Topic::Fault, format!("{}: {}.", shown(&scenario.fault.name), scenario.fault.plan.describe())));
     }
-    let contract = &scenario.contract;
+
+    all.extend(service(trace));
+    if trace.observed().is_none() {
+        all.push((Topic::Network, network(scenario)));
+    }
+    all
+}
+
+/// The service's contract, and the effects that its ledger starts with.
+fn service(trace: &Trace) -> Vec<(Topic, String)> {
+    let contract = &trace.scenario().contract;
+    let effect = trace.scenario().task.effect();
+    let mut all = Vec::new();
     if trace.knows_contract() {
         all.push((Topic::Service, format!("{}: {}.", shown(&contract.name), effect.reword(&contract.describe()))));
         let (source, assumptions) = sources(contract);
@@ -93,14 +111,10 @@ pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
     } else {
         all.push((Topic::Service, "Its idempotency contract is unknown.".to_owned()));
     }
+
     for prior in &contract.ledger {
-        all.push((
-            Topic::Before,
-            format!("Already in the ledger at the start: {}.", effect.shown(&prior.0).join(", ")),
-        ));
-    }
-    if trace.observed().is_none() {
-        all.push((Topic::Network, network(scenario)));
+        let args = effect.shown(&prior.0).join(", ");
+        all.push((Topic::Before, format!("Already in the ledger at the start: {args}.")));
     }
     all
 }
@@ -134,24 +148,19 @@ fn agents(trace: &Trace) -> Vec<(Topic, String)> {
         let id = shown(&task.id);
         let tool = shown(&tool);
         all.push((Topic::Task, format!("{starts}{asked} ({id}, tool {tool}). Goal: exactly once.")));
+
+        let has_own_strategy = other.is_none_or(|other| other.strategy.is_some());
         if let Some(observed) = trace.observed() {
             // A real client's strategy is unknown.
             all.push((Topic::Observed, format!("{}. This run was not simulated.", observed.source)));
-        } else if let Some(strategy) = other.map_or(Some(&scenario.strategy), |other| other.strategy.as_ref()) {
-            let description = task.effect().reword(&trace.spec().describe_strategy(agent));
+        } else if has_own_strategy {
             let whose = if other.is_some() { format!("{who}: ") } else { String::new() };
-            all.push((
-                Topic::Strategy,
-                format!("{whose}{}. {description}", capital(&shown(&crate::trace::names::of_strategy(strategy)))),
-            ));
+            let title = capital(&shown(&names::of_strategy(trace.strategy_of(agent))));
+            let description = task.effect().reword(&trace.spec().describe_strategy(agent));
+            all.push((Topic::Strategy, format!("{whose}{title}. {description}")));
         }
     }
     all
-}
-
-fn circumstances(trace: &Trace) -> Option<(Topic, String)> {
-    let clauses = trace.spec().setup().circumstances;
-    (!clauses.is_empty()).then(|| (Topic::WhatIf, capital(&clauses.join("; ")) + "."))
 }
 
 fn network(scenario: &Scenario) -> String {

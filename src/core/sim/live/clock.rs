@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::{Journal, Live, Outgoing, TaskName};
+use super::{Live, NO_CALL, Outgoing, TaskName};
 use crate::model::{AgentId, Time};
-use crate::sim::Run;
 use crate::sim::queue::{LookupResult, ScheduledEvent, Step};
-use crate::trace::{EventKind, MessageId, Notice};
+use crate::trace::{EventKind, MessageId, Notice, Response};
 
 impl Live {
     /// The time of the next scheduled event.
@@ -18,7 +17,8 @@ impl Live {
     pub fn last_request_due(&self) -> Option<Time> {
         let next = self.state.queue.soonest()?;
         let due = self.journal.last_request_due;
-        (next.at <= due || matches!(next.what, Step::LeaseEnds { .. })).then_some(due.max(next.at))
+        let is_pending = next.at <= due || matches!(next.what, Step::LeaseEnds { .. });
+        if is_pending { Some(due.max(next.at)) } else { None }
     }
 
     /// The next item for the caller to act on.
@@ -47,6 +47,8 @@ impl Live {
     /// Like [`Live::finish`], but `judge` decides which tasks are missing once the ledger is final.
     pub fn finish_with(&mut self, horizon: Time, judge: impl FnOnce(&mut Self)) {
         self.land(horizon);
+
+        // After the horizon no message arrives, but work in progress still finishes.
         let mut never_landed = self.state.queue.drop_messages();
         while let Some(due) = self.state.queue.soonest().copied() {
             self.now = self.now.max(due.at);
@@ -57,6 +59,7 @@ impl Live {
         if never_landed > 0 {
             self.now = self.now.max(horizon);
         }
+
         judge(self);
         self.record_event(AgentId(0), EventKind::Ended { never_landed });
     }
@@ -71,51 +74,64 @@ impl Live {
     }
 
     fn process(&mut self, due: ScheduledEvent) {
-        let dispatch = |run: &mut Run<'_, Journal>| run.dispatch(due);
-        let agent = due.agent;
-        let message = due.message;
         match due.what {
-            Step::Response { call, answer } => {
-                self.step(call, |run| run.acknowledge(call, answer));
-                if self.close(call, answer).is_none() {
-                    self.record_event(agent, EventKind::ArrivedToNobody(message));
-                    return self.emit_if_complete(call);
-                }
-                self.record_event(agent, EventKind::Arrived(message));
-                self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
-                self.emit_if_complete(call);
-            }
-            Step::Finding { to, result } => self.on_lookup_result(agent, message, to, result),
-            Step::Lookup(number) => {
-                let mut seen = 0;
-                self.step(0, |run| seen = run.state.store.visible_count(run.now, run.lag_of(number)));
-                let found = self.looking.get(&message).map(|open| self.found(&open.query, seen));
-                self.journal.lookup_result =
-                    found.as_ref().map(|found| (found.first.first().copied(), found.count > 1));
-                if let (Some(open), Some(found)) = (self.looking.get_mut(&message), found) {
-                    open.found = found;
-                }
-                self.step(0, dispatch);
-                self.emit_if_lookup_lost(message);
-            }
-            Step::Request(call) => {
-                self.outgoing.push_back(Outgoing::InHand { call });
-                if self.faults.plan().outage(self.now).is_some() {
-                    self.faulted_calls.insert(call);
-                }
-                if self.upstream.is_some() {
-                    self.forward(agent, message, call);
-                } else {
-                    self.serve(call, due);
-                }
-                if self.open.get_mut(&call).is_some_and(|open| std::mem::take(&mut open.wants_progress)) {
-                    self.notify(call, Notice::Progress);
-                }
-            }
+            Step::Request(call) => self.on_request(call, due),
             Step::Again(call) | Step::Done(call) => self.serve(call, due),
-            Step::LeaseEnds { call, .. } => self.step(call, dispatch),
+            Step::Response { call, answer } => self.on_response(due.agent, due.message, call, answer),
+            Step::Lookup(number) => self.on_lookup(number, due),
+            Step::Finding { to, result } => self.on_lookup_result(due.agent, due.message, to, result),
+            Step::LeaseEnds { call, .. } => self.step(call, |run| run.dispatch(due)),
             Step::PersonLooks => unreachable!("only a simulated harness asks a person"),
         }
+    }
+
+    fn on_request(&mut self, call: u32, due: ScheduledEvent) {
+        self.outgoing.push_back(Outgoing::InHand { call });
+        if self.faults.plan().outage(self.now).is_some() {
+            self.faulted_calls.insert(call);
+        }
+
+        if self.upstream.is_some() {
+            self.forward(due.agent, due.message, call);
+        } else {
+            self.serve(call, due);
+        }
+
+        if let Some(open) = self.open.get_mut(&call)
+            && open.wants_progress
+        {
+            open.wants_progress = false;
+            self.notify(call, Notice::Progress);
+        }
+    }
+
+    fn on_response(&mut self, agent: AgentId, message: MessageId, call: u32, answer: Response) {
+        self.step(call, |run| run.acknowledge(call, answer));
+
+        let was_awaited = self.close(call, answer).is_some();
+        if was_awaited {
+            self.record_event(agent, EventKind::Arrived(message));
+            self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
+        } else {
+            self.record_event(agent, EventKind::ArrivedToNobody(message));
+        }
+        self.emit_if_complete(call);
+    }
+
+    /// The simulator finds only the first match, but a real client gets a list. So this runs the client's query first,
+    /// and the journal writes that result into the simulator's events.
+    fn on_lookup(&mut self, number: u32, due: ScheduledEvent) {
+        let mut visible = 0;
+        self.step(NO_CALL, |run| visible = run.state.store.visible_count(run.now, run.lag_of(number)));
+
+        let found = self.looking.get(&due.message).map(|open| self.found(&open.query, visible));
+        self.journal.lookup_result = found.as_ref().map(|found| (found.first.first().copied(), found.count > 1));
+        if let (Some(open), Some(found)) = (self.looking.get_mut(&due.message), found) {
+            open.found = found;
+        }
+
+        self.step(NO_CALL, |run| run.dispatch(due));
+        self.emit_if_lookup_lost(due.message);
     }
 
     fn on_lookup_result(&mut self, agent: AgentId, message: MessageId, to: MessageId, result: LookupResult) {
@@ -123,7 +139,10 @@ impl Live {
             return self.record_event(agent, EventKind::ArrivedToNobody(message));
         };
         self.record_event(agent, EventKind::Arrived(message));
-        let found = (!matches!(result, LookupResult::Failed)).then_some(open.found);
+        let found = match result {
+            LookupResult::Saw(_) => Some(open.found),
+            LookupResult::Failed => None,
+        };
         self.outgoing.push_back(Outgoing::Found { at: self.now, lookup: to, found });
     }
 }

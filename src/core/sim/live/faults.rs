@@ -1,4 +1,6 @@
 //! Decides which calls of a live run get a fault.
+//!
+//! A fault comes from the scenario's plan, or is *armed*: chosen during the run, for the next call only.
 
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{Call, CallFault, Outage};
@@ -70,7 +72,11 @@ impl Faults {
 
     /// The injected faults, if they have changed since the last call.
     pub(super) fn take_change(&mut self) -> Option<Fault> {
-        std::mem::take(&mut self.changed).then(|| self.injected.clone())
+        if !self.changed {
+            return None;
+        }
+        self.changed = false;
+        Some(self.injected.clone())
     }
 
     /// The index of the plan entry for a call, or `u32::MAX` if it gets no fault.
@@ -78,13 +84,15 @@ impl Faults {
         if let Some(fault) = self.armed.take() {
             let entry = fault.plan.calls.first();
             self.record(call, entry);
-            if self.injected.plan.len() == usize::from(entry.is_some()) {
+            let has_no_other_fault = self.injected.plan.len() == usize::from(entry.is_some());
+            if has_no_other_fault {
                 self.injected.name.clone_from(&fault.name);
             } else if entry.is_some() {
                 self.injected.name = Text::new("several faults");
             }
             return entry.map_or(u32::MAX, |entry| self.index_for(entry));
         }
+
         let applies = |fault: &CallFault| match self.when {
             FaultSchedule::AsPlanned => self.calls_before.is_some_and(|before| fault.call.get() + before == call),
             FaultSchedule::Every(n) => call.is_multiple_of(n.max(1)),
@@ -93,7 +101,10 @@ impl Faults {
             }
         };
         let Some(place) = self.plan.calls[..self.planned].iter().position(applies) else { return u32::MAX };
-        if self.when != FaultSchedule::AsPlanned || self.calls_before != Some(0) {
+
+        // A plan that runs as it is written has been in `injected` from the start.
+        let is_recorded = self.when == FaultSchedule::AsPlanned && self.calls_before == Some(0);
+        if !is_recorded {
             let entry = self.plan.calls[place];
             self.record(call, Some(&entry));
         }

@@ -1,6 +1,6 @@
 //! Input from the client: requests, lookups, disconnects and reports.
 
-use super::{Found, Full, KEYS_MAX, Live, NOTES_MAX, OpenCall, OpenLookup, Outgoing, Query};
+use super::{Found, Full, KEYS_MAX, Live, NO_CALL, NOTES_MAX, OpenCall, OpenLookup, Outgoing, Query};
 use crate::model::fault::CallFault;
 use crate::model::task::Args;
 use crate::model::{AgentId, Fault, Text, Time};
@@ -24,8 +24,8 @@ impl Live {
         self.tasks_max = tasks;
     }
 
-    /// Sends a request and returns its call number, from 1. With `wants_progress`, the client gets a progress notification
-    /// when the request arrives.
+    /// Sends a request and returns its call number, from 1. With `wants_progress`, the client gets a progress
+    /// notification when the request arrives.
     pub fn request(
         &mut self,
         agent: AgentId,
@@ -36,12 +36,13 @@ impl Live {
         if !self.accepts(key) {
             return Err(Full);
         }
+
         let key = key.map(|text| self.names.key(text, &mut self.journal.trace));
         let args = self.names.number_args(args, &mut self.journal.trace);
         let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
-        let attempt = &mut self.attempts[agent.index()];
-        *attempt += 1;
-        let attempt = *attempt;
+        self.attempts[agent.index()] += 1;
+        let attempt = self.attempts[agent.index()];
+
         let fault = self.faults.index_of(call, self.scenario.seed);
         if let Some(fault) = self.faults.take_change() {
             self.journal.trace.set_fault(fault);
@@ -49,6 +50,7 @@ impl Live {
         if self.faults.plan().call_at_index(fault).is_some_and(|entry| *entry != CallFault::none(entry.call)) {
             self.faulted_calls.insert(call);
         }
+
         let pending = PendingCall { attempt, call, key, args, fault };
         self.state.calls.push(pending);
         let request = MessageId::from_index(self.messages);
@@ -67,7 +69,7 @@ impl Live {
         let lookup_query = self.names.lookup_for(query);
         let attempt = self.attempts[agent.index()];
         let mut lookup = MessageId::from_index(self.messages);
-        self.step(0, |run| lookup = run.send_lookup(agent, attempt, lookup_query));
+        self.step(NO_CALL, |run| lookup = run.send_lookup(agent, attempt, lookup_query));
         self.looking.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
         self.emit_if_lookup_lost(lookup);
         self.land(self.now);

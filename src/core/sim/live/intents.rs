@@ -34,7 +34,9 @@ impl Live {
         if intent.as_ref().is_some_and(|intent| self.closed_intents.contains_key(intent)) {
             return self.serve_closed_intent(call, due);
         }
-        if let (Some(intent), Some(charge)) = (intent, self.carry_out(call, due)) {
+
+        let charge = self.carry_out(call, due);
+        if let (Some(intent), Some(charge)) = (intent, charge) {
             self.closed_intents.insert(intent, ClosedIntent::Charged(charge));
         }
     }
@@ -49,10 +51,14 @@ impl Live {
         let request = self.state.calls[call as usize - 1];
         let fingerprint = self.names.classes.of(request.args).fingerprint;
         let decision = self.state.store.decide(&self.scenario.contract, self.now, request.key, fingerprint);
+        let would_charge = matches!(due.what, Step::Done(_)) || decision == StoreDecision::Run;
+        if !would_charge {
+            return self.step(call, |run| run.dispatch(due));
+        }
+
         self.step(call, |run| {
             match due.what {
                 Step::Done(_) => run.state.store.forget(request.key, due.message),
-                _ if !matches!(decision, StoreDecision::Run) => return run.dispatch(due),
                 Step::Request(_) => run.record(due.agent, EventKind::Arrived(due.message)),
                 _ => {}
             }

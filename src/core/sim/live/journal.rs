@@ -1,8 +1,11 @@
 //! Records a live run: a bounded trace, and a ledger that keeps counting after the trace is full.
+//!
+//! A *step* is one use of the simulator by the live run. The simulator knows neither a real client's tasks nor its
+//! queries, so the live run puts them here before a step, and the journal writes them into that step's events.
 
 use crate::model::task::Args;
 use crate::model::{SimDuration, TaskId, Time};
-use crate::trace::{ChargeId, Delivery, Event, EventKind, Key, Payload, Recorder, Tally, Trace};
+use crate::trace::{ChargeId, Delivery, Event, EventKind, Key, Message, Payload, Recorder, Tally, Trace};
 
 /// A row of a live run's ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,6 +83,28 @@ impl Journal {
             kept,
         }
     }
+
+    fn on_sent(&mut self, message: &mut Message) {
+        if let Payload::Finding { found, more, .. } = &mut message.payload
+            && let Some(result) = self.lookup_result
+        {
+            (*found, *more) = result;
+        }
+
+        match (message.payload, message.delivery) {
+            (Payload::Request { .. }, Delivery::Arrives(at)) => {
+                self.last_request_due = self.last_request_due.max(at);
+                self.longest_request_delay = self.longest_request_delay.max(at.since(message.sent_at));
+            }
+            // No client waits for a copy, so its loss does not count.
+            (_, Delivery::Arrives(_)) | (Payload::Request { copy_of: Some(_), .. }, Delivery::Lost) => {}
+            (Payload::Response { .. }, Delivery::Lost) => {
+                self.lost = true;
+                self.lost_answer = Some(message.payload);
+            }
+            (_, Delivery::Lost) => self.lost = true,
+        }
+    }
 }
 
 impl Recorder for Journal {
@@ -88,7 +113,7 @@ impl Recorder for Journal {
             // Disconnects after the end are not part of the run.
             return;
         }
-        let mut room = self.kept;
+
         match &mut event.what {
             EventKind::Committed { charge, key, task, nth, earlier, .. } => {
                 *task = self.task;
@@ -100,30 +125,22 @@ impl Recorder for Journal {
                 self.charges.push(Entry { charge: *charge, at: event.at, call: self.call, key: *key, task: *task });
             }
             EventKind::Read { found, .. } => {
-                *found = self.lookup_result.map_or(*found, |(first, _)| first);
-            }
-            EventKind::Sent(message) => {
-                if let (Payload::Finding { found, more, .. }, Some(result)) = (&mut message.payload, self.lookup_result)
-                {
-                    (*found, *more) = result;
-                }
-                if let (Payload::Request { .. }, Delivery::Arrives(at)) = (message.payload, message.delivery) {
-                    self.last_request_due = self.last_request_due.max(at);
-                    self.longest_request_delay = self.longest_request_delay.max(at.since(message.sent_at));
-                }
-                let is_original = !matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
-                self.lost |= message.delivery == Delivery::Lost && is_original;
-                if let (Payload::Response { .. }, Delivery::Lost) = (message.payload, message.delivery) {
-                    self.lost_answer = Some(message.payload);
+                if let Some((first, _)) = self.lookup_result {
+                    *found = first;
                 }
             }
+            EventKind::Sent(message) => self.on_sent(message),
             EventKind::ServiceCrashed { .. } | EventKind::Unheard { .. } | EventKind::Held { until: None, .. } => {
                 self.lost = true;
             }
-            EventKind::Reported(_) | EventKind::Ended { .. } => room += RESERVED_EVENTS,
             _ => {}
         }
         self.tally.record(event);
+
+        let room = match event.what {
+            EventKind::Reported(_) | EventKind::Ended { .. } => self.kept + RESERVED_EVENTS,
+            _ => self.kept,
+        };
         // Drop everything after the first dropped event, so that no event refers to a missing one.
         if self.trace.event_count() >= room {
             self.dropped += 1;

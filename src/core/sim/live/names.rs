@@ -1,4 +1,7 @@
 //! Interns the keys, arguments and customers that clients send.
+//!
+//! The simulator compares numbers, so each distinct value gets one. A query for an unknown value uses `u32::MAX`, which
+//! matches nothing. Arguments *look alike* if they agree in the fields that a lookup compares, such as the amount.
 
 use std::collections::BTreeMap;
 
