@@ -20,10 +20,12 @@ pub enum Judgement {
 
 impl Judgement {
     pub const fn of(kind: OutcomeKind) -> Self {
-        match kind {
-            OutcomeKind::Right => Self::Right,
-            _ if kind.is_honest() => Self::Honest,
-            _ => Self::Wrong,
+        if matches!(kind, OutcomeKind::Right) {
+            Self::Right
+        } else if kind.is_honest() {
+            Self::Honest
+        } else {
+            Self::Wrong
         }
     }
 }
@@ -31,9 +33,12 @@ impl Judgement {
 /// The worst outcome of any agent. `None` if a recording shows too little to judge the run, or if the run has a
 /// [`caveat`].
 pub fn of_run(trace: &Trace) -> Option<OutcomeKind> {
-    match trace.incomplete_outcome() {
-        None => caveat::of_run(trace).is_none().then(|| trace.worst()),
+    if trace.incomplete_outcome().is_some() {
         // A duplicate is wrong, whatever the client reported.
-        Some(_) => (trace.verdict() == Verdict::Duplicate).then_some(OutcomeKind::LoudDuplicate),
+        return if trace.verdict() == Verdict::Duplicate { Some(OutcomeKind::LoudDuplicate) } else { None };
     }
+    if caveat::of_run(trace).is_some() {
+        return None;
+    }
+    Some(trace.worst())
 }

@@ -216,8 +216,9 @@ impl Trace {
     /// Whether a message arrives with the normal latency. Observed runs get some tolerance.
     pub fn is_on_time(&self, message: &Message) -> bool {
         let usual = self.scenario().network.latency;
-        let took = message.arrives_at().map(|at| at - message.sent_at);
-        took.is_some_and(|took| took == usual || (self.observed().is_some() && took <= usual + usual + JITTER))
+        let Some(arrival) = message.arrives_at() else { return false };
+        let took = arrival - message.sent_at;
+        if self.observed().is_some() { took <= usual + usual + JITTER } else { took == usual }
     }
 
     /// The request's lease, if the fault plan delivers it through a queue.
@@ -392,10 +393,18 @@ impl Trace {
     /// The tool and arguments of an agent's task or, in an observed run, of its first request.
     pub fn tool_call_of(&self, agent: AgentId) -> (String, &Args) {
         let task = self.task_of(agent);
-        let seen = self.observed().and_then(|_| self.timeline().attempts.iter().find(|one| one.agent == agent)?.args);
-        let args = seen.map_or(&task.args, |args| self.args(args));
-        let tool = seen.and(args.map().get("tool"));
-        (tool.map_or_else(|| task.tool.to_string(), |tool| Effect::whole("tool", tool)), args)
+        if self.observed().is_some()
+            && let Some(first) = self.timeline().attempts.iter().find(|attempt| attempt.agent == agent)
+            && let Some(id) = first.args
+        {
+            // Observed runs store the tool's name among the arguments.
+            let args = self.args(id);
+            return match args.map().get("tool") {
+                Some(tool) => (Effect::whole("tool", tool), args),
+                None => (task.tool.to_string(), args),
+            };
+        }
+        (task.tool.to_string(), &task.args)
     }
 
     /// An agent's retry strategy.

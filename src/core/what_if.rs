@@ -1,4 +1,7 @@
 //! The questions that an audience asks about a run, and the change that answers each.
+//!
+//! For example, "What if the agent restarts?" adds a restart to the run's circumstances, and the caller simulates that.
+//! If the agent restarts in this run anyway, the question has an [`Obstacle`] instead.
 
 use strum::VariantArray;
 
@@ -94,6 +97,7 @@ impl Question {
 
         let circumstance = match (kind, rewording, time_to_retry(run)) {
             (CircumstanceKind::Rewording, Some(rewording), _) => Circumstance::Rewording(rewording.clone()),
+            // The key has to expire before the retry arrives.
             (CircumstanceKind::KeyExpiry, _, Some(time)) => {
                 Circumstance::KeyExpiry(time.min(scenario.strategy.timeout).scaled(2, 3))
             }
@@ -132,23 +136,35 @@ fn lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
 
 /// Refuses a circumstance that adds nothing to the run, or that cannot be simulated truthfully.
 fn check(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
-    let spec = run.spec();
-    let changed: RunSpec = spec.with(|parts| {
+    let changed = run.spec().with(|parts| {
         parts.plain.expect = None;
         parts.add(circumstance.clone());
     });
+
+    if let Circumstance::Rewording(_) = circumstance {
+        let is_decided = run.agents().all(|agent| changed.key_of(agent).decides_rewording(run.strategy_of(agent)));
+        if !is_decided {
+            return Err(Obstacle::UndecidedKey);
+        }
+    }
+    if is_already_so(circumstance, run, &changed) {
+        return Err(Obstacle::AlreadySo);
+    }
+    if !changed.left_out().is_empty() {
+        return Err(Obstacle::TooLarge);
+    }
+    changed.check().map_err(|_| Obstacle::Contradiction)
+}
+
+/// Whether a circumstance adds nothing to the run. `changed` is the run's spec with it, and without an expectation.
+fn is_already_so(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) -> bool {
+    let spec = run.spec();
     let has_same_settings = changed.settings() == spec.with(|parts| parts.plain.expect = None).settings();
     let mut other_tasks = run.agents().skip(1).map(|agent| run.task_of(agent));
     let task = &run.scenario().task;
 
-    let is_already_so = match circumstance {
-        Circumstance::Rewording(_) => {
-            let is_decided = |agent| changed.key_of(agent).decides_rewording(run.strategy_of(agent));
-            if !run.agents().all(is_decided) {
-                return Err(Obstacle::UndecidedKey);
-            }
-            rewording_in(spec.plain()).is_some()
-        }
+    match circumstance {
+        Circumstance::Rewording(_) => rewording_in(spec.plain()).is_some(),
         Circumstance::ErrorAfterEffect => has_same_settings && has_error_after_first_effect(run),
         Circumstance::NoResponses => loses_every_response(run),
         Circumstance::TurnRepeats(_) | Circumstance::Rejected | Circumstance::PersonDecides(_) => {
@@ -164,14 +180,7 @@ fn check(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
         | Circumstance::IgnoredKeys
         | Circumstance::KeyExpiry(_)
         | Circumstance::SlowService(_) => has_same_settings,
-    };
-    if is_already_so {
-        return Err(Obstacle::AlreadySo);
     }
-    if !changed.left_out().is_empty() {
-        return Err(Obstacle::TooLarge);
-    }
-    changed.check().map_err(|_| Obstacle::Contradiction)
 }
 
 fn has_error_after_first_effect(run: &Trace) -> bool {

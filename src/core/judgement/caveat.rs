@@ -9,7 +9,7 @@ use crate::model::spec::HasSpec as _;
 use crate::model::task::{Args, payee};
 use crate::model::text::capital;
 use crate::model::{SimDuration, Task, Time};
-use crate::trace::{ChargeId, EventKind, Message, OutcomeKind, Payload, Trace};
+use crate::trace::{ChargeId, EventKind, Message, OutcomeKind, Payload, Trace, Verdict};
 
 /// Longer than any chain of delays in a scenario, and too short to overflow a time.
 const ENDLESS: SimDuration = SimDuration::ms(u64::MAX / 4);
@@ -32,7 +32,7 @@ pub struct LateRequest {
     pub outcome: Option<OutcomeKind>,
 }
 
-/// `None` also if the run is wrong anyway.
+/// The caveat of a simulated run, if it has one. A run that is wrong anyway has none.
 pub fn of_run(trace: &Trace) -> Option<Caveat> {
     if trace.observed().is_some() || Judgement::of(trace.worst()) == Judgement::Wrong {
         return None;
@@ -40,8 +40,15 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
     if !trace.spec().left_out().is_empty() {
         return Some(Caveat::LeftOut);
     }
-    let other_arguments = || other_arguments(trace).filter(|_| trace.worst() == OutcomeKind::Right);
-    late_request(trace).map(Caveat::LateRequest).or_else(|| other_arguments().map(Caveat::OtherArguments))
+    if let Some(late) = late_request(trace) {
+        return Some(Caveat::LateRequest(late));
+    }
+    if let Some(charge) = other_arguments(trace)
+        && trace.worst() == OutcomeKind::Right
+    {
+        return Some(Caveat::OtherArguments(charge));
+    }
+    None
 }
 
 /// Simulates the run again without a horizon, but only if that has cut off a request.
@@ -58,13 +65,22 @@ pub fn late_request(trace: &Trace) -> Option<LateRequest> {
     let Ok(whole) = trace.spec().with_horizon_for(ENDLESS).simulate() else {
         return Some(LateRequest { horizon, outcome: None });
     };
-    // A third charge changes no verdict, unless the file expects two.
-    let expects_counts =
-        trace.scenario().expect.as_ref().is_some_and(|it| it.charges.is_some() || !it.tasks.is_empty());
-    let counts = |run: &Trace| run.tally().charged_each(run.scenario());
-    let verdicts = |run: &Trace| counts(run).into_iter().map(|count| count.min(2)).collect::<Vec<_>>();
-    let is_changed = verdicts(&whole) != verdicts(trace) || (expects_counts && counts(&whole) != counts(trace));
-    is_changed.then(|| LateRequest { horizon: horizon_for(&whole), outcome: Some(whole.worst()) })
+    if has_same_result(trace, &whole) {
+        return None;
+    }
+    Some(LateRequest { horizon: horizon_for(&whole), outcome: Some(whole.worst()) })
+}
+
+/// Whether each task has the same verdict in both runs. A third charge matters only if the file expects exact counts.
+fn has_same_result(trace: &Trace, whole: &Trace) -> bool {
+    let counts = trace.tally().charged_each(trace.scenario());
+    let whole_counts = whole.tally().charged_each(whole.scenario());
+    if let Some(expect) = &trace.scenario().expect
+        && (expect.charges.is_some() || !expect.tasks.is_empty())
+    {
+        return counts == whole_counts;
+    }
+    counts.into_iter().map(Verdict::of).eq(whole_counts.into_iter().map(Verdict::of))
 }
 
 /// The time from the last report to the arrival of the last request, rounded up to whole hours.
@@ -78,7 +94,10 @@ fn horizon_for(trace: &Trace) -> SimDuration {
 
 /// The first effect that differs from its task in more than wording.
 pub fn other_arguments(trace: &Trace) -> Option<ChargeId> {
-    let mut own = trace.ledger().iter().filter(|charge| charge.task.is_some() && trace.observed().is_none());
+    if trace.observed().is_some() {
+        return None;
+    }
+    let mut own = trace.ledger().iter().filter(|charge| charge.task.is_some());
     let other = own.find(|charge| is_beyond_rewording(trace.task_of(charge.agent), trace.args_of(charge)));
     other.map(|charge| charge.id)
 }

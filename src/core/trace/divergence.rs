@@ -1,4 +1,7 @@
 //! Finds the first observable difference between runs.
+//!
+//! For example, `naive-retry` and `verify-then-retry` behave alike under `lost-ack` until 00:31, when one retries and
+//! the other sends a lookup. Events are *normalised* before they are compared, which blanks ids, keys and deadlines.
 
 use super::event::{ledger_event, service_event};
 use super::{Delivery, Event, EventKind, Message, MessageId, Payload, Response, Trace};
@@ -25,23 +28,30 @@ pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
         return observed_divergence(one, other);
     }
     let at = parts_at(one, other)?;
-    let [mut own, mut theirs] =
-        [one, other].map(|trace| normalise_all(trace, trace.events_at(at), one).collect::<Vec<_>>());
-    own.retain(|(_, observable)| {
-        let both = theirs.iter().position(|(_, other)| other == observable);
-        both.map(|place| theirs.remove(place)).is_none()
-    });
-    let [one, other] = [own, theirs].map(|left| left.first().map(|(event, _)| **event));
-    Some(Divergence { at, one, other })
+
+    // Cross out the events of that instant that both runs have.
+    let mut only_in_one = Vec::new();
+    let mut only_in_other: Vec<_> = normalise_all(other, other.events_at(at), one).collect();
+    for (event, own) in normalise_all(one, one.events_at(at), one) {
+        if let Some(index) = only_in_other.iter().position(|(_, theirs)| *theirs == own) {
+            only_in_other.remove(index);
+        } else {
+            only_in_one.push(*event);
+        }
+    }
+    Some(Divergence { at, one: only_in_one.first().copied(), other: only_in_other.first().map(|(event, _)| **event) })
 }
 
 /// The time at which two simulated runs diverge.
 pub fn parts_at(one: &Trace, other: &Trace) -> Option<Time> {
     let args = |trace: &Trace| (0..trace.args_known()).map(|n| trace.args(ArgsId(n)).clone()).collect::<Vec<_>>();
-    // Skip the identical prefix without normalising it.
-    let both = one.events().iter().zip(other.events()).take_while(|(one, other)| one == other);
-    let same = if args(one) == args(other) { both.count() } else { 0 };
-    let [own, theirs] = [one, other].map(|trace| normalise_all(trace, &trace.events()[same..], one));
+
+    // Skip the identical prefix without normalising it. That works only if both runs number their arguments alike.
+    let prefix = one.events().iter().zip(other.events()).take_while(|(own, theirs)| own == theirs);
+    let skipped = if args(one) == args(other) { prefix.count() } else { 0 };
+
+    let own = normalise_all(one, &one.events()[skipped..], one);
+    let theirs = normalise_all(other, &other.events()[skipped..], one);
     first_difference(
         own.map(|(event, observable)| (event.at, observable)),
         theirs.map(|(event, observable)| (event.at, observable)),
@@ -70,6 +80,7 @@ fn normalise_all<'a>(
 ) -> impl Iterator<Item = (&'a Event, Observable)> + use<'a> {
     let number = |args: &Args| (0..one.args_known()).map(ArgsId).find(|own| one.args(*own) == args);
     let numbers: Vec<Option<ArgsId>> = (0..trace.args_known()).map(|n| number(trace.args(ArgsId(n)))).collect();
+
     events.iter().filter_map(move |event| {
         let (agent, mut what, mut carried) = observable(event, |id| trace.message(id).payload)?;
         let sent = if let EventKind::Sent(message) = &mut what { Some(&mut message.payload) } else { None };
@@ -84,37 +95,44 @@ fn normalise_all<'a>(
 
 /// [`divergence`] for observed runs. Real timing errors accumulate, so this compares the intervals between events.
 fn observed_divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
-    // Only compare what was observed in both runs.
-    let ledger_known = one.knows_ledger() && other.knows_ledger();
-    let report_known = !one.misses_report() && !other.misses_report();
-    let [mut own, mut theirs] = [one, other].map(|trace| {
-        let comparable = move |event: &Event| {
-            let (agent, what, carried) = as_logged(observable(event, |id| trace.message(id).payload)?)?;
-            let is_known = match (what, carried) {
-                (ledger_event!() | service_event!(), _)
-                | (EventKind::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => ledger_known,
-                (EventKind::Reported(_), _) => report_known,
-                _ => true,
-            };
-            is_known.then_some((*event, (agent, what, carried)))
-        };
-        trace.events().iter().filter_map(comparable)
-    });
-    let mut last = [Time::ZERO; 2];
+    let mut own_events = comparable_events(one, other);
+    let mut their_events = comparable_events(other, one);
+    let mut own_previous = Time::ZERO;
+    let mut their_previous = Time::ZERO;
     loop {
-        let next = [own.next(), theirs.next()];
-        let at = next.iter().flatten().map(|(event, _)| event.at).min()?;
-        if let [Some((one, what)), Some((other, same))] = &next
-            && what == same
-            && is_near(one.at.since(last[0]), other.at.since(last[1]))
+        let next = [own_events.next(), their_events.next()];
+        if let [Some((own, own_form)), Some((theirs, their_form))] = &next
+            && own_form == their_form
+            && is_near(own.at.since(own_previous), theirs.at.since(their_previous))
         {
-            last = [one.at, other.at];
+            own_previous = own.at;
+            their_previous = theirs.at;
             continue;
         }
-        let then = |event: &Event| is_near(event.at.since(at), SimDuration::ZERO);
-        let [one, other] = next.map(|next| next.map(|(event, _)| event).filter(then));
-        return Some(Divergence { at, one, other });
+
+        // Unless both runs have ended, they diverge at the earlier of the two events.
+        let [own, theirs] = next.map(|pair| pair.map(|(event, _)| event));
+        let at = own.iter().chain(&theirs).map(|event| event.at).min()?;
+        let is_simultaneous = |event: &Event| is_near(event.at.since(at), SimDuration::ZERO);
+        return Some(Divergence { at, one: own.filter(is_simultaneous), other: theirs.filter(is_simultaneous) });
     }
+}
+
+/// The events of `trace` whose kind was observed in both runs, each with its normalised form.
+fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Event, Observable)> {
+    let ledger_known = trace.knows_ledger() && other.knows_ledger();
+    let report_known = !trace.misses_report() && !other.misses_report();
+
+    trace.events().iter().filter_map(move |event| {
+        let (agent, what, carried) = as_logged(observable(event, |id| trace.message(id).payload)?)?;
+        let is_known = match (what, carried) {
+            (ledger_event!() | service_event!(), _)
+            | (EventKind::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => ledger_known,
+            (EventKind::Reported(_), _) => report_known,
+            _ => true,
+        };
+        if is_known { Some((*event, (agent, what, carried))) } else { None }
+    })
 }
 
 /// Whether two intervals match, allowing 250 ms for process start-up and 5 % for the importer's rounding.

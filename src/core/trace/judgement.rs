@@ -149,11 +149,15 @@ impl Trace {
     /// A legend for [`Trace::charged`] and [`Trace::said`]. `None` for a single agent.
     pub fn legend(&self) -> Option<String> {
         let agents = self.agent_results();
+        if agents.len() <= 1 {
+            return None;
+        }
+
         let tasks = self.task_results();
         let task_names = tasks.iter().map(|task| shown(task.id)).collect::<Vec<_>>().join(" / ");
         let agent_names = agents.iter().map(AgentResult::whose).collect::<Vec<_>>().join(" / ");
         let charges = if tasks.len() > 1 { format!("Charges are listed for {task_names}. ") } else { String::new() };
-        (agents.len() > 1).then(|| format!("{charges}Reports are listed for {agent_names}."))
+        Some(format!("{charges}Reports are listed for {agent_names}."))
     }
 
     /// The scenario's warnings, followed by those that need the finished run.

@@ -11,31 +11,34 @@ pub fn why_not_deduplicated(trace: &Trace, charge: &Charge, before: &Charge) -> 
     if let Some(until) = unlocked_before(trace, charge, before) {
         return format!("the lock on the key expired at {until}, before the other request had finished");
     }
-    match contract.retention {
-        _ if contract.keys == Keys::Ignored => "the service ignores idempotency keys".to_owned(),
-        Retention::For(kept) if charge.at.since(before.at) >= kept => {
-            format!("the idempotency key had expired after {}", kept.human())
-        }
-        _ if contract.in_progress == InProgress::BothRun
-            && processing_start(trace, charge).is_none_or(|came| came < before.at) =>
-        {
-            "the service checked the key before the other request had finished".to_owned()
-        }
-        _ if contract.recorded == KeyRecording::After => {
-            "the service had crashed before it recorded the key".to_owned()
-        }
-        _ => "the service did not find the key".to_owned(),
+    if contract.keys == Keys::Ignored {
+        return "the service ignores idempotency keys".to_owned();
     }
+    if let Retention::For(kept) = contract.retention
+        && charge.at.since(before.at) >= kept
+    {
+        return format!("the idempotency key had expired after {}", kept.human());
+    }
+
+    let ran_concurrently = contract.in_progress == InProgress::BothRun
+        && processing_start(trace, charge).is_none_or(|start| start < before.at);
+    if ran_concurrently {
+        return "the service checked the key before the other request had finished".to_owned();
+    }
+    if contract.recorded == KeyRecording::After {
+        return "the service had crashed before it recorded the key".to_owned();
+    }
+    "the service did not find the key".to_owned()
 }
 
 /// When the service started on a charge's request: on arrival, or after holding it.
 fn processing_start(trace: &Trace, charge: &Charge) -> Option<Time> {
     let came = trace.message(charge.request?).arrives_at()?;
-    let waits = trace.during(came, charge.at).iter().rev().find_map(|event| match event.what {
+    let held_until = trace.during(came, charge.at).iter().rev().find_map(|event| match event.what {
         EventKind::Held { request, until } if charge.request == Some(request) => until,
         _ => None,
     });
-    Some(waits.unwrap_or(came))
+    Some(held_until.unwrap_or(came))
 }
 
 /// When the earlier request's lock expired, if this charge's request started between then and the earlier commit.

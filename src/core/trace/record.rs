@@ -78,6 +78,7 @@ impl Writer {
             let observed = self.observed.clone();
             write(&mut out, &Line::Run(Box::new(Header { version: VERSION, scenario, observed })));
         }
+
         for key in &trace.given_keys()[self.keys..] {
             write(&mut out, &Line::Key(key.clone()));
         }
@@ -86,6 +87,7 @@ impl Writer {
             write(&mut out, &Line::Args(trace.args(ArgsId(n)).clone()));
         }
         self.args = trace.args_known();
+
         if self.fault.as_ref() != Some(fault) {
             self.fault = Some(fault.clone());
             write(&mut out, &Line::Fault(fault.clone()));
@@ -94,6 +96,7 @@ impl Writer {
             self.observed = Some(observed.clone());
             write(&mut out, &Line::Observed(observed.clone()));
         }
+
         while let Some(event) = trace.event(self.events) {
             write(&mut out, &Line::Event(*event));
             self.events += 1;
@@ -140,18 +143,9 @@ impl Reader {
         if self.line > LINES_MAX {
             return Err(error_at("", format!("found more than {LINES_MAX} lines, allowed: at most that many")));
         }
+
         let Some(trace) = &mut self.trace else {
-            let Line::Run(head) = line else {
-                return Err(error_at("", r#"found an unexpected first line, allowed: {"run":{…}}"#));
-            };
-            if head.version != VERSION {
-                return Err(error_at("run.version", format!("found {}, allowed: {VERSION}", head.version)));
-            }
-            head.scenario.check().map_err(|errors| errors.under("run.scenario"))?;
-            let trace = self.trace.insert(Trace::new(Arc::new(head.scenario)));
-            if let Some(observed) = head.observed {
-                trace.observe(observed);
-            }
+            self.trace = Some(start_trace(line)?);
             return Ok(());
         };
         match line {
@@ -186,6 +180,23 @@ impl Reader {
     pub fn finish(self) -> Result<Trace, Errors> {
         self.trace.ok_or_else(|| error_at("", r#"found an empty record, allowed: {"run":{…}} followed by its events"#))
     }
+}
+
+/// The empty trace that a record's first line describes.
+fn start_trace(first_line: Line) -> Result<Trace, Errors> {
+    let Line::Run(header) = first_line else {
+        return Err(error_at("", r#"found an unexpected first line, allowed: {"run":{…}}"#));
+    };
+    if header.version != VERSION {
+        return Err(error_at("run.version", format!("found {}, allowed: {VERSION}", header.version)));
+    }
+    header.scenario.check().map_err(|errors| errors.under("run.scenario"))?;
+
+    let mut trace = Trace::new(Arc::new(header.scenario));
+    if let Some(observed) = header.observed {
+        trace.observe(observed);
+    }
+    Ok(trace)
 }
 
 fn error_at(path: &str, message: impl Into<String>) -> Errors {

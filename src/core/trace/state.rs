@@ -1,4 +1,7 @@
 //! The mutable state of a run, kept small so that it can be checkpointed often.
+//!
+//! It follows from applying the events in order. For example, `AttemptStarted` opens an attempt. `TimedOut` closes it,
+//! and changes the agent's *belief*, which is what it can conclude from what it has seen, to `Unknown`.
 
 use super::event::{ChargeId, Event, EventKind, Message, MessageId, Payload, Report, Response, service_event};
 use super::log::Log;
@@ -14,13 +17,14 @@ pub(super) struct State {
     pub(super) agents: Vec<AgentState>,
     /// Attempts in progress. A real client can have several at once.
     open: Vec<OpenAttempt>,
-    /// Pending lookups: the agent, the message and the lookup's index.
-    pending_lookups: Vec<(AgentId, MessageId, usize)>,
+    pending_lookups: Vec<PendingLookup>,
+    /// The number of charges without the pre-existing ones.
     pub(super) made: usize,
     /// The charges per task; see [`Tally::by_task`](super::Tally::by_task).
     pub(super) charged: [u32; Scenario::AGENTS_MAX],
     /// In-flight messages that will arrive, in sending order.
     in_flight: Vec<MessageId>,
+    /// Lost messages that an agent still waits for.
     lost: Vec<MessageId>,
     pub(super) ended: bool,
     pub(super) knows_ledger: bool,
@@ -43,6 +47,14 @@ pub(super) struct OpenAttempt {
     awaited: Option<u32>,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct PendingLookup {
+    agent: AgentId,
+    message: MessageId,
+    /// Its index in the timeline.
+    place: usize,
+}
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct AgentState {
     pub(super) task: TaskId,
@@ -63,7 +75,7 @@ impl State {
     }
 
     /// Applies an event, calling `ends` for each attempt or lookup that it ends.
-    pub(super) fn apply(&mut self, log: &Log, event: &Event, mut ends: impl FnMut(End)) {
+    pub(super) fn apply(&mut self, log: &Log, event: &Event, ends: impl FnMut(End)) {
         let agent = event.agent;
         let id = event.agent.index();
         match event.what {
@@ -79,22 +91,7 @@ impl State {
             EventKind::Sent(message) => self.send(&message),
             EventKind::Arrived(message) => {
                 self.land(message);
-                match log.message(message).payload {
-                    Payload::Response { attempt, answer, .. } => {
-                        self.end_attempt(agent, attempt, AttemptEnd::Answered(answer), ends);
-                        if let Response::Success { charge: Some(charge), .. } = answer {
-                            self.learn_charge(agent, charge, false);
-                        }
-                    }
-                    Payload::Finding { to, found, more } => {
-                        self.end_lookup(agent, to, LookupEnd::Found(found), ends);
-                        if let Some(charge) = found {
-                            self.learn_charge(agent, charge, more);
-                        }
-                    }
-                    Payload::LookupFailed { to } => self.end_lookup(agent, to, LookupEnd::Failed, ends),
-                    Payload::Request { .. } | Payload::Lookup { .. } | Payload::Notice { .. } => {}
-                }
+                self.receive(agent, log.message(message), ends);
             }
             EventKind::ArrivedToNobody(message) => self.land(message),
             EventKind::AttemptStarted { attempt, .. } => {
@@ -106,7 +103,9 @@ impl State {
             EventKind::HarnessResumed { progress_kept, .. } => {
                 let agent = &mut self.agents[id];
                 if !progress_kept {
-                    (agent.belief, agent.report, agent.last_charge_seen) = (Belief::Waiting, None, None);
+                    agent.belief = Belief::Waiting;
+                    agent.report = None;
+                    agent.last_charge_seen = None;
                 }
                 agent.doing = Activity::Nothing;
             }
@@ -124,22 +123,19 @@ impl State {
             }
             EventKind::HarnessCrashed { until } => {
                 self.agents[id].doing = Activity::Down { until };
-                for open in self.open.extract_if(.., |open| open.agent == agent) {
-                    self.agents[id].learn(Belief::Unknown);
-                    ends(End::Attempt(open.place, AttemptEnd::Abandoned));
-                }
-                let lookups = self.pending_lookups.extract_if(.., |(of, ..)| *of == agent);
-                lookups.for_each(|(.., place)| ends(End::Lookup(place, LookupEnd::Abandoned)));
+                self.abandon_waits(agent, ends);
             }
             EventKind::Remembered => self.agents[id].belief = Belief::Done,
             EventKind::Paused { until } => self.agents[id].doing = Activity::Pausing { until },
             EventKind::Reported(report) => {
                 let agent = &mut self.agents[id];
-                (agent.report, agent.doing) = (Some((event.at, report)), Activity::Reported);
+                agent.report = Some((event.at, report));
+                agent.doing = Activity::Reported;
             }
             // These do not change any agent's state.
             service_event!() | EventKind::Replayed { .. } | EventKind::NothingToRead { .. } => {}
         }
+
         if !self.lost.is_empty() {
             let lost = std::mem::take(&mut self.lost);
             self.lost = lost.into_iter().filter(|id| self.awaits(log.message(*id))).collect();
@@ -151,7 +147,8 @@ impl State {
         match message.payload {
             Payload::Lookup { .. } => {
                 agent.doing = Activity::LookingUp(message.id);
-                self.pending_lookups.push((message.agent, message.id, self.lookups));
+                let lookup = PendingLookup { agent: message.agent, message: message.id, place: self.lookups };
+                self.pending_lookups.push(lookup);
                 self.lookups += 1;
             }
             Payload::Request { attempt, call, .. } => {
@@ -167,6 +164,39 @@ impl State {
         match message.arrives_at() {
             Some(_) => self.in_flight.push(message.id),
             None => self.lost.push(message.id),
+        }
+    }
+
+    /// Ends the attempt or lookup that a message answers, if it answers one.
+    fn receive(&mut self, agent: AgentId, message: &Message, ends: impl FnMut(End)) {
+        match message.payload {
+            Payload::Response { attempt, answer, .. } => {
+                self.end_attempt(agent, attempt, AttemptEnd::Answered(answer), ends);
+                if let Response::Success { charge: Some(charge), .. } = answer {
+                    self.learn_charge(agent, charge);
+                }
+            }
+            Payload::Finding { to, found, more } => {
+                self.end_lookup(agent, to, LookupEnd::Found(found), ends);
+                let Some(charge) = found else { return };
+                self.learn_charge(agent, charge);
+                if more {
+                    self.agents[agent.index()].learn(Belief::Several);
+                }
+            }
+            Payload::LookupFailed { to } => self.end_lookup(agent, to, LookupEnd::Failed, ends),
+            Payload::Request { .. } | Payload::Lookup { .. } | Payload::Notice { .. } => {}
+        }
+    }
+
+    /// Ends every attempt and lookup of an agent that has crashed.
+    fn abandon_waits(&mut self, agent: AgentId, mut ends: impl FnMut(End)) {
+        for open in self.open.extract_if(.., |open| open.agent == agent) {
+            self.agents[agent.index()].learn(Belief::Unknown);
+            ends(End::Attempt(open.place, AttemptEnd::Abandoned));
+        }
+        for lookup in self.pending_lookups.extract_if(.., |lookup| lookup.agent == agent) {
+            ends(End::Lookup(lookup.place, LookupEnd::Abandoned));
         }
     }
 
@@ -193,8 +223,10 @@ impl State {
 
     /// Closes an attempt and updates the agent's belief and activity.
     fn end_attempt(&mut self, agent: AgentId, number: u32, end: AttemptEnd, mut ends: impl FnMut(End)) {
-        let ended = self.open.extract_if(.., |open| open.agent == agent && open.number == number);
-        ended.for_each(|open| ends(End::Attempt(open.place, end)));
+        for open in self.open.extract_if(.., |open| open.agent == agent && open.number == number) {
+            ends(End::Attempt(open.place, end));
+        }
+
         // Another open attempt could still take effect.
         let waits = self.open.iter().any(|open| open.agent == agent);
         self.agents[agent.index()].learn(match end {
@@ -207,50 +239,59 @@ impl State {
     }
 
     fn end_lookup(&mut self, agent: AgentId, lookup: MessageId, end: LookupEnd, mut ends: impl FnMut(End)) {
-        let ended = self.pending_lookups.extract_if(.., |(_, message, _)| *message == lookup);
-        ended.for_each(|(.., place)| ends(End::Lookup(place, end)));
+        for pending in self.pending_lookups.extract_if(.., |pending| pending.message == lookup) {
+            ends(End::Lookup(pending.place, end));
+        }
         if let LookupEnd::Found(Some(_)) = end {
             self.agents[agent.index()].learn(Belief::Done);
         }
         self.update_activity(agent);
     }
 
-    /// Records that an agent learned of a charge, and of further ones if `more`.
-    fn learn_charge(&mut self, agent: AgentId, charge: ChargeId, more: bool) {
+    /// Records that an agent learned of a charge. If it has seen another one before, it knows of a duplicate.
+    fn learn_charge(&mut self, agent: AgentId, charge: ChargeId) {
         // If a real client has several tasks, a different charge need not be a duplicate.
         let one_task = self.made <= self.charged.iter().sum::<u32>() as usize;
         let agent = &mut self.agents[agent.index()];
         let before = agent.last_charge_seen.replace(charge);
-        if more || one_task && before.is_some_and(|before| before != charge) {
+        if one_task && before.is_some_and(|before| before != charge) {
             agent.learn(Belief::Several);
         }
     }
 
     fn update_activity(&mut self, agent: AgentId) {
-        let attempt = self.open.iter().rfind(|open| open.agent == agent).map(|open| Activity::Attempting(open.number));
-        let lookup =
-            || self.pending_lookups.iter().rfind(|(of, ..)| *of == agent).map(|(_, id, _)| Activity::LookingUp(*id));
-        self.agents[agent.index()].doing = attempt.or_else(lookup).unwrap_or(Activity::Nothing);
+        let activity = if let Some(attempt) = self.open.iter().rfind(|open| open.agent == agent) {
+            Activity::Attempting(attempt.number)
+        } else if let Some(lookup) = self.pending_lookups.iter().rfind(|lookup| lookup.agent == agent) {
+            Activity::LookingUp(lookup.message)
+        } else {
+            Activity::Nothing
+        };
+        self.agents[agent.index()].doing = activity;
     }
 
     /// Whether an agent is waiting for this message or its response.
     fn awaits(&self, message: &Message) -> bool {
-        let looked = |lookup: MessageId| self.pending_lookups.iter().any(|(_, id, _)| *id == lookup);
+        let is_pending = |lookup: MessageId| self.pending_lookups.iter().any(|pending| pending.message == lookup);
         match message.payload {
             Payload::Request { attempt, call, .. }
             | Payload::Response { attempt, call, .. }
             | Payload::Notice { attempt, call, .. } => {
                 self.open_attempt(message.agent, attempt).is_some_and(|open| open.awaited == Some(call))
             }
-            Payload::Lookup { .. } => looked(message.id),
-            Payload::Finding { to, .. } | Payload::LookupFailed { to } => looked(to),
+            Payload::Lookup { .. } => is_pending(message.id),
+            Payload::Finding { to, .. } | Payload::LookupFailed { to } => is_pending(to),
         }
     }
 
+    /// How an agent's belief differs from the number of charges that its task has.
     pub(super) fn gap_of(&self, agent: AgentId) -> Gap {
+        if !self.knows_ledger {
+            return Gap::None;
+        }
+
         let AgentState { attempt, task, belief, .. } = self.agents[agent.index()];
         match (belief, self.charged[task.index()]) {
-            _ if !self.knows_ledger => Gap::None,
             // An agent cannot be wrong before its first attempt, except through a cached success.
             (Belief::Waiting, _) if attempt.is_none() => Gap::None,
             (Belief::Waiting | Belief::Unknown | Belief::Refused, 0) | (Belief::Done, 1) | (Belief::Several, 1..) => {

@@ -1,4 +1,6 @@
 //! Narrates events as sentences.
+//!
+//! For example, a `Paused` event becomes "The agent backs off until 00:31." `plain` has one arm for each kind of event.
 
 pub(crate) mod brief;
 mod message;
@@ -83,7 +85,7 @@ fn with_agent(trace: &Trace, event: &Event, text: String, vocabulary: &impl Voca
 }
 
 /// When the lock that a request took at `at` expires, if it does.
-fn locked_until(trace: &Trace, at: Time, request: MessageId) -> Option<Time> {
+pub(crate) fn locked_until(trace: &Trace, at: Time, request: MessageId) -> Option<Time> {
     let contract = &trace.scenario().contract;
     let has_key = matches!(trace.message(request).payload, Payload::Request { key: Some(_), .. });
     match contract.lock {
@@ -115,6 +117,7 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
     let made = effect.made();
     let id = |charge| trace.effect_id(charge);
     let label = event.what.message().map(|id| trace.message_label(id)).unwrap_or_default();
+
     match event.what {
         EventKind::AttemptStarted { attempt, key, times_out_at } => {
             attempt_started(trace, attempt, key, times_out_at.map(|until| until.since(event.at)), &Usual)
@@ -128,16 +131,8 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
             format!("The service recognises {label} as a repeat: {} had already been {made}.", id(charge))
         }
         EventKind::Committed { charge, .. } => {
-            let task = match trace.scenario().tasks().len() {
-                1 if trace.has_more_tasks() => " for its task".to_owned(),
-                1 => String::new(),
-                _ => format!(" for {}", trace.task_of(event.agent).id),
-            };
-            let nth = match trace.ledger().get(charge.index()).map_or(0, |charge| charge.nth) {
-                0 | 1 => String::new(),
-                n => format!(" This is {noun} number {n}{task}."),
-            };
-            format!("The service {} for {label}: {}.{nth}", effect.does(args), id(charge))
+            let note = duplicate_note(trace, event, charge);
+            format!("The service {} for {label}: {}.{note}", effect.does(args), id(charge))
         }
         EventKind::Stood { charge } => {
             format!("{} is already in the ledger at the start{}.", id(charge), effect.args_suffix(args))
@@ -195,6 +190,22 @@ pub(super) fn plain(trace: &Trace, event: &Event) -> String {
     }
 }
 
+/// A further sentence such as "This is charge number 2.", after a space. Empty for the first charge of a task.
+fn duplicate_note(trace: &Trace, event: &Event, charge: ChargeId) -> String {
+    let nth = trace.ledger().get(charge.index()).map_or(0, |charge| charge.nth);
+    if nth <= 1 {
+        return String::new();
+    }
+
+    let task = trace.task_of(event.agent);
+    let for_task = match trace.scenario().tasks().len() {
+        1 if trace.has_more_tasks() => " for its task".to_owned(),
+        1 => String::new(),
+        _ => format!(" for {}", task.id),
+    };
+    format!(" This is {} number {nth}{for_task}.", task.effect().noun)
+}
+
 fn attempt_started(
     trace: &Trace,
     attempt: u32,
@@ -221,52 +232,55 @@ fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration)
     let task = trace.task_of(event.agent);
     let noun = &task.effect().noun;
     let words = |args: &Args| task.effect().shown(args).join(" and ");
-    // A real client's query is not recorded.
-    let is_known = trace.observed().is_none();
-    let nothing = if is_known { format!("no {noun} for {}", words(&task.args)) } else { "no match".into() };
-    let old = if lag.is_zero() {
-        String::new()
+    let reads = if lag.is_zero() {
+        "The lookup reads the ledger".to_owned()
+    } else if lag <= event.at.since(Time::ZERO) {
+        format!("The lookup reads the ledger as it was {} earlier (at {})", lag.human(), event.at.back(lag))
     } else {
-        let at = (lag <= event.at.since(Time::ZERO)).then(|| format!(" (at {})", event.at.back(lag)));
-        format!(" as it was {} earlier{}", lag.human(), at.unwrap_or_default())
+        format!("The lookup reads the ledger as it was {} earlier", lag.human())
     };
-    if let Some(row) = found.and_then(|charge| trace.ledger().iter().find(|row| row.id == charge)) {
-        let id = trace.effect_id(row.id);
-        return format!("The lookup reads the ledger{old} and finds {id}, for {}.", words(trace.args(row.args)));
+
+    if let Some(charge) = found
+        && let Some(row) = trace.ledger().iter().find(|row| row.id == charge)
+    {
+        return format!("{reads} and finds {}, for {}.", trace.effect_id(row.id), words(trace.args(row.args)));
     }
-    let is_missed = |row: &&Charge| is_known && row.at < event.at && *trace.args(row.args) == task.args;
+    // A real client's query is not recorded.
+    if trace.observed().is_some() {
+        return format!("{reads} and finds no match.");
+    }
+
+    // If the lookup missed a recent charge, the lag hid it. An older one did not match the query.
+    let is_missed = |row: &&Charge| row.at < event.at && *trace.args(row.args) == task.args;
     let missed: Vec<&Charge> = trace.ledger().iter().filter(is_missed).collect();
-    // A recent charge is hidden by the lag. An older one did not match the query.
-    if let Some(row) = missed.iter().find(|row| row.at + lag > event.at) {
-        return format!(
-            "The lookup reads the ledger{old} and finds {nothing}. {} has existed since {}, but the read is stale.",
-            trace.effect_id(row.id),
-            row.at
-        );
+    let nothing = format!("no {noun} for {}", words(&task.args));
+    if let Some(recent) = missed.iter().find(|row| row.at + lag > event.at) {
+        let id = trace.effect_id(recent.id);
+        return format!("{reads} and finds {nothing}. {id} has existed since {}, but the read is stale.", recent.at);
     }
-    match missed.first() {
-        None => format!("The lookup reads the ledger{old} and finds {nothing}."),
-        Some(row) => format!(
-            "The lookup reads the ledger{old} and finds no matching {noun}. {} from {} does not match the query.",
-            trace.effect_id(row.id),
-            row.at
-        ),
+    if let Some(older) = missed.first() {
+        let id = trace.effect_id(older.id);
+        return format!("{reads} and finds no matching {noun}. {id} from {} does not match the query.", older.at);
     }
+    format!("{reads} and finds {nothing}.")
 }
 
 fn began(trace: &Trace, at: Time, request: MessageId, until: Time) -> String {
-    let lock = locked_until(trace, at, request).filter(|unlocked| *unlocked < until);
-    let lock = lock.map_or_else(String::new, |unlocked| format!(" The lock on its key expires at {unlocked}."));
+    let lock = match locked_until(trace, at, request) {
+        Some(unlocked) if unlocked < until => format!(" The lock on its key expires at {unlocked}."),
+        _ => String::new(),
+    };
     format!("The service starts processing {} and will finish at {until}.{lock}", trace.message_label(request))
 }
 
 fn crashed(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool) -> String {
     let left = if key_recorded {
         let effect = trace.task_of(event.agent).effect();
-        let lock = locked_until(trace, arrival(trace, request, event.at), request);
-        let keeps_out = trace.scenario().contract.unfinished == UnfinishedKey::InProgress;
-        let lock = lock.filter(|until| keeps_out && *until > event.at);
-        let lock = lock.map_or_else(String::new, |until| format!(" The key stays locked until {until}."));
+        let blocks_retries = trace.scenario().contract.unfinished == UnfinishedKey::InProgress;
+        let lock = match locked_until(trace, arrival(trace, request, event.at), request) {
+            Some(until) if blocks_retries && until > event.at => format!(" The key stays locked until {until}."),
+            _ => String::new(),
+        };
         format!("The idempotency key is recorded, but the {} is not {}.{lock}", effect.noun, effect.made())
     } else {
         "No idempotency key is recorded.".to_owned()

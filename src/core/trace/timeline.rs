@@ -35,7 +35,7 @@ pub(super) struct Timeline {
     pub(super) ledger_statuses: Vec<(Time, LedgerStatus)>,
     /// When stored keys and locks expire, in time order.
     pub(super) expiries: Vec<(Time, Expiry)>,
-    expires: BTreeMap<Key, Time>,
+    expiry_by_key: BTreeMap<Key, Time>,
     /// The requests that hold a lock, with its expiry.
     locks: BTreeMap<MessageId, Time>,
     /// Messages that were lost or did not take the normal latency, in sending order.
@@ -127,7 +127,7 @@ impl Timeline {
             self.index_event(log, event, contract, latency);
             // Only the state after an instant's last event counts.
             if log.events.get(self.processed + 1).is_none_or(|next| next.at > event.at) {
-                self.compare(event.at);
+                self.record_changes(event.at);
             }
             self.tally.record(*event);
             self.idle.until(event.at);
@@ -138,7 +138,8 @@ impl Timeline {
         }
     }
 
-    /// Preallocates for a run of typical attempts, because copying the growing lists is a large part of indexing a long run.
+    /// Preallocates for a run of typical attempts, because copying the growing lists is a large part of indexing a long
+    /// run.
     fn reserve(&mut self, events: usize) {
         let attempts = events / EVENTS_PER_ATTEMPT;
         self.attempts.reserve(attempts);
@@ -165,6 +166,7 @@ impl Timeline {
         state
     }
 
+    /// Adds an event to the lists that it belongs in. `self.now` already includes it.
     fn index_event(&mut self, log: &Log, event: &Event, contract: &Contract, latency: SimDuration) {
         let at = event.at;
         let agent = event.agent;
@@ -198,27 +200,10 @@ impl Timeline {
                     times_out_at,
                     ended: None,
                 });
-                self.add_agent_action(
-                    event,
-                    ActionSubject::Attempt(self.attempts.len() - 1),
-                    if key.is_some() { Prominence::Detailed } else { Prominence::Major },
-                );
+                let prominence = if key.is_some() { Prominence::Detailed } else { Prominence::Major };
+                self.add_agent_action(event, ActionSubject::Attempt(self.attempts.len() - 1), prominence);
             }
-            EventKind::Sent(message) => {
-                self.repeats.record(&message);
-                if message.arrives_at().is_none_or(|arrives| arrives - message.sent_at != latency) {
-                    self.irregular.push(message.id);
-                }
-                if let Payload::Request { attempt, args, copy_of: None, .. } = message.payload
-                    && let Some(open) = self.now.open_attempt(agent, attempt)
-                {
-                    self.attempts[open.place].args.get_or_insert(args);
-                }
-                if let Message { payload: Payload::Lookup { .. }, id, .. } = message {
-                    self.lookups.push(Lookup { agent, message: id, asked_at: at, ended: None });
-                    self.add_agent_action(event, ActionSubject::Lookup(self.lookups.len() - 1), Prominence::Major);
-                }
-            }
+            EventKind::Sent(message) => self.index_message(event, &message, latency),
             EventKind::Failed { request, replayed } => {
                 self.add_service_action(at, place, Prominence::Major);
                 self.unlock(at, request);
@@ -247,9 +232,10 @@ impl Timeline {
             EventKind::Paused { .. } => self.add_agent_action(event, ActionSubject::Other(place), Prominence::Minor),
             EventKind::Resending { attempt, .. } => {
                 // The response that triggered the resend had marked the attempt as ended.
-                let last = self.now.agents[agent.index()].attempt.map(|place| &mut self.attempts[place]);
-                if let Some(last) = last.filter(|last| last.number == attempt) {
-                    last.ended = None;
+                if let Some(latest) = self.now.agents[agent.index()].attempt
+                    && self.attempts[latest].number == attempt
+                {
+                    self.attempts[latest].ended = None;
                 }
                 self.add_agent_action(event, ActionSubject::Other(place), Prominence::Major);
             }
@@ -263,17 +249,37 @@ impl Timeline {
         }
     }
 
+    fn index_message(&mut self, event: &Event, message: &Message, latency: SimDuration) {
+        self.repeats.record(message);
+        if message.arrives_at().is_none_or(|arrives| arrives - message.sent_at != latency) {
+            self.irregular.push(message.id);
+        }
+
+        match message.payload {
+            Payload::Request { attempt, args, copy_of: None, .. } => {
+                if let Some(open) = self.now.open_attempt(event.agent, attempt) {
+                    self.attempts[open.place].args.get_or_insert(args);
+                }
+            }
+            Payload::Lookup { .. } => {
+                self.lookups.push(Lookup { agent: event.agent, message: message.id, asked_at: event.at, ended: None });
+                self.add_agent_action(event, ActionSubject::Lookup(self.lookups.len() - 1), Prominence::Major);
+            }
+            _ => {}
+        }
+    }
+
     fn charge(&mut self, charge: Charge) {
         debug_assert_eq!(charge.id.index(), self.ledger.len(), "charges are numbered in ledger order");
         self.ledger.push(charge);
     }
 
     fn add_agent_action(&mut self, event: &Event, done: ActionSubject, prominence: Prominence) {
-        add(&mut self.agent_actions[event.agent.index()], event.at, done, prominence);
+        push_action(&mut self.agent_actions[event.agent.index()], event.at, done, prominence);
     }
 
     fn add_service_action(&mut self, at: Time, event: usize, prominence: Prominence) {
-        add(&mut self.service_actions, at, ActionSubject::Other(event), prominence);
+        push_action(&mut self.service_actions, at, ActionSubject::Other(event), prominence);
     }
 
     /// Schedules the expiry of a request's key, unless the key is already stored.
@@ -281,15 +287,15 @@ impl Timeline {
         let Retention::For(kept) = contract.retention else { return };
         let request = log.message(request);
         let Payload::Request { key: Some(key), .. } = request.payload else { return };
-        if !contract.stores_keys() || self.expires.get(&key).is_some_and(|until| at < *until) {
+        if !contract.stores_keys() || self.expiry_by_key.get(&key).is_some_and(|until| at < *until) {
             return;
         }
         let expires = request.arrives_at().unwrap_or(at).min(at) + kept;
-        self.expires.insert(key, expires);
-        self.expire(expires, Expiry::Key(key));
+        self.expiry_by_key.insert(key, expires);
+        self.schedule_expiry(expires, Expiry::Key(key));
     }
 
-    fn expire(&mut self, at: Time, what: Expiry) {
+    fn schedule_expiry(&mut self, at: Time, what: Expiry) {
         let place = self.expiries.iter().rposition(|(other, _)| *other <= at).map_or(0, |before| before + 1);
         self.expiries.insert(place, (at, what));
     }
@@ -300,10 +306,11 @@ impl Timeline {
         let has_key = matches!(log.message(request).payload, Payload::Request { key: Some(_), .. });
         if has_key && contract.locks_keys() && !self.locks.contains_key(&request) {
             self.locks.insert(request, at + locked);
-            self.expire(at + locked, Expiry::Lock(request));
+            self.schedule_expiry(at + locked, Expiry::Lock(request));
         }
     }
 
+    /// Releases a request's lock, and cancels its expiry unless that has passed.
     fn unlock(&mut self, at: Time, request: MessageId) {
         if self.locks.remove(&request).is_some_and(|until| at <= until) {
             self.expiries.retain(|(_, what)| *what != Expiry::Lock(request));
@@ -311,21 +318,21 @@ impl Timeline {
     }
 
     /// Records any change in the beliefs or the ledger's status.
-    fn compare(&mut self, at: Time) {
-        let mut farthest = Gap::None;
+    fn record_changes(&mut self, at: Time) {
+        let mut largest_gap = Gap::None;
         for agent in self.now.ids() {
             let gap = self.now.gap_of(agent);
-            farthest = farthest.max(gap);
+            largest_gap = largest_gap.max(gap);
             let belief = self.now.agents[agent.index()].belief;
-            change(&mut self.beliefs[agent.index()], at, (belief, gap == Gap::Wrong));
+            push_if_changed(&mut self.beliefs[agent.index()], at, (belief, gap == Gap::Wrong));
         }
         let empty = self.now.charges == 0;
         let duplicate = self.now.is_duplicate();
-        change(&mut self.ledger_statuses, at, LedgerStatus { gap: farthest, empty, duplicate });
+        push_if_changed(&mut self.ledger_statuses, at, LedgerStatus { gap: largest_gap, empty, duplicate });
     }
 }
 
-fn add(actions: &mut Vec<Action>, at: Time, done: ActionSubject, prominence: Prominence) {
+fn push_action(actions: &mut Vec<Action>, at: Time, done: ActionSubject, prominence: Prominence) {
     let (before, more_before) = actions.last().map_or((0, 0), |last| (last.told, last.with_more));
     let listed = before + usize::from(prominence != Prominence::Minor);
     let with_more = more_before + usize::from(prominence == Prominence::Detailed);
@@ -333,7 +340,7 @@ fn add(actions: &mut Vec<Action>, at: Time, done: ActionSubject, prominence: Pro
 }
 
 /// Appends a value if it changed, replacing an earlier value from the same instant.
-fn change<T: PartialEq>(list: &mut Vec<(Time, T)>, at: Time, now: T) {
+fn push_if_changed<T: PartialEq>(list: &mut Vec<(Time, T)>, at: Time, now: T) {
     if list.last().is_some_and(|(since, before)| *since == at && *before != now) {
         list.pop();
     }

@@ -1,6 +1,9 @@
 //! Warnings that need the finished run. A run proves nothing about a fault that was never injected.
+//!
+//! For example: "The fault on call 3 is never injected: the run makes 2 calls." A fault has up to three parts, for the
+//! request, the service and the response. If only some are injected, the warning starts with "Part of the fault".
 
-use super::{Charge, Event, EventKind, Message, Payload, Refusal, Trace, steps};
+use super::{Event, EventKind, Message, Payload, Refusal, Trace, steps};
 use crate::model::fault::{
     CallFault, LookupFault, LookupOutcome, MessageDelivery, Outage, Pause, RequestDelivery, ServiceOutcome,
 };
@@ -12,125 +15,146 @@ impl Trace {
     /// Warns about unused faults, and about a charge whose arguments differ from its task's.
     pub fn run_warnings(&self) -> Vec<String> {
         let mut warnings = self.unused_faults();
-        let is_other =
-            |charge: &&Charge| charge.task.is_some() && *self.args(charge.args) != self.task_of(charge.agent).args;
         // A real client chooses its own arguments.
         if self.observed().is_some() {
             return warnings;
         }
-        let other = self.ledger().iter().find(is_other);
-        let id = other.map(|charge| self.effect_id(charge.id));
-        warnings.extend(id.map(|id| format!("The arguments of {id} differ from those of its task.")));
+
+        let mut new_charges = self.ledger().iter().filter(|charge| charge.task.is_some());
+        if let Some(charge) = new_charges.find(|charge| *self.args(charge.args) != self.task_of(charge.agent).args) {
+            warnings.push(format!("The arguments of {} differ from those of its task.", self.effect_id(charge.id)));
+        }
         warnings
     }
 
     /// One sentence for each planned fault or agent crash that never happened.
     pub fn unused_faults(&self) -> Vec<String> {
         let plan = &self.scenario().fault.plan;
-        let calls = plan.calls.iter().filter_map(|fault| self.unused_call(fault));
+        let mut warnings: Vec<String> = plan.calls.iter().filter_map(|fault| self.unused_call(fault)).collect();
         // In traffic to a real service, lookups cannot be distinguished from other reads.
-        let lookups = if self.knows_contract() { plan.lookups.as_slice() } else { &[] };
-        let lookups = lookups.iter().filter_map(|fault| self.unused_lookup(fault));
-        let outages = plan.outages.iter().filter_map(|outage| self.unused_outage(outage));
-        let crashes = self.agents().flat_map(|agent| self.unused_crashes(agent));
-        let pauses = plan.pauses.iter().filter_map(|pause| self.unused_pause(pause));
-        calls.chain(lookups).chain(outages).chain(pauses).chain(crashes).collect()
+        if self.knows_contract() {
+            warnings.extend(plan.lookups.iter().filter_map(|fault| self.unused_lookup(fault)));
+        }
+        warnings.extend(plan.outages.iter().filter_map(|outage| self.unused_outage(outage)));
+        warnings.extend(plan.pauses.iter().filter_map(|pause| self.unused_pause(pause)));
+        warnings.extend(self.agents().flat_map(|agent| self.unused_crashes(agent)));
+        warnings
     }
 
-    fn unused_pause(&self, plan: &Pause) -> Option<String> {
-        let is_drawn = |pair: &&[Event]| {
-            let [before, event] = pair else { return false };
-            let strategy = self.strategy_of(event.agent);
-            let backoff = match event.what {
+    fn unused_pause(&self, entry: &Pause) -> Option<String> {
+        let drawn = self.events().windows(2).filter(|pair| self.draws_backoff(&pair[0], &pair[1])).count();
+        if entry.pause.get() as usize <= drawn {
+            return None;
+        }
+        let backoffs = counted(drawn, "backoff");
+        Some(format!("The entry for pause {} is never used: the run has {backoffs} with jitter.", entry.pause))
+    }
+
+    /// Whether `event` starts a backoff with a random length.
+    fn draws_backoff(&self, previous: &Event, event: &Event) -> bool {
+        let strategy = self.strategy_of(event.agent);
+        match event.what {
+            EventKind::Paused { .. } => {
                 // A backoff that continues after a crash is not drawn again.
-                EventKind::Paused { .. } if matches!(before.what, EventKind::HarnessResumed { .. }) => return false,
-                EventKind::Paused { .. } => Some(&strategy.backoff),
-                EventKind::Resending { .. } => strategy.transport.as_ref().map(|transport| &transport.backoff),
-                _ => None,
-            };
-            backoff.is_some_and(|backoff| backoff.jitter != Jitter::None)
-        };
-        let drawn = self.events().windows(2).filter(is_drawn).count();
-        let is_unused = plan.pause.get() as usize > drawn;
-        let unused = || format!("The entry for pause {} is never used", plan.pause);
-        is_unused.then(|| format!("{}: the run has {} with jitter.", unused(), counted(drawn, "backoff")))
+                let is_continued = matches!(previous.what, EventKind::HarnessResumed { .. });
+                !is_continued && strategy.backoff.jitter != Jitter::None
+            }
+            EventKind::Resending { .. } => {
+                strategy.transport.as_ref().is_some_and(|transport| transport.backoff.jitter != Jitter::None)
+            }
+            _ => false,
+        }
     }
 
     fn unused_call(&self, fault: &CallFault) -> Option<String> {
+        if *fault == CallFault::none(fault.call) {
+            return None;
+        }
         let n = fault.call.get();
+        let warning = |subject: &str, why: &str| format!("{subject} on call {n} is never injected: {why}.");
+
         let is_target = |message: &Message| matches!(message.payload, Payload::Request { call, .. } if call == n);
-        let is_copied = |message: &Message| {
-            is_target(message) && matches!(message.payload, Payload::Request { copy_of: Some(_), .. })
-        };
+        if !self.messages().any(is_target) {
+            // Copies do not count as calls.
+            let calls = self.messages().filter(|sent| matches!(sent.payload, Payload::Request { copy_of: None, .. }));
+            return Some(warning(WHOLE, &format!("the run makes {}", counted(calls.count(), "call"))));
+        }
+
         let has_request_fault = fault.request != RequestDelivery::default();
         let has_service_fault = fault.service != ServiceOutcome::Works;
         let has_response_fault = fault.response != MessageDelivery::Delivered;
-        // The client gets a connection error, so the service sends no response.
-        let breaks = matches!(fault.request, RequestDelivery::Refused | RequestDelivery::Once(MessageDelivery::Reset));
-        let why = if *fault == CallFault::none(fault.call) {
-            None
-        } else if !self.messages().any(is_target) {
-            // Copies do not count as calls.
-            let sent = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: None, .. });
-            Some((WHOLE, format!("the run makes {}", counted(self.messages().filter(sent).count(), "call"))))
-        } else if has_service_fault && self.knows_ledger() && !self.has_service_error(is_target) {
-            // This needs the ledger: an unobserved service may have failed unnoticed.
+
+        // This needs the ledger: an unobserved service may have failed unnoticed.
+        if has_service_fault && self.knows_ledger() && !self.has_service_error(is_target) {
             let why = if self.reaches(is_target) {
                 "the service never processes it"
             } else {
                 "its request never reaches a running service"
             };
-            Some((subject(has_request_fault || has_response_fault && self.is_answered(is_target)), why.to_owned()))
-        } else if has_response_fault && self.observed().is_none() && (breaks || !self.is_answered(is_target)) {
-            // Only for simulated runs: an unobserved response may have been lost.
-            Some((subject(has_request_fault || has_service_fault), "there is no response to it".to_owned()))
-        } else if matches!(fault.request, RequestDelivery::Leased { .. })
-            && *fault == (CallFault { request: fault.request, ..CallFault::none(fault.call) })
-            && !self.messages().any(is_copied)
-        {
-            Some((WHOLE, "it is acknowledged within its lease".to_owned()))
-        } else {
-            None
-        };
-        why.map(|(what, why)| format!("{what} on call {n} is never injected: {why}."))
+            let is_partly_injected = has_request_fault || (has_response_fault && self.is_answered(is_target));
+            return Some(warning(subject(is_partly_injected), why));
+        }
+
+        // Only for simulated runs: an unobserved response may have been lost.
+        if has_response_fault && self.observed().is_none() {
+            let gets_connection_error =
+                matches!(fault.request, RequestDelivery::Refused | RequestDelivery::Once(MessageDelivery::Reset));
+            if gets_connection_error || !self.is_answered(is_target) {
+                return Some(warning(subject(has_request_fault || has_service_fault), "there is no response to it"));
+            }
+        }
+
+        let is_only_leased =
+            matches!(fault.request, RequestDelivery::Leased { .. }) && !has_service_fault && !has_response_fault;
+        let is_redelivery =
+            |message: &Message| matches!(message.payload, Payload::Request { call, copy_of: Some(_), .. } if call == n);
+        if is_only_leased && !self.messages().any(is_redelivery) {
+            return Some(warning(WHOLE, "it is acknowledged within its lease"));
+        }
+        None
     }
 
     fn unused_lookup(&self, fault: &LookupFault) -> Option<String> {
+        if *fault == LookupFault::none(fault.lookup) {
+            return None;
+        }
         let n = fault.lookup.get();
+        let warning = |subject: &str, why: &str| format!("{subject} on lookup {n} is never injected: {why}.");
+
         let is_target = |message: &Message| matches!(message.payload, Payload::Lookup { number, .. } if number == n);
+        if !self.messages().any(is_target) {
+            let lookups = self.messages().filter(|sent| matches!(sent.payload, Payload::Lookup { .. }));
+            return Some(warning(WHOLE, &format!("the run makes {}", counted(lookups.count(), "lookup"))));
+        }
+
         let has_request_fault = fault.request != MessageDelivery::Delivered;
         let has_service_fault = fault.service != LookupOutcome::Works;
         let has_response_fault = fault.response != MessageDelivery::Delivered;
-        let why = if *fault == LookupFault::none(fault.lookup) {
-            None
-        } else if !self.messages().any(is_target) {
-            let sent = |message: &&Message| matches!(message.payload, Payload::Lookup { .. });
-            Some((WHOLE, format!("the run makes {}", counted(self.messages().filter(sent).count(), "lookup"))))
-        } else if has_service_fault && !self.reaches(is_target) {
-            let injected = has_request_fault || has_response_fault && self.is_answered(is_target);
-            Some((subject(injected), "it never reaches a running service".to_owned()))
-        } else if has_response_fault && (fault.request == MessageDelivery::Reset || !self.is_answered(is_target)) {
-            Some((subject(has_request_fault || has_service_fault), "there is no response to it".to_owned()))
-        } else {
-            None
-        };
-        why.map(|(what, why)| format!("{what} on lookup {n} is never injected: {why}."))
+
+        if has_service_fault && !self.reaches(is_target) {
+            let is_partly_injected = has_request_fault || (has_response_fault && self.is_answered(is_target));
+            return Some(warning(subject(is_partly_injected), "it never reaches a running service"));
+        }
+        if has_response_fault && (fault.request == MessageDelivery::Reset || !self.is_answered(is_target)) {
+            return Some(warning(subject(has_request_fault || has_service_fault), "there is no response to it"));
+        }
+        None
     }
 
     fn unused_outage(&self, outage: &Outage) -> Option<String> {
-        let from = outage.from;
-        let until = outage.until;
-        let within = |event: &&Event| (Time::ZERO + from..Time::ZERO + until).contains(&event.at);
+        let period = Time::ZERO + outage.from..Time::ZERO + outage.until;
         // Check the service's events rather than arrivals, because held requests are affected too.
-        let injected = self.events().iter().filter(within).any(|event| {
+        let injected = self.events().iter().filter(|event| period.contains(&event.at)).any(|event| {
             let refused = matches!(event.what, EventKind::Refused { refusal: Refusal::Unavailable, .. });
             refused || matches!(event.what, EventKind::Unheard { .. } | EventKind::ReadFailed { .. })
         });
-        (!injected).then(|| {
-            let from = from.human();
-            let until = until.human();
-            format!("The outage from {from} to {until} has no effect: nothing reaches the service in that time.")
-        })
+        if injected {
+            return None;
+        }
+
+        let from = outage.from.human();
+        let until = outage.until.human();
+        Some(format!("The outage from {from} to {until} has no effect: nothing reaches the service in that time."))
     }
 
     fn unused_crashes(&self, agent: AgentId) -> impl Iterator<Item = String> {
@@ -140,18 +164,18 @@ impl Trace {
     }
 
     fn unused_crash(&self, agent: AgentId, crash: &Crash) -> Option<String> {
-        let crashed = |event: &Event| match event.what {
+        let mut crashes = self.events().iter().filter(|event| matches!(event.what, EventKind::HarnessCrashed { .. }));
+        let has_happened = if self.spec.is_plain() {
             // A recorded crash is never exactly on time.
-            EventKind::HarnessCrashed { .. } if self.spec.is_plain() => event.agent == agent,
-            EventKind::HarnessCrashed { .. } => {
-                let mut steps = steps::at(self, agent, Time::ZERO + crash.at);
-                steps.any(|step| step.what == steps::StepKind::Restarts)
-            }
-            _ => false,
+            crashes.any(|event| event.agent == agent)
+        } else {
+            let mut steps = steps::at(self, agent, Time::ZERO + crash.at);
+            crashes.next().is_some() && steps.any(|step| step.what == steps::StepKind::Restarts)
         };
-        if self.events().iter().any(crashed) {
+        if has_happened {
             return None;
         }
+
         let whose = if self.agents().len() == 1 { String::new() } else { format!(" of {agent}") };
         let reported = |event: &&Event| event.agent == agent && matches!(event.what, EventKind::Reported(_));
         let over = self.events().iter().find(reported).map_or(self.end(), |event| event.at).since(Time::ZERO).human();

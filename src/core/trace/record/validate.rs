@@ -31,7 +31,7 @@ impl EventValidator<'_> {
 
     fn what(&self, event: &Event) -> Validation {
         let what = event.what;
-        later(what.until(), event.at)?;
+        check_scheduled_time(what.until(), event.at)?;
         match (what, what.message()) {
             (EventKind::Sent(message), _) => return self.sent(&message, event.at),
             (any_event!(Arrived | ArrivedToNobody | Unheard), Some(id)) => self.message(id)?,
@@ -41,18 +41,21 @@ impl EventValidator<'_> {
             (_, Some(id)) => self.request(id)?,
             (_, None) => {}
         }
+
         match what {
             EventKind::Stood { charge } => {
                 self.next_charge(charge)?;
-                number("charge", charge.number(), 1, count(self.0.scenario().contract.ledger.len()))
+                check_range("charge", charge.number(), 1, count(self.0.scenario().contract.ledger.len()))
             }
             EventKind::AttemptStarted { key, .. } => self.key(key),
             EventKind::Committed { charge, key, task, nth, .. } => {
                 self.next_charge(charge)?;
                 self.key(key)?;
-                let made = charge.number();
-                nth.map_or(Ok(()), |nth| number("nth", nth, 1, made))?;
-                number("task", task.0, 0, if nth.is_some() { made } else { count(Scenario::AGENTS_MAX) } - 1)
+                let Some(nth) = nth else { return check_range("task", task.0, 0, count(Scenario::AGENTS_MAX) - 1) };
+
+                // An observed run can have as many tasks as charges.
+                check_range("nth", nth, 1, charge.number())?;
+                check_range("task", task.0, 0, charge.number() - 1)
             }
             EventKind::Replayed { charge, .. } | EventKind::Read { found: charge, .. } => self.charge(charge),
             any_event!(Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed)
@@ -64,7 +67,7 @@ impl EventValidator<'_> {
 
     fn sent(&self, message: &Message, at: Time) -> Validation {
         let next = count(self.0.messages().len()) + 1;
-        number("message", message.id.number(), next, next)?;
+        check_range("message", message.id.number(), next, next)?;
         self.agent(message.agent)?;
         if message.sent_at != at {
             return Err("found a sentAt that differs from the event's time".to_owned());
@@ -91,11 +94,11 @@ impl EventValidator<'_> {
     }
 
     fn agent(&self, agent: AgentId) -> Validation {
-        number("agent", u32::from(agent.0), 0, count(self.0.agents().len()) - 1)
+        check_range("agent", u32::from(agent.0), 0, count(self.0.agents().len()) - 1)
     }
 
     fn args(&self, args: ArgsId) -> Validation {
-        number("args", args.0, 0, self.0.args_known() - 1)
+        check_range("args", args.0, 0, self.0.args_known() - 1)
     }
 
     fn key(&self, key: Option<Key>) -> Validation {
@@ -105,7 +108,7 @@ impl EventValidator<'_> {
             Some(Key::Attempt(agent, _) | Key::Run(agent, _)) => self.agent(agent),
             Some(Key::Given(id)) => match count(self.0.given_keys().len()) {
                 0 => Err(format!("found key {}, allowed: none before a line with a key", id.0)),
-                keys => number("key", id.0, 0, keys - 1),
+                keys => check_range("key", id.0, 0, keys - 1),
             },
         }
     }
@@ -113,7 +116,7 @@ impl EventValidator<'_> {
     fn message(&self, id: MessageId) -> Validation {
         match count(self.0.messages().len()) {
             0 => Err(format!("found message {}, allowed: none before one was sent", id.number())),
-            sent => number("message", id.number(), 1, sent),
+            sent => check_range("message", id.number(), 1, sent),
         }
     }
 
@@ -136,7 +139,7 @@ impl EventValidator<'_> {
     fn charge(&self, charge: Option<ChargeId>) -> Validation {
         match charge {
             Some(charge) if self.charges() == 0 => Err(format!("found {charge}, allowed: none before one was made")),
-            Some(charge) => number("charge", charge.number(), 1, self.charges()),
+            Some(charge) => check_range("charge", charge.number(), 1, self.charges()),
             None => Ok(()),
         }
     }
@@ -146,12 +149,12 @@ impl EventValidator<'_> {
     }
 
     fn next_charge(&self, charge: ChargeId) -> Validation {
-        number("charge", charge.number(), self.charges() + 1, self.charges() + 1)
+        check_range("charge", charge.number(), self.charges() + 1, self.charges() + 1)
     }
 }
 
 /// Checks that an optional scheduled time is in range and not in the past.
-fn later(at: Option<Time>, now: Time) -> Validation {
+fn check_scheduled_time(at: Option<Time>, now: Time) -> Validation {
     // The last allowed event can schedule something up to the longest duration ahead.
     let from = now.as_ms();
     let to = (TIME_MAX + SimDuration::MAX).as_ms();
@@ -161,7 +164,7 @@ fn later(at: Option<Time>, now: Time) -> Validation {
     }
 }
 
-fn number(of: &str, found: u32, from: u32, to: u32) -> Validation {
+fn check_range(of: &str, found: u32, from: u32, to: u32) -> Validation {
     if (from..=to).contains(&found) {
         return Ok(());
     }

@@ -94,8 +94,8 @@ const fn weight(event: &Event) -> u8 {
     }
 }
 
-/// Narrates an event for people. [`sentence`](super::sentence) calls every rejected request "refused", even after a 409 or a 503. That
-/// wording is part of the JSON output, and so it stays there.
+/// Narrates an event for people. [`sentence`](super::sentence) calls every rejected request "refused", even after a 409
+/// or a 503. That wording is part of the JSON output, and so it stays there.
 pub fn named_sentence(trace: &Trace, event: &Event) -> String {
     sentence_in(trace, event, &Usual)
 }
