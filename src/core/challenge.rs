@@ -2,7 +2,7 @@
 //!
 //! | kind | given | goal |
 //! |---|---|---|
-//! | `break` | a strategy and a contract | cause a duplicate or a false success in a few moves, or claim that none can |
+//! | `break` | a strategy and a contract | cause a duplicate or a false success in a few moves, or claim none can |
 //! | `mend` | a contract | make the strategy correct under all moves, with few escalations and calls |
 //! | `read` | the ledger and the reports of a run | find the moves that reproduce them |
 //!
@@ -49,7 +49,7 @@ pub struct Challenge {
     /// The instructions, in one or two sentences.
     pub ask: Text,
     /// The maximum number of faults.
-    #[serde(default = "two")]
+    #[serde(default = "default_faults")]
     pub faults: WholeNumber<1, 3>,
     /// Hints, shown one at a time.
     #[serde(default)]
@@ -81,7 +81,7 @@ impl Kind {
     }
 }
 
-const fn two() -> WholeNumber<1, 3> {
+const fn default_faults() -> WholeNumber<1, 3> {
     WholeNumber::new(2)
 }
 
@@ -138,15 +138,16 @@ impl Challenge {
 
     /// Checks the solution of a `read` challenge, which has this many circumstances beside its faults.
     fn check_solution(&self, circumstances: usize) -> Result<(), Errors> {
-        if self.kind == Kind::Read && self.scenario.fault.plan.is_empty() && circumstances == 0 {
-            return Err(Error::at_path(
-                "scenario.fault",
-                "found no fault, allowed: the fault that the player has to find",
-            )
-            .into());
+        if self.kind != Kind::Read {
+            return Ok(());
         }
+
         let placed = self.scenario.fault.plan.len();
-        if self.kind == Kind::Read && placed > self.faults.get() as usize {
+        if placed == 0 && circumstances == 0 {
+            let message = "found no fault, allowed: the fault that the player has to find";
+            return Err(Error::at_path("scenario.fault", message).into());
+        }
+        if placed > self.faults.get() as usize {
             let message =
                 format!("found {}, allowed: at least {placed}, the number of faults in the scenario", self.faults);
             return Err(Error::at_path("faults", message).into());

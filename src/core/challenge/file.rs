@@ -5,7 +5,7 @@ use serde::Deserialize;
 use super::rules::{ChallengeRules, Exclusion, Goal, LATENCY_MIN, TRICKS_MAX};
 use super::spec::ChallengeSpec;
 use super::trick::Trick;
-use super::{Challenge, Kind, two};
+use super::{Challenge, Kind, default_faults};
 use crate::model::by_name::present;
 use crate::model::circumstance::{Circumstance, WhatIfEntry};
 use crate::model::json::{self, Error, Errors};
@@ -26,7 +26,7 @@ struct ChallengeFile {
     name: Text,
     kind: Kind,
     ask: Text,
-    #[serde(default = "two")]
+    #[serde(default = "default_faults")]
     faults: WholeNumber<1, 3>,
     #[serde(default)]
     hints: Vec<Text>,
@@ -138,6 +138,7 @@ impl RulesFile {
             key_lifetimes,
             ..ChallengeRules::default()
         };
+
         let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
         let available = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
         if available == 0 {
@@ -155,11 +156,10 @@ impl RulesFile {
             return refuse("restartAfter", "this rule only applies if rules.tricks has \"crash\"");
         }
         if self.tricks.is_empty() {
-            return if self.par.is_some() {
-                refuse("par", "this rule only applies beside rules.tricks")
-            } else {
-                Ok(())
-            };
+            if self.par.is_some() {
+                return refuse("par", "this rule only applies beside rules.tricks");
+            }
+            return Ok(());
         }
 
         if kind == Kind::Mend {
@@ -176,13 +176,17 @@ impl RulesFile {
                 "this rule does not apply beside rules.tricks, which lists all that the player can do",
             );
         }
-        if let Some(index) = (0..self.tricks.len()).find(|index| self.tricks[..*index].contains(&self.tricks[*index])) {
-            return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
+
+        for (index, trick) in self.tricks.iter().enumerate() {
+            if self.tricks[..index].contains(trick) {
+                return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
+            }
         }
         let buttons = ChallengeRules { tricks: self.tricks.clone(), ..ChallengeRules::default() }.trick_buttons();
         if buttons > TRICKS_MAX {
             return refuse("tricks", &format!("found {buttons} tricks, allowed: at most {TRICKS_MAX}, and \"reword\""));
         }
+
         let latency = spec.settings().network.latency;
         if latency < LATENCY_MIN {
             let message =

@@ -1,4 +1,9 @@
 //! Grades a solution: a run by its outcome, and a policy or a claim by a bounded exhaustive search.
+//!
+//! A *claim* says that nothing breaks the challenge's strategy. A *fix* is the player's policy in a `mend` challenge.
+//! *Par* is the best known score. *Ordinary events* are the everyday faults that the safety check tries on any policy.
+
+use std::cmp::Reverse;
 
 use rayon::prelude::*;
 
@@ -123,8 +128,13 @@ impl ChallengeSpec {
 
     /// Says that a run has more faults or more moves than the challenge allows, if it does.
     fn excess(&self, faults: usize, moves: usize) -> Option<String> {
-        let limits = [(faults, self.challenge.faults.get(), "fault"), (moves, self.rules.moves, "move")];
-        let (used, limit, noun) = limits.into_iter().find(|(used, limit, _)| *used > *limit as usize)?;
+        let (used, limit, noun) = if faults > self.challenge.faults.get() as usize {
+            (faults, self.challenge.faults.get(), "fault")
+        } else if moves > self.rules.moves as usize {
+            (moves, self.rules.moves, "move")
+        } else {
+            return None;
+        };
         Some(format!("But you used {}, and the limit is {limit}.", counted(used, noun)))
     }
 
@@ -156,8 +166,10 @@ impl ChallengeSpec {
     /// Searches all moves to grade a fixed policy, or the claim that nothing breaks a strategy.
     pub fn judge_all(&self, spec: &RunSpec) -> Submission {
         // A run that already meets the goal needs no search.
-        let of_run = spec.simulate().ok().and_then(|trace| self.judge_run(&trace));
-        if let Some(grade) = of_run.filter(|grade| grade.score.is_some()) {
+        if let Ok(trace) = spec.simulate()
+            && let Some(grade) = self.judge_run(&trace)
+            && grade.score.is_some()
+        {
             return grade.into();
         }
         match self.challenge.kind {
@@ -189,6 +201,7 @@ impl ChallengeSpec {
         let runs = thousands(totals.plans);
         let horizon = scenario.horizon.human();
         let mut feedback = format!("None of {runs} simulated runs {harm} ({bounds}, delays up to {horizon}).");
+
         let is_steady = *spec.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
         let has_one_key = spec.key().pin().is_some() || is_steady;
         if spec.key().pin().is_some_and(Pin::sends_once) {
@@ -227,7 +240,9 @@ impl ChallengeSpec {
     /// challenge allows, so the policy only has to report that as unknown. Any other harm in that run is mentioned.
     fn grade_fix(&self, spec: &RunSpec, swept: &SweepResult) -> Submission {
         let failure = self.extra_failure(spec);
-        if let Some(crash) = failure.as_ref().filter(|failure| is_crash(failure)) {
+        if let Some(crash) = &failure
+            && is_crash(crash)
+        {
             let outcome = harm(crash.counterexample.kind);
             let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
             return Submission { failure, ..grade.into() };
@@ -242,6 +257,7 @@ impl ChallengeSpec {
             };
             return Grade::unsolved(feedback.to_owned()).into();
         }
+
         let score = self.score(spec);
         let best = self.best_fix();
         let par = best.map_or(score, |best| best.score.min(score));
@@ -249,6 +265,7 @@ impl ChallengeSpec {
         let is_required = best.is_some_and(|best| best.survives_ordinary_events);
         let lacks_margin = self.lacks_margin(spec);
         let ordinary_failure = if is_required && !lacks_margin { self.ordinary_failure(spec) } else { None };
+
         let mut feedback =
             vec![format!("Correct in all {} runs. It {}.", thousands(swept.plans), self.describe(score))];
         if lacks_margin {
@@ -262,6 +279,7 @@ impl ChallengeSpec {
         if let Some(failure) = failure {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
         }
+
         let at_par = score <= par && !lacks_margin && ordinary_failure.is_none();
         let grade = Grade { score: Some(score), at_par, told: feedback.join(" "), counterexample: None };
         Submission { failure: ordinary_failure, ..grade.into() }
@@ -297,21 +315,32 @@ impl ChallengeSpec {
 
     /// The best correct policy that survives the ordinary events, or else the best correct one.
     fn best_fix(&self) -> Option<RatedFix> {
-        let is_candidate = |policy: &RunSpec| {
-            let strategy = &policy.plain().strategy;
-            let is_ruled_out = self.rules.best_has_no_lookup && strategy.verify.looks_alike();
-            ends_honestly(strategy) && !is_ruled_out && !self.lacks_margin(policy) && self.survives_one_move(policy)
-        };
-        let candidates = self.standard_policies().into_par_iter().filter(is_candidate);
-        let rate = |policy: &RunSpec| RatedFix {
-            score: self.score(policy),
-            survives_ordinary_events: self.ordinary_failure(policy).is_none(),
-        };
-        let mut rated: Vec<(RatedFix, RunSpec)> = candidates.map(|policy| (rate(&policy), policy)).collect();
-        rated.sort_by_key(|(fix, _)| (!fix.survives_ordinary_events, fix.score));
+        let policies = self.standard_policies().into_par_iter();
+        let mut rated: Vec<(RatedFix, RunSpec)> =
+            policies.filter_map(|policy| Some((self.rate(&policy)?, policy))).collect();
+        rated.sort_by_key(|(fix, _)| (Reverse(fix.survives_ordinary_events), fix.score));
 
-        let survives_crash = |policy: &RunSpec| !self.extra_failure(policy).as_ref().is_some_and(is_crash);
-        rated.into_iter().find(|(_, policy)| survives_crash(policy) && self.is_correct(policy)).map(|(fix, _)| fix)
+        // The full search is slow, so it starts with the best policy and stops at the first correct one.
+        for (fix, policy) in rated {
+            let fails_after_crash = self.extra_failure(&policy).as_ref().is_some_and(is_crash);
+            if !fails_after_crash && self.is_correct(&policy) {
+                return Some(fix);
+            }
+        }
+        None
+    }
+
+    /// Rates a standard policy. `None` if a quick check shows that it cannot be the best fix.
+    fn rate(&self, policy: &RunSpec) -> Option<RatedFix> {
+        let strategy = &policy.plain().strategy;
+        let has_excluded_lookup = self.rules.best_has_no_lookup && strategy.verify.looks_alike();
+        if has_excluded_lookup || !ends_honestly(strategy) {
+            return None;
+        }
+        if self.lacks_margin(policy) || !self.survives_one_move(policy) {
+            return None;
+        }
+        Some(RatedFix { score: self.score(policy), survives_ordinary_events: self.ordinary_failure(policy).is_none() })
     }
 
     /// The score of a policy, as the predicate of a sentence.

@@ -54,7 +54,8 @@ impl ChallengeSpec {
     pub(super) fn judge_claim_by_games(&self, of_grader: Grade) -> Grade {
         match self.play_every_game() {
             Games::Won { tricks } => Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick"))),
-            _ if of_grader.score.is_none() => of_grader,
+            // No game wins, but the grader's search has rejected the claim.
+            Games::Incomplete | Games::Lost { .. } if of_grader.score.is_none() => of_grader,
             Games::Incomplete => Grade::unsolved("Unknown: there are too many games to try them all.".to_owned()),
             Games::Lost { games } => {
                 let limit = counted(self.rules.moves, "trick");

@@ -88,7 +88,10 @@ impl ChallengeRules {
 
     /// The circumstance that one of a level's tricks adds, at its usual time.
     pub fn circumstance_of(&self, trick: Trick) -> Option<&Circumstance> {
-        let kind = trick.circumstance().filter(|_| self.tricks.contains(&trick))?;
+        if !self.tricks.contains(&trick) {
+            return None;
+        }
+        let kind = trick.circumstance()?;
         self.circumstances.iter().find(|circumstance| circumstance.kind() == kind)
     }
 

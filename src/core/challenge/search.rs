@@ -1,4 +1,7 @@
 //! Runs a policy under every combination of moves that a challenge allows.
+//!
+//! A *move* is a fault or a circumstance. Each set of circumstances gets one *sweep*, which runs every fault plan that
+//! fits into the remaining moves. For example, with two moves, a restart is combined with every single fault.
 
 use rayon::prelude::*;
 
@@ -44,6 +47,13 @@ pub(super) struct Search {
     pub(super) shortest: Option<(Moves, OutcomeKind)>,
 }
 
+/// How far a sweep goes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Until {
+    End,
+    FirstFailure,
+}
+
 impl ChallengeSpec {
     /// The bounds of the search that grades a policy or a claim, before any circumstance is chosen.
     pub fn search_bounds(&self) -> Bounds {
@@ -69,7 +79,7 @@ impl ChallengeSpec {
     }
 
     pub(super) fn search(&self, run: &RunSpec) -> Search {
-        let sweep = |chosen: Vec<Circumstance>| (self.sweep(run, &chosen, self.rules.moves, false), chosen);
+        let sweep = |chosen: Vec<Circumstance>| (self.sweep(run, &chosen, self.rules.moves, Until::End), chosen);
         let sweeps: Vec<_> = self.combinations().into_par_iter().map(sweep).collect();
 
         let mut totals = SweepResult::default();
@@ -94,7 +104,7 @@ impl ChallengeSpec {
     /// Whether no single move breaks a policy. That rules out most policies, and is much faster than the full search.
     pub(super) fn survives_one_move(&self, policy: &RunSpec) -> bool {
         let mut single = self.combinations().into_iter().filter(|chosen| chosen.len() <= 1);
-        single.all(|chosen| self.sweep(policy, &chosen, 1, true).wrong.is_none())
+        single.all(|chosen| self.sweep(policy, &chosen, 1, Until::FirstFailure).wrong.is_none())
     }
 
     /// How often a policy asks a person, and the most calls that it makes without a circumstance.
@@ -110,7 +120,7 @@ impl ChallengeSpec {
         for chosen in self.combinations() {
             let run = self.in_circumstances(policy, &chosen);
             let bounds = Bounds { delays: delays.clone(), ..self.bounds_for(&run, &chosen) };
-            let swept = self.run_plans(&run, &bounds, false);
+            let swept = self.run_plans(&run, &bounds, Until::End);
             score.escalations += swept.escalations;
             if chosen.is_empty() {
                 score.cost = swept.calls;
@@ -148,14 +158,15 @@ impl ChallengeSpec {
     }
 
     /// Runs every plan that, together with the chosen circumstances, has at most this many moves.
-    fn sweep(&self, run: &RunSpec, chosen: &[Circumstance], moves: u32, fail_fast: bool) -> SweepResult {
+    fn sweep(&self, run: &RunSpec, chosen: &[Circumstance], moves: u32, until: Until) -> SweepResult {
         let run = self.in_circumstances(run, chosen);
         let mut bounds = self.bounds_for(&run, chosen);
         bounds.faults = bounds.faults.min(moves_left(moves, chosen));
-        self.run_plans(&run, &bounds, fail_fast)
+        self.run_plans(&run, &bounds, until)
     }
 
-    fn run_plans(&self, run: &RunSpec, bounds: &Bounds, fail_fast: bool) -> SweepResult {
+    fn run_plans(&self, run: &RunSpec, bounds: &Bounds, until: Until) -> SweepResult {
+        let fail_fast = until == Until::FirstFailure;
         let swept = run_plans(run, bounds, self.forbidden(), fail_fast, &self.monitor.is_cancelled);
         self.monitor.count(swept.plans);
         swept

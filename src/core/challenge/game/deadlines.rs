@@ -7,6 +7,7 @@ use crate::model::circumstance::Circumstance;
 use crate::model::{AgentId, Time};
 use crate::trace::event::any_event;
 use crate::trace::steps::{self, StepKind};
+use crate::trace::story::locked_until;
 use crate::trace::{Event, EventKind, Payload, Trace};
 
 /// What happens at a time, unless something else comes first.
@@ -35,17 +36,19 @@ pub enum DeadlineKind {
 impl Game {
     /// The deadlines at this stop, from the earliest.
     pub fn deadlines(&self) -> Vec<Deadline> {
-        let crashes = self.circumstances.iter().filter_map(|circumstance| match circumstance {
-            Circumstance::Restart { crash, .. } => Some(Time::ZERO + crash.at),
-            _ => None,
-        });
-        let crashes = crashes.map(|at| Deadline { at, kind: DeadlineKind::Crash(AgentId::default()) });
-
         let mut deadlines = deadlines_at(&self.trace, self.now);
-        let others = self.trace.agents().skip(1).zip(&self.trace.scenario().others);
-        let starts = others
-            .map(|(agent, other)| Deadline { at: Time::ZERO + other.starts_at, kind: DeadlineKind::Start(agent) });
-        deadlines.extend(crashes.chain(starts).filter(|deadline| deadline.at > self.now));
+
+        // No event announces a crash, or the start of another agent.
+        for circumstance in &self.circumstances {
+            if let Circumstance::Restart { crash, .. } = circumstance {
+                deadlines.push(Deadline { at: Time::ZERO + crash.at, kind: DeadlineKind::Crash(AgentId::default()) });
+            }
+        }
+        for (agent, other) in self.trace.agents().skip(1).zip(&self.trace.scenario().others) {
+            deadlines.push(Deadline { at: Time::ZERO + other.starts_at, kind: DeadlineKind::Start(agent) });
+        }
+
+        deadlines.retain(|deadline| deadline.at > self.now);
         deadlines.sort_unstable();
         deadlines
     }
@@ -57,19 +60,21 @@ impl Game {
         instants.sort_unstable();
         instants.dedup();
 
-        let reached = instants.windows(2).flat_map(|pair| {
-            deadlines_at(&self.trace, pair[0]).into_iter().filter(move |deadline| deadline.at <= pair[1])
-        });
-        // A response that arrives at the very instant of a timeout still counts.
-        let has_fired = |deadline: &Deadline| match deadline.kind {
-            DeadlineKind::Timeout(agent) | DeadlineKind::SdkTimeout(agent) => {
-                self.trace.events_at(deadline.at).iter().any(|event| {
-                    event.agent == agent && matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending))
-                })
-            }
-            _ => true,
-        };
-        reached.filter(has_fired).collect()
+        // An event can cancel a deadline, so each period between events has its own list.
+        let mut reached = Vec::new();
+        for period in instants.windows(2) {
+            let running = deadlines_at(&self.trace, period[0]);
+            reached.extend(running.into_iter().filter(|deadline| deadline.at <= period[1]));
+        }
+        reached.retain(|deadline| self.has_fired(*deadline));
+        reached
+    }
+
+    /// Whether a deadline that is due has fired. A timeout has not if the response arrived at that very instant.
+    fn has_fired(&self, deadline: Deadline) -> bool {
+        let (DeadlineKind::Timeout(agent) | DeadlineKind::SdkTimeout(agent)) = deadline.kind else { return true };
+        let mut own_events = self.trace.events_at(deadline.at).iter().filter(|event| event.agent == agent);
+        own_events.any(|event| matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending)))
     }
 }
 
@@ -85,7 +90,7 @@ pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
             _ => {}
         }
     }
-    deadlines.extend(past.iter().flat_map(|event| of_service(trace, event)).flatten());
+    deadlines.extend(of_service(trace, past));
 
     deadlines.retain(|deadline| deadline.at > now);
     deadlines.sort_unstable();
@@ -93,7 +98,7 @@ pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
     deadlines
 }
 
-/// An agent has one timer at a time.
+/// The timer of each agent after the `past` events. An agent has one at a time, so a new one replaces the old.
 fn of_agents(trace: &Trace, past: &[Event]) -> BTreeMap<AgentId, Deadline> {
     let mut timers = BTreeMap::new();
     let mut attempt_ends = BTreeMap::new();
@@ -109,9 +114,9 @@ fn of_agents(trace: &Trace, past: &[Event]) -> BTreeMap<AgentId, Deadline> {
             }
             EventKind::Sent(message) if message.is_outbound() => {
                 let Some(&end) = attempt_ends.get(&agent) else { continue };
-                match strategy.transport.as_ref().map(|sdk| at + sdk.timeout).filter(|sdk_end| *sdk_end < end) {
-                    Some(sdk_end) => (sdk_end, DeadlineKind::SdkTimeout(agent)),
-                    None => (end, DeadlineKind::Timeout(agent)),
+                match &strategy.transport {
+                    Some(sdk) if at + sdk.timeout < end => (at + sdk.timeout, DeadlineKind::SdkTimeout(agent)),
+                    _ => (end, DeadlineKind::Timeout(agent)),
                 }
             }
             EventKind::Paused { until } | EventKind::Resending { until, .. } => {
@@ -130,22 +135,30 @@ fn of_agents(trace: &Trace, past: &[Event]) -> BTreeMap<AgentId, Deadline> {
     timers
 }
 
-/// The deadlines that an event in the service sets.
-fn of_service(trace: &Trace, event: &Event) -> [Option<Deadline>; 2] {
+/// The deadlines that the `past` events have set in the service.
+fn of_service(trace: &Trace, past: &[Event]) -> Vec<Deadline> {
     let contract = &trace.scenario().contract;
-    let has_key = |request| matches!(trace.message(request).payload, Payload::Request { key: Some(_), .. });
-    match event.what {
-        EventKind::Began { request, until } => {
-            let lock = contract.lock.limit().filter(|_| contract.locks_keys() && has_key(request));
-            let expiry = lock.map(|lock| event.at + lock).filter(|at| *at < until);
-            let work = Deadline { at: until, kind: DeadlineKind::WorkEnds };
-            [Some(work), expiry.map(|at| Deadline { at, kind: DeadlineKind::LockExpires })]
+    let mut deadlines = Vec::new();
+    for event in past {
+        match event.what {
+            EventKind::Began { request, until } => {
+                deadlines.push(Deadline { at: until, kind: DeadlineKind::WorkEnds });
+                if let Some(expiry) = locked_until(trace, event.at, request)
+                    && expiry < until
+                {
+                    deadlines.push(Deadline { at: expiry, kind: DeadlineKind::LockExpires });
+                }
+            }
+            EventKind::Committed { request, key: Some(_), .. } if contract.stores_keys() => {
+                // The retention counts from the arrival of the request.
+                if let Some(arrival) = trace.message(request).arrives_at()
+                    && let Some(retention) = contract.retention.limit()
+                {
+                    deadlines.push(Deadline { at: arrival + retention, kind: DeadlineKind::KeyExpires });
+                }
+            }
+            _ => {}
         }
-        EventKind::Committed { request, key: Some(_), .. } if contract.stores_keys() => {
-            // The retention counts from the arrival of the request.
-            let expiry = trace.message(request).arrives_at().zip(contract.retention.limit());
-            [expiry.map(|(arrival, kept)| Deadline { at: arrival + kept, kind: DeadlineKind::KeyExpires }), None]
-        }
-        _ => [None, None],
     }
+    deadlines
 }

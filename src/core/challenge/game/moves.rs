@@ -1,4 +1,8 @@
 //! The moves at a stop, and what each of them changes.
+//!
+//! A *stop* is an instant at which the player has a choice, and a *trick* is a move that a healthy system would not
+//! make. For example, the trick `Hold` at request 1 gives that message's *slot* in the fault plan the *fate* `Held`,
+//! and fills one of the player's *hands* until they release it.
 
 use super::slot::{Fate, Slot};
 use super::{Game, HANDS, Move, Played, Stop};
@@ -121,6 +125,7 @@ impl Game {
         past.any(|event| event.agent == agent && matches!(event.what, EventKind::Reported(_)))
     }
 
+    /// Whether the player has nothing more to decide about a message.
     pub(super) fn is_decided(&self, message: &Message) -> bool {
         Slot::of(message, &self.trace).is_none_or(|slot| self.fates.contains_key(&slot))
     }
@@ -142,7 +147,7 @@ impl Game {
     }
 
     fn make_trick(&mut self, trick: Trick) {
-        let slot = self.slot_at_stop().filter(|_| trick.is_fault());
+        let slot = if trick.is_fault() { self.slot_at_stop() } else { None };
         match (trick, slot) {
             (Trick::Lose, Some(slot)) => _ = self.fates.insert(slot, Fate::Lost),
             (Trick::Hold, Some(slot)) => self.hold(slot),
@@ -193,11 +198,15 @@ impl Game {
     fn release(&mut self, hand: usize) {
         let Some(sent_at) = self.held_in(hand).map(|held| held.sent_at) else { return };
         let delay = (self.now + self.second_half()).since(sent_at);
-        self.fates.extend(self.hands[hand].take().map(|slot| (slot, Fate::Released(delay))));
+        if let Some(slot) = self.hands[hand].take() {
+            self.fates.insert(slot, Fate::Released(delay));
+        }
     }
 
     pub(super) fn release_all(&mut self) {
-        (0..HANDS).for_each(|hand| self.release(hand));
+        for hand in 0..HANDS {
+            self.release(hand);
+        }
     }
 
     fn switch(&mut self, index: usize) {

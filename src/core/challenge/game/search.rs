@@ -1,4 +1,6 @@
 //! The search over stops, which plays every game of a challenge.
+//!
+//! A *stop* is an instant at which the player has a choice. The search tries every move at every stop, depth first.
 
 use std::ops::ControlFlow;
 
@@ -46,7 +48,7 @@ impl ChallengeSpec {
                     return ControlFlow::Break(Games::Won { tricks: limit });
                 }
             }
-            for made in game.moves().into_iter().filter(|made| is_new(&game, *made, limit)) {
+            for made in game.moves().into_iter().filter(|made| is_worth_trying(&game, *made, limit)) {
                 let Ok(next) = game.after(made) else { return ControlFlow::Break(Games::Incomplete) };
                 open.push(next);
             }
@@ -56,7 +58,7 @@ impl ChallengeSpec {
 }
 
 /// Whether a move stays within the limit. The order of switches does not matter, so only one order is tried.
-fn is_new(game: &Game, made: Move, limit: usize) -> bool {
+fn is_worth_trying(game: &Game, made: Move, limit: usize) -> bool {
     match made {
         Move::Proceed | Move::Release(_) => true,
         Move::Trick(_) => game.tricks() < limit,

@@ -1,4 +1,6 @@
 //! Names a message as a fault plan does, and writes its fate there.
+//!
+//! For example, the *slot* `Response(1)` with the *fate* `Lost` becomes `{"call": 1, "response": "lose"}`.
 
 use crate::model::fault::{Call, Copies, MessageDelivery, RequestDelivery};
 use crate::model::{FaultPlan, SimDuration};

@@ -1,4 +1,6 @@
 //! Runs the clock to the next instant at which the player has a choice.
+//!
+//! Such a *stop* comes halfway along a message, at a timer, or just before the model repeats its call.
 
 use super::{Game, Stop};
 use crate::challenge::Kind;
@@ -11,11 +13,13 @@ use crate::trace::steps::{self, StepKind};
 use crate::trace::{Event, EventKind, Message};
 
 impl Game {
-    /// Stops without a choice are skipped.
+    /// Moves on to the next stop that offers more than one move, or to the end of the game.
     pub(super) fn advance(&mut self) -> Result<(), TooManyEvents> {
         loop {
             let next = self.next_stop();
-            if let Some(won_at) = self.won_at().filter(|won_at| next.is_none_or(|(at, _)| *won_at <= at)) {
+            if let Some(won_at) = self.won_at()
+                && next.is_none_or(|(next_at, _)| won_at <= next_at)
+            {
                 self.now = self.now.max(won_at);
                 return self.finish();
             }
@@ -83,6 +87,7 @@ impl Game {
         Some((message.sent_at + self.first_half(), Stop::Message(message.id)))
     }
 
+    /// The stop just before an operation is called for the second time, if the player can still reword that call.
     fn second_call(&self) -> Option<(Time, Stop)> {
         if !self.may_reword() {
             return None;
@@ -92,7 +97,7 @@ impl Game {
             let task = self.trace.task_id_of(step.agent);
             if called.contains(&task) {
                 let at = step.at.back(self.second_half()).max(self.now);
-                return (self.now < step.at).then_some((at, Stop::Call(step.agent)));
+                return if self.now < step.at { Some((at, Stop::Call(step.agent))) } else { None };
             }
             called.push(task);
         }
@@ -116,7 +121,8 @@ impl Game {
     fn target_releases(&self) -> impl Iterator<Item = Time> {
         let is_read = self.challenge.challenge().kind == Kind::Read;
         let target = &self.challenge.spec().plain().fault.plan;
-        self.hands.iter().flatten().filter(move |_| is_read).filter_map(move |slot| {
+        let hands = if is_read { self.hands.as_slice() } else { &[] };
+        hands.iter().flatten().filter_map(move |slot| {
             let arrival = slot.message_in(&self.trace)?.sent_at + slot.delay_in(target, self.latency())?;
             Some(arrival.back(self.second_half()))
         })
@@ -125,11 +131,13 @@ impl Game {
     /// Whether the receiver of a message still waits for it. The service always does.
     fn is_awaited(&self, message: &Message) -> bool {
         let Some(request) = message.answers() else { return true };
-        let ends_wait = |event: &Event| {
+        let past = self.trace.during(Time::ZERO, self.now).iter();
+        let mut since_request =
+            past.skip_while(|event| !matches!(event.what, EventKind::Sent(sent) if sent.id == request));
+        let has_given_up = since_request.any(|event| {
             event.agent == message.agent
                 && matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending | HarnessCrashed | Reported))
-        };
-        let is_request = |event: &&Event| matches!(event.what, EventKind::Sent(sent) if sent.id == request);
-        !self.trace.during(Time::ZERO, self.now).iter().skip_while(|event| !is_request(event)).any(ends_wait)
+        });
+        !has_given_up
     }
 }
