@@ -1,4 +1,8 @@
 //! What a logged call asked for: its payload or, if that was not recorded, the attributes that hint at it.
+//!
+//! A model may *reword* a call when it retries: its prose changes, but its ids and amounts do not. "Order 17 has
+//! shipped" may become "Order 17 is on its way", but not "Order 18 has shipped". A *label* is an attribute that helps
+//! to identify a task, such as `order.id`.
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
@@ -44,7 +48,7 @@ pub(crate) enum LabelKind {
 impl LabelKind {
     pub(crate) fn of(name: &str) -> Option<Self> {
         let words = words::split(name);
-        let has_any = |list| words.iter().any(|word| words::lists(list, word));
+        let has_any = |list| words::lists_any(list, &words);
         let last = words.last()?;
         let is_identifier = words::lists(IDENTIFIERS, last);
         if has_any(PER_ATTEMPT) || fields::is_volatile(name) || fields::is_free_text(last) {
@@ -236,6 +240,7 @@ impl Comparison {
             second.iter().filter(|(name, _)| !first.contains_key(*name)).map(|(_, value)| value).collect();
         self.has_change |= !added.is_empty();
         self.has_same_title |= first.get("title").is_some_and(|title| second.get("title") == Some(title));
+
         for (name, value) in first {
             match second.get(name) {
                 Some(other) if may_change_in_retry(name, value, other) => {
@@ -271,6 +276,7 @@ impl Comparison {
         self.has_change = true;
         let is_prose = [first, second].iter().any(|text| text.split_whitespace().nth(1).is_some());
         let has_other_number = !self.has_same_title && replaces_number(first, second);
+
         let first = vocabulary(first);
         let second = vocabulary(second);
         let is_alike = 2 * first.intersection(&second).count() >= first.len().max(second.len());
@@ -298,7 +304,7 @@ fn is_other_title(first: &Value, second: &Value) -> bool {
 
 /// Whether a field describes the attempt rather than the task, as `retry_count` does.
 pub(crate) fn is_retry_setting(name: &str) -> bool {
-    words::split(name).iter().any(|word| words::lists(RETRY_SETTINGS, word))
+    words::lists_any(RETRY_SETTINGS, &words::split(name))
 }
 
 fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
@@ -326,14 +332,21 @@ pub(super) fn is_uuid(value: &Value) -> bool {
 
 /// Whether each text has a number of its own after the same word, as in `order 17` and `order 18`.
 fn replaces_number(first: &str, second: &str) -> bool {
-    let labels = |text: &str, other: &str| -> BTreeSet<String> {
-        let shared = vocabulary(other);
-        let is_own_number =
-            |word: &String| word.contains(|letter: char| letter.is_ascii_digit()) && !shared.contains(word);
-        let previous = std::iter::once(String::new()).chain(normalized_words(text));
-        previous.zip(normalized_words(text)).filter(|(_, word)| is_own_number(word)).map(|(label, _)| label).collect()
-    };
-    !labels(first, second).is_disjoint(&labels(second, first))
+    !words_before_own_numbers(first, second).is_disjoint(&words_before_own_numbers(second, first))
+}
+
+/// The word before each number that `text` has and `other` lacks. It is empty at the start of the text.
+fn words_before_own_numbers(text: &str, other: &str) -> BTreeSet<String> {
+    let other_words = vocabulary(other);
+    let mut found = BTreeSet::new();
+    let mut previous = String::new();
+    for word in normalized_words(text) {
+        if word.contains(|letter: char| letter.is_ascii_digit()) && !other_words.contains(&word) {
+            found.insert(previous);
+        }
+        previous = word;
+    }
+    found
 }
 
 fn vocabulary(text: &str) -> BTreeSet<String> {

@@ -56,6 +56,7 @@ fn signer(credential: &str) -> Option<Fingerprint> {
     if scheme.eq_ignore_ascii_case("bearer") || scheme.eq_ignore_ascii_case("basic") {
         return None;
     }
+
     // `SCHEME name=value, ...` (RFC 9110, section 11.4). A token may end in Base64 padding.
     if rest.trim_end_matches('=').contains('=') {
         let names_proof = |parameter: &str| is_proof(parameter.split('=').next().unwrap_or_default());
@@ -63,11 +64,16 @@ fn signer(credential: &str) -> Option<Fingerprint> {
         kept.sort_unstable();
         return Some(Fingerprint::of((scheme, kept)));
     }
+
     // `SCHEME id:signature`, possibly with a nonce and a time.
     if let Some((id, proof)) = rest.split_once(':') {
-        return proof.split(':').any(|part| part.len() >= DIGEST_CHARS_MIN).then(|| Fingerprint::of((scheme, id)));
+        let has_signature = proof.split(':').any(|part| part.len() >= DIGEST_CHARS_MIN);
+        return if has_signature { Some(Fingerprint::of((scheme, id))) } else { None };
     }
-    (is_proof(scheme) || scheme.to_ascii_lowercase().starts_with("hmac")).then(|| Fingerprint::of(scheme))
+
+    // `SCHEME signature`, which names no signer.
+    let is_signing_scheme = is_proof(scheme) || scheme.to_ascii_lowercase().starts_with("hmac");
+    if is_signing_scheme { Some(Fingerprint::of(scheme)) } else { None }
 }
 
 fn is_proof(name: &str) -> bool {

@@ -106,23 +106,19 @@ impl Operation {
 
         // A refund needs an existing order, but `client_refund_id` is new.
         let verb = self.0.iter().find(|word| words::lists(ACTS_ON_EXISTING, word));
-        let may_be_existing = verb.is_some_and(|verb| !subject.contains(verb)) && !has_any(&subject, REQUESTS);
-        if may_be_existing || has_any(&subject, OTHERS) {
+        let may_be_existing = verb.is_some_and(|verb| !subject.contains(verb)) && !words::lists_any(REQUESTS, &subject);
+        if may_be_existing || words::lists_any(OTHERS, &subject) {
             return false;
         }
 
         let is_callers_own = match subject.as_slice() {
             [] => ending == "reference",
             [word] if ending == "id" || ending == "uuid" => words::lists(OWN, word),
-            _ => has_any(&subject, CALLERS) || has_any(&subject, OWN),
+            _ => words::lists_any(CALLERS, &subject) || words::lists_any(OWN, &subject),
         };
         let names_new_object = subject.last() == self.0.last() || fields::may_identify_request(name);
-        is_callers_own || (has_any(&self.0, CREATES) && names_new_object && looks_random(value))
+        is_callers_own || (words::lists_any(CREATES, &self.0) && names_new_object && looks_random(value))
     }
-}
-
-fn has_any(name: &[String], list: &str) -> bool {
-    name.iter().any(|word| words::lists(list, word))
 }
 
 /// `["client", "order"]` and `"id"` for `clientOrderId`. `None` unless the name is that of an ID.

@@ -15,7 +15,8 @@ pub fn is_key(name: &str) -> bool {
     role(name) == Role::Key
 }
 
-/// Whether a service may deduplicate by this field: an idempotency key, or an ID that the caller makes up for each request.
+/// Whether a service may deduplicate by this field: an idempotency key, or an ID that the caller makes up for each
+/// request.
 pub(crate) fn may_identify_request(name: &str) -> bool {
     const KINDS: [&str; 10] = [
         "request",

@@ -1,8 +1,8 @@
 //! Groups the calls of a finished log into tasks.
 //!
-//! A lab run is short, so equal requests in it are one task. A log may hold a day of traffic, in which equal requests are
-//! normal. Here a call only joins an earlier one for a reason that concerns those two calls. The rules run in this order,
-//! and each links only calls that the earlier ones left open:
+//! A lab run is short, so equal requests in it are one task. A log may hold a day of traffic, in which equal requests
+//! are normal. Here a call only joins an earlier one for a reason that concerns those two calls. The rules run in this
+//! order, and each links only calls that the earlier ones left open:
 //!
 //! 1. the same task name, idempotency key or rerun job;
 //! 2. the same payload in the same trace or conversation;
@@ -10,6 +10,8 @@
 //!    differs only in an ID that the caller made up is compatible, but may be another task.
 //!
 //! Time is linear in the number of calls.
+//!
+//! A call's *scope* is its conversation, or else its trace. Its *route* is its method and path, or its tool.
 
 mod order;
 mod union_find;
@@ -120,6 +122,7 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
         repeats_key: vec![false; calls.len()],
         is_search_incomplete: vec![false; calls.len()],
     };
+
     history.link_by_name();
     history.link_by_key();
     history.link_by_payload();
@@ -128,6 +131,7 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
     history.link_despite_new_ids();
     history.link_by_order_within_scope(Link::Possible);
     history.link_by_order_across_scopes();
+
     let membership = |call| Membership {
         task: history.tasks.root(call),
         part: history.parts.root(call),
@@ -158,9 +162,12 @@ impl LoggedCall<'_> {
 
     /// The payload, or else the labels if one of them names an object.
     fn content(&self) -> Option<Fingerprint> {
+        if let Some(payload) = self.payload() {
+            return Some(payload.essential);
+        }
         let labels = &self.arguments?.labels;
         let names_object = labels.iter().any(|label| matches!(label.kind, LabelKind::Object | LabelKind::MadeUp));
-        self.payload().map(|payload| payload.essential).or_else(|| names_object.then(|| Fingerprint::of(labels)))
+        names_object.then(|| Fingerprint::of(labels))
     }
 
     /// The route and the content, apart from the IDs that the caller made up. `None` if the call has no such ID.
@@ -274,16 +281,15 @@ impl History<'_> {
     }
 
     fn link_by_payload_across_scopes(&mut self) {
-        let mut failed = HashMap::new();
+        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let Some(content) = call.content() else { continue };
             let entry = Fingerprint::of((call.route, call.client, content));
-            let is_recent = |earlier: &usize| {
-                let gap = call.sent_at.checked_sub(self.calls[*earlier].ended_at);
-                gap.is_some_and(|gap| gap <= PAYLOAD_WINDOW_NS) && self.calls[*earlier].scope != call.scope
-            };
-            if let Some(earlier) = failed.get(&entry).copied().filter(is_recent)
+            if let Some(&earlier) = failed.get(&entry)
                 && self.may_be_retry(index)
+                && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
+                && gap <= PAYLOAD_WINDOW_NS
+                && self.calls[earlier].scope != call.scope
             {
                 failed.remove(&entry);
                 self.link(earlier, index, Link::Payload);
@@ -303,6 +309,7 @@ fn same_payload(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link
     if !earlier.succeeded && !overlaps {
         return Some(if is_other_host { Link::Possible } else { Link::Payload });
     }
+
     let exact = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.exact);
     let is_soon = later.sent_at.saturating_sub(earlier.ended_at) <= later.repeat_window;
     let is_same_turn = is_soon && earlier.turn.is_some() && earlier.turn == later.turn;

@@ -1,7 +1,7 @@
 //! Limits how much JSON is parsed into one tree.
 //!
-//! A parsed object takes over 600 bytes however small it is, so 30 MB of rows such as `{"id":1}` would take gigabytes. A
-//! limit in bytes cannot prevent that without refusing long texts, which are cheap.
+//! A parsed object takes over 600 bytes however small it is, so 30 MB of rows such as `{"id":1}` would take gigabytes.
+//! A limit in bytes cannot prevent that without refusing long texts, which are cheap.
 
 use serde::de::DeserializeOwned;
 

@@ -60,12 +60,14 @@ pub(crate) fn write_like(value: &Value, original: &str) -> String {
         Value::Object(fields) => {
             let originals: BTreeMap<String, &str> =
                 members(original).iter().flatten().map(|member| (member.name(), member.value)).collect();
-            let write_field = |(name, field): (&String, &Value)| {
-                let field = write_like(field, originals.get(name).copied().unwrap_or_default());
-                format!("{}:{field}", Value::from(name.as_str()))
-            };
             let sorted: BTreeMap<&String, &Value> = fields.iter().collect();
-            format!("{{{}}}", sorted.into_iter().map(write_field).collect::<Vec<_>>().join(","))
+            let mut written = Vec::with_capacity(sorted.len());
+            for (name, field) in sorted {
+                let quoted_name = Value::from(name.as_str());
+                let original_field = originals.get(name).copied().unwrap_or_default();
+                written.push(format!("{quoted_name}:{}", write_like(field, original_field)));
+            }
+            format!("{{{}}}", written.join(","))
         }
         Value::Array(values) => {
             let originals = items(original).into_iter().flatten().chain(std::iter::repeat(""));
@@ -91,6 +93,7 @@ pub(crate) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<St
     if rest.is_empty() && value.is_none() {
         return Some(without(json, &members, name));
     }
+
     let new_value = |old: &str| if rest.is_empty() { value.map(str::to_owned) } else { set(old, rest, value) };
     let mut edited = String::new();
     let mut copied = 0;
@@ -99,6 +102,8 @@ pub(crate) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<St
         edited.extend([&json[copied..old.start], &new_value(member.value)?]);
         copied = old.end;
     }
+
+    // No member has the name, so one is added after the last.
     if copied == 0 {
         copied = members.last().map_or(json.find('{')? + 1, |last| range_in(json, last.value).end);
         let comma = if members.is_empty() { "" } else { "," };

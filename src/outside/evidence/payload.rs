@@ -54,6 +54,8 @@ pub(crate) fn repair_unicode(bytes: &[u8]) -> String {
         text.push_str(chunk.valid());
         text.extend(chunk.invalid().iter().copied().map(from_windows_1252));
     }
+
+    // The UTF-16 code unit of an escape such as `\uD83D`, which is 6 bytes long.
     let unit = |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
     let mut repaired = text.clone();
     let mut next = 0;
@@ -89,6 +91,7 @@ pub fn fingerprints(payload: &Value) -> Fingerprints {
     Fingerprints { exact, stable, essential }
 }
 
+/// `hashers` are those for `exact`, `stable` and `essential`. A less important field reaches only the first few.
 fn hash_value(value: &Value, hashers: &mut [DefaultHasher]) {
     fn feed(part: impl Hash, hashers: &mut [DefaultHasher]) {
         for hasher in hashers {

@@ -103,7 +103,8 @@ impl Response {
         Self { id: object_id(body).map(Fingerprint::of), body: Some(Body::of(body)), ..self }
     }
 
-    /// Counts each unkeyed success as an effect even if the results are identical, for tools whose executions are counted.
+    /// Counts each unkeyed success as an effect even if the results are identical, for tools whose executions are
+    /// counted.
     pub const fn as_execution(self) -> Self {
         Self { is_execution: true, ..self }
     }
@@ -121,6 +122,7 @@ impl Response {
                 _ => is_replay |= fields::marks_replay(name, value),
             }
         }
+
         let body = body.and_then(|body| read_body(body, is_json));
         let reading = reader::read(Input::Http { status, body: body.as_ref() }, Call::default());
         response.is_conflict = reading.rule == Rule::KeyInUse;
@@ -131,7 +133,8 @@ impl Response {
         body.map_or(response, |body| response.with_body(&body))
     }
 
-    /// Whether two responses name the same object, by id or else by `Location`. `None` unless both name one in the same way.
+    /// Whether two responses name the same object, by id or else by `Location`. `None` unless both name one in the same
+    /// way.
     pub fn same_object(&self, other: &Self) -> Option<bool> {
         self.id.zip(other.id).or(self.location.zip(other.location)).map(|(own, other)| own == other)
     }
@@ -149,8 +152,11 @@ impl Response {
 
     /// Whether this describes another object than `other`: by its id, or like "order 2" after "order 1".
     pub fn is_distinct_from(&self, other: &Self) -> bool {
-        let is_renumbered = |(own, other): (Body, Body)| own.wording == other.wording && own.numbers != other.numbers;
-        self.same_object(other).map_or_else(|| self.body.zip(other.body).is_some_and(is_renumbered), |same| !same)
+        if let Some(is_same) = self.same_object(other) {
+            return !is_same;
+        }
+        let (Some(own), Some(other)) = (self.body, other.body) else { return false };
+        own.wording == other.wording && own.numbers != other.numbers
     }
 
     /// The best available name of the object, for finding it among many responses.
@@ -230,7 +236,8 @@ pub fn object_id(body: &Value) -> Option<String> {
     })
 }
 
-/// Whether a field holds an object's id. The owner's id is the same for different objects, so it cannot tell them apart.
+/// Whether a field holds an object's id. The owner's id is the same for different objects, so it cannot tell them
+/// apart.
 pub(super) fn names_object(name: &str) -> bool {
     let others = ["request", "trace", "correlation", "span", "user", "customer", "account", "tenant"];
     let is_id = name == "id" || ["Id", "ID", "_id", "uid"].iter().any(|ending| name.ends_with(ending));
@@ -277,6 +284,7 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
             Outcome::Interim | Outcome::Rejected => {}
         }
     }
+
     // A replay shows that some earlier request took effect.
     let floor = u32::from(was_replayed);
     EffectRange { min: range.min.max(floor), max: range.max.max(floor) }

@@ -1,11 +1,12 @@
 //! Masks the credentials in what the lab, the probe, an import and `guard list` show and save.
 //!
-//! A secret is whatever grants access by itself. This is best effort: it is recognised by the name before it, by its place
-//! in a URL or a command, or by its prefix. The probe writes its own requests, so it also declares the credentials in them.
+//! A secret is whatever grants access by itself. This is best effort: it is recognised by the name before it, by its
+//! place in a URL or a command, or by its prefix. The probe writes its own requests, so it also declares the
+//! credentials in them.
 //!
-//! A [`Masker`] reads its input twice. The first [`Pass`] collects the secrets, and the second replaces them, also where
-//! nothing marks them. Such a quotation is an *echo*. In `{"hint": "it is hunter22", "password": "hunter22"}`, the hint has
-//! an echo, which comes before the place that shows it to be a secret.
+//! A [`Masker`] reads its input twice. The first [`Pass`] collects the secrets, and the second replaces them, also
+//! where nothing marks them. Such a quotation is an *echo*. In `{"hint": "it is hunter22", "password": "hunter22"}`,
+//! the hint has an echo, which comes before the place that shows it to be a secret.
 
 mod declared;
 mod echoes;

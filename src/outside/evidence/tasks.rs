@@ -7,8 +7,8 @@
 //! 3. route and payload are exactly the same, whatever the key; or
 //! 4. only free text differs under the same key, and the client has had no success yet.
 //!
-//! Anything else starts a new task. This is the likeliest grouping. Each call records how firm its [`Bond`] is, so that the
-//! assessment can also judge a finer and a coarser one.
+//! Anything else starts a new task. This is the likeliest grouping. Each call records how firm its [`Bond`] is, so that
+//! the assessment can also judge a finer and a coarser one.
 
 use std::collections::HashMap;
 
@@ -71,6 +71,7 @@ impl Task {
             let is_doubtful = (has_new_key && !is_identical) || (is_changed && !has_same_key && has_other_content);
             return if is_doubtful { Bond::Weak } else { Bond::Firm };
         }
+
         // A new key is the right response to a rejection.
         let explains_new_key = call.name.is_some() || (self.was_rejected() && self.awaits_retry());
         match (is_identical, has_same_key) {
@@ -117,8 +118,8 @@ pub(super) struct Tasks {
     pub calls: Vec<Call>,
     /// Whether any call had neither a name nor a key, or joined a task by rule 3 or 4.
     pub is_inferred: bool,
-    /// Whether the user has said that there are several tasks. They may then be identical, or for one customer, so only a
-    /// key, the user's name or a failure joins calls.
+    /// Whether the user has said that there are several tasks. They may then be identical, or for one customer, so only
+    /// a key, the user's name or a failure joins calls.
     pub may_be_identical: bool,
     /// The number of tasks that are waiting for a retry.
     awaiting_retry: usize,
@@ -154,6 +155,7 @@ impl Tasks {
                 follows_failure_under_key: key.and_then(|key| self.keys.get(&key)).is_some_and(|key| key.has_failed),
             });
         }
+
         let task = &mut self.all[index];
         task.last_call = self.calls.len();
         let has_same_key = identity.key.is_some() && identity.key == task.identity.key;
@@ -181,24 +183,39 @@ impl Tasks {
         index
     }
 
+    /// The index of a call's task under the four rules above. A new task gets the next free index.
     fn find_or_reserve(&mut self, identity: &Identity) -> usize {
         let next = self.all.len();
         let Identity { caller, route, operation, key, name, payload, .. } = identity;
         if identity.is_named_by_user() || (name.is_some() && !self.may_be_identical) {
             return *self.index.entry(Fingerprint::of(("name", caller, operation, name))).or_insert(next);
         }
+
         let by_request = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
-        let by_payload = Some(Fingerprint::of(("payload", caller, route, payload.exact)));
+        let by_payload = Fingerprint::of(("payload", caller, route, payload.exact));
         let by_key = key.map(|key| Fingerprint::of(("key", caller, key, identity.essence())));
-        let find = |entry: Option<Fingerprint>| self.index.get(&entry?).copied();
-        let is_repeat = |index: &usize| !self.may_be_identical || self.all[*index].awaits_retry();
-        let is_being_retried = |index: &usize| !self.all[*index].is_acknowledged();
-        let index = find(by_request)
-            .or_else(|| find(by_payload).filter(is_repeat))
-            .or_else(|| find(by_key).filter(is_being_retried))
-            .unwrap_or(next);
-        self.index.extend([by_request, by_payload, by_key].into_iter().flatten().map(|entry| (entry, index)));
-        index
+
+        let task = if let Some(entry) = by_request
+            && let Some(&task) = self.index.get(&entry)
+        {
+            task
+        } else if let Some(&task) = self.index.get(&by_payload)
+            && (!self.may_be_identical || self.all[task].awaits_retry())
+        {
+            task
+        } else if let Some(entry) = by_key
+            && let Some(&task) = self.index.get(&entry)
+            && !self.all[task].is_acknowledged()
+        {
+            task
+        } else {
+            next
+        };
+
+        for entry in [by_request, Some(by_payload), by_key].into_iter().flatten() {
+            self.index.insert(entry, task);
+        }
+        task
     }
 
     /// Records how a call ended for its client. Only the first ending counts.
@@ -226,6 +243,7 @@ impl Tasks {
         if let Some(usage) = call.key.and_then(|key| self.keys.get_mut(&key)) {
             usage.has_failed = failure.is_some();
         }
+
         let task = &mut self.all[call.task];
         self.awaiting_retry -= usize::from(task.awaits_retry());
         task.successes += u32::from(failure.is_none());
@@ -256,7 +274,10 @@ impl Tasks {
     /// Whether a task has the key under which its caller had already completed the same kind of operation.
     pub(super) fn inherits_key(&self, task: usize) -> bool {
         let identity = &self.all[task].identity;
-        let Some(key) = identity.key.filter(|_| self.reuses_key(task)) else { return false };
+        let Some(key) = identity.key else { return false };
+        if !self.reuses_key(task) {
+            return false;
+        }
         let first = &self.all[self.keys[&key].first_task];
         first.is_acknowledged()
             && first.identity.caller == identity.caller

@@ -24,6 +24,16 @@ pub(crate) fn lists(list: &str, word: &str) -> bool {
     list.contains(word) && list.split_ascii_whitespace().any(|listed| listed == word)
 }
 
+/// Whether a space-separated list contains any of the words.
+pub(crate) fn lists_any(list: &str, words: &[String]) -> bool {
+    first_listed(list, words).is_some()
+}
+
+/// The index of the first word that a space-separated list contains.
+pub(crate) fn first_listed(list: &str, words: &[String]) -> Option<usize> {
+    words.iter().position(|word| lists(list, word))
+}
+
 #[cfg(test)]
 mod tests {
     #[test]

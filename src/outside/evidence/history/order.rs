@@ -1,4 +1,7 @@
 //! Finds retries by order alone: after a failure, the next call on the same route that nothing tells apart from it.
+//!
+//! A *scope* is a conversation or a trace, and a *route* is a method and path, or a tool. A [`Link`] is the reason why
+//! two calls are one task. Links are ordered from the strongest, so `max` gives the weaker of two.
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};
@@ -28,23 +31,14 @@ impl History<'_> {
             if self.may_be_retry(index)
                 && let Some(failed) = pending.get_mut(&entry)
             {
-                let relate = |position: usize| {
-                    let allows_rewording = !weakest.is_certain() && failed.len() - position <= REWORDED_MAX;
-                    self.relate(failed[position], index, allows_rewording).filter(|link| *link <= weakest)
-                };
-                let candidates = (0..failed.len()).filter_map(|position| Some((position, relate(position)?)));
-                // Among equals, the call that failed first is retried first.
-                let best = candidates.min_by_key(|(position, link)| {
-                    let earlier = &self.calls[failed[*position]];
-                    (*link, Reverse(shared_labels(earlier, call)), earlier.ended_at)
-                });
-                if let Some((position, link)) = best {
+                if let Some((position, link)) = self.best_predecessor(failed, index, weakest) {
                     self.link(failed[position], index, link);
                     failed.remove(position);
                 } else if !weakest.is_certain() {
                     self.note_incomplete_comparisons(failed, index);
                 }
             }
+
             if self.awaits_retry(index) {
                 let failed = pending.entry(entry).or_default();
                 for dropped in failed.drain(..failed.len().saturating_sub(PENDING_MAX - 1)) {
@@ -53,6 +47,19 @@ impl History<'_> {
                 failed.push_back(index);
             }
         }
+    }
+
+    /// The position in `failed` of the call that `later` most likely retries, and their link.
+    fn best_predecessor(&self, failed: &VecDeque<usize>, later: usize, weakest: Link) -> Option<(usize, Link)> {
+        let candidates = failed.iter().enumerate().filter_map(|(position, earlier)| {
+            let allows_rewording = !weakest.is_certain() && failed.len() - position <= REWORDED_MAX;
+            Some((position, self.relate(*earlier, later, allows_rewording)?))
+        });
+        // Among equals, the call that failed first is retried first.
+        candidates.filter(|(_, link)| *link <= weakest).min_by_key(|(position, link)| {
+            let earlier = &self.calls[failed[*position]];
+            (*link, Reverse(shared_labels(earlier, &self.calls[later])), earlier.ended_at)
+        })
     }
 
     /// Notes the failed calls of which `later` may be a reworded retry, although no comparison showed that.
@@ -74,6 +81,7 @@ impl History<'_> {
                 routes.entry(call.route).or_default().push(index);
             }
         }
+
         for route in routes.values() {
             let outages = self.outages(route);
             for (position, index) in route.iter().enumerate() {
@@ -82,6 +90,7 @@ impl History<'_> {
                 }
                 let following = &route[position + 1..];
                 self.link_to_following(*index, &following[..following.len().min(PENDING_MAX)]);
+
                 // A retry with equal content is found without a limit.
                 let call = &self.calls[*index];
                 let is_in_window =
@@ -109,6 +118,7 @@ impl History<'_> {
         if self.is_retried[index] || (call.succeeded && call.client.is_some()) {
             return;
         }
+
         let others = following.iter().copied().filter(|later| {
             let other = &self.calls[*later];
             self.may_be_retry(*later) && other.sent_at <= call.ended_at.saturating_add(ORDER_WINDOW_NS)
@@ -137,6 +147,7 @@ impl History<'_> {
         if first.succeeded {
             return (was_abandoned(first, second) && compatibility(first, second).is_some()).then_some(Link::Possible);
         }
+
         let by_origin = match (first.origin, second.origin) {
             (Origin::Root, Origin::Root) => Link::Order,
             (Origin::Job { name, has_failed }, Origin::Job { name: other, .. }) if name == other && has_failed => {
@@ -191,8 +202,10 @@ fn compatibility(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> Option<Link
     }
     let mut link = if conflict(first.host, second.host) { Link::Possible } else { Link::Order };
     for (label, other) in label_pairs(first, second) {
+        if label.value == other.value {
+            continue;
+        }
         match label.kind {
-            _ if label.value == other.value => {}
             LabelKind::Object | LabelKind::Detail => return None,
             LabelKind::Identifier | LabelKind::MadeUp => link = Link::Possible,
         }

@@ -120,13 +120,17 @@ pub(super) fn read_named(found: &Matches) -> Option<Rule> {
         let statuses = found.statuses().filter(|status| is_wanted(http::read_relayed_status(*status)));
         statuses.max().map(http::read_relayed_status)
     };
-    let is_not_sent = || found.has(List::ConnectTimeout) || found.has(List::NotConnected);
 
-    by_status(Rule::is_ambiguous)
-        .or_else(|| named_loss(found))
-        .or_else(|| by_status(|rule| matches!(rule, Rule::RelayedStatus(_))))
-        .or_else(|| is_not_sent().then_some(Rule::RelayedNotSent))
-        .or_else(|| by_status(|_| true))
+    if let Some(loss) = by_status(Rule::is_ambiguous).or_else(|| named_loss(found)) {
+        return Some(loss);
+    }
+    if let Some(refusal) = by_status(|rule| matches!(rule, Rule::RelayedStatus(_))) {
+        return Some(refusal);
+    }
+    if found.has(List::ConnectTimeout) || found.has(List::NotConnected) {
+        return Some(Rule::RelayedNotSent);
+    }
+    found.statuses().max().map(http::read_relayed_status)
 }
 
 /// The lost outcome that a phrase names. The first list with a match decides.
@@ -154,7 +158,8 @@ struct Message<'a> {
     arguments: &'a Arguments<'a>,
     /// The phrases outside quoted names.
     found: Matches,
-    /// The phrases including the quoted names that may describe the failure, as in `code 'ETIMEDOUT'`, if there are any.
+    /// The phrases including the quoted names that may describe the failure, as in `code 'ETIMEDOUT'`, if there are
+    /// any.
     found_with_names: Option<Matches>,
     is_refusal: bool,
 }
@@ -230,28 +235,40 @@ impl<'a> Message<'a> {
     /// A 5xx status that is only a number, as in "Error 502 from upstream".
     fn mentioned_status(&self) -> Option<u16> {
         let found = self.mentions();
-        found.all(List::StatusNumber).next()?;
+        if !found.has(List::StatusNumber) {
+            return None;
+        }
+
         // Not a part of an address, an amount or an id, such as `10.0.0.1:502`, `1,500` or `#503`.
         let tokens = self.text.split(|letter: char| letter.is_whitespace() || "=()[]{}\"'/".contains(letter));
-        let numbers: HashSet<_> =
-            tokens.filter_map(|it| phrases::error_status(it.trim_matches(['.', ',', ':', ';']))).collect();
-        let read = |phrase: Range<usize>| {
-            let at = phrase.clone().find(|at| phrases::error_status(&found.words[*at].text).is_some())?;
-            let number = &found.words[at].text;
-            let status = phrases::error_status(number).filter(|status| numbers.contains(status))?;
-            let is_own = || self.arguments.contain(number);
-            let is_refused = self.is_refusal || found.has(List::RateLimit);
-            let is_gateway_status = (502..=504).contains(&status);
-            let is_quantity = if found.starts_clause(at) {
-                // "Invalid amount: 500", but not "Error: 503 model is not available".
-                is_refused && (!is_gateway_status || is_own())
-            } else {
-                // "Cannot close issue 502" and "must be under 500", but not "Error 502".
-                at == phrase.start && (is_own() || (is_refused && !is_gateway_status))
-            };
-            (!is_quantity).then_some(status)
-        };
-        found.all(List::StatusNumber).find_map(read)
+        let standalone: HashSet<_> =
+            tokens.filter_map(|token| phrases::error_status(token.trim_matches(['.', ',', ':', ';']))).collect();
+
+        for phrase in found.all(List::StatusNumber) {
+            let first_status = phrase.clone().find_map(|at| Some((at, phrases::error_status(&found.words[at].text)?)));
+            if let Some((at, status)) = first_status
+                && standalone.contains(&status)
+                && !self.is_quantity(status, at, &phrase)
+            {
+                return Some(status);
+            }
+        }
+        None
+    }
+
+    /// Whether a number that looks like a status is rather an amount or an id. It is the word `at`, within `phrase`.
+    fn is_quantity(&self, number: u16, at: usize, phrase: &Range<usize>) -> bool {
+        let found = self.mentions();
+        let word = &found.words[at].text;
+        let is_refused = self.is_refusal || found.has(List::RateLimit);
+        let is_gateway_status = (502..=504).contains(&number);
+        if found.starts_clause(at) {
+            // "Invalid amount: 500", but not "Error: 503 model is not available".
+            is_refused && (!is_gateway_status || self.arguments.contain(word))
+        } else {
+            // "Cannot close issue 502" and "must be under 500", but not "Error 502".
+            at == phrase.start && (self.arguments.contain(word) || (is_refused && !is_gateway_status))
+        }
     }
 }
 
@@ -266,11 +283,21 @@ fn follows_work(found: &Matches) -> bool {
 /// Whether an error may be that of a step after the tool's own work, as "could not send the receipt" is for `pay`.
 fn names_other_step(found: &Matches, tool: Option<&str>) -> bool {
     let Some(tool) = tool.map(|tool| words::split(&lines::ends(tool))) else { return false };
+    if found.has(List::Sequence) {
+        return true;
+    }
+
+    // Each clause is read at most once, and not at all if it is about the tool's own step.
     let mut skipped: HashSet<_> = found.clauses(List::OwnStep).collect();
-    let is_other = |attempt: Range<usize>| {
+    for attempt in found.all(List::Attempt) {
         let clause = found.words[attempt.start].clause;
-        let step = || found.words[attempt.end..].iter().take_while(|word| word.clause == clause);
-        skipped.insert(clause) && step().count() > 1 && !step().any(|word| tool.contains(&word.text))
-    };
-    found.has(List::Sequence) || found.all(List::Attempt).any(is_other)
+        if !skipped.insert(clause) {
+            continue;
+        }
+        let mut step = found.words[attempt.end..].iter().take_while(|word| word.clause == clause);
+        if step.clone().count() > 1 && !step.any(|word| tool.contains(&word.text)) {
+            return true;
+        }
+    }
+    false
 }

@@ -1,6 +1,10 @@
 //! The content of a response: removes protocol wrappers, and looks for JSON members that report a failure.
 //!
 //! Each value is visited once, and [`DEPTH_MAX`] limits how often the same bytes are parsed again.
+//!
+//! Each part of a response gives a [`Reading`]. Readings are ordered by doubt, so `max` keeps the most doubtful. A lost
+//! outcome is *reported* if the response itself failed, as in `{"error": "timed out"}`. Anywhere else it is a *guess*,
+//! because it may be stored data.
 
 use serde_json::{Map, Value};
 
@@ -69,6 +73,7 @@ impl<'a> Content<'a> {
         if reading.kind != Kind::OrdinaryError && reading.rule != Rule::HiddenCause {
             return reading;
         }
+
         // An error often ends with the body that caused it.
         let by_body = text.find('{').and_then(|start| self.flagged(true).read_json(&text[start..]));
         match by_body {
@@ -119,21 +124,17 @@ impl<'a> Content<'a> {
 
     /// `level` counts the objects around the value.
     fn read_members(self, value: &Value, level: usize) -> Reading {
+        if level > REPORT_LEVEL_MAX {
+            return Rule::NoError.into();
+        }
         match value {
-            _ if level > REPORT_LEVEL_MAX => Rule::NoError.into(),
             Value::Object(members) => {
                 let reading = self.descend(|inner| inner.read_object(members, level));
                 // A refusal that comes with the id of an object may have followed that object's creation.
                 let may_have_created = reading.rule == Rule::WordedRefusal && object_id(value).is_some();
                 if may_have_created { Rule::PartialFailure.into() } else { reading }
             }
-            Value::Array(items) => self.descend(|inner| {
-                // An item with an id in a nested list is a record, such as an old job, and not this call's outcome.
-                let is_record = |item: &Value| level > 0 && item.as_object().is_some_and(has_id) && !has_failed(item);
-                let readings = items.iter().filter(|item| !is_record(item)).map(|item| inner.read_members(item, level));
-                let failure = readings.filter(|reading| reading.kind.is_error()).max();
-                failure.unwrap_or(Rule::NoError.into()).guessed_if(!self.is_error)
-            }),
+            Value::Array(items) => self.descend(|inner| inner.read_items(items, level)),
             // A client that cannot parse a gateway's page passes it on, in a member of any name.
             Value::String(text) if self.is_error => {
                 page::server_error(text, self.arguments).unwrap_or(Rule::NoError).into()
@@ -142,24 +143,48 @@ impl<'a> Content<'a> {
         }
     }
 
-    fn read_object(self, members: &Map<String, Value>, level: usize) -> Reading {
-        let named: Vec<_> = members.iter().map(|(name, value)| Member::new(name, value)).collect();
-        let mut reading = Reading::from(Rule::NoError);
-        let mut is_going_well = false;
-        let mut others = Vec::new();
-        for member in &named {
-            let report = self.read_member(member);
-            is_going_well |= member.is_success_flag() || report.is_some_and(|report| !report.kind.is_error());
-            reading = reading.max(report.unwrap_or(reading));
-            if !report.is_some_and(|report| report.kind.is_error()) {
-                others.push(member);
+    /// The most doubtful failure among the items of a list.
+    fn read_items(self, items: &[Value], level: usize) -> Reading {
+        let mut worst = Reading::from(Rule::NoError);
+        for item in items {
+            // An item with an id in a nested list is a record, such as an old job, and not this call's outcome.
+            if level > 0 && item.as_object().is_some_and(has_id) && !has_failed(item) {
+                continue;
+            }
+            let reading = self.read_members(item, level);
+            if reading.kind.is_error() {
+                worst = worst.max(reading);
             }
         }
+        worst.guessed_if(!self.is_error)
+    }
+
+    fn read_object(self, members: &Map<String, Value>, level: usize) -> Reading {
+        let named: Vec<_> = members.iter().map(|(name, value)| Member::new(name, value)).collect();
+        let has_success_flag = named.iter().any(Member::is_success_flag);
+
+        // First, the members whose names give them a meaning, such as `error` and `status`.
+        let mut reading = Reading::from(Rule::NoError);
+        let mut is_going_well = has_success_flag;
+        let mut others = Vec::new();
+        for member in &named {
+            if let Some(report) = self.read_member(member) {
+                reading = reading.max(report);
+                if report.kind.is_error() {
+                    continue;
+                }
+                is_going_well = true;
+            }
+            others.push(member);
+        }
+
         let content = self.flagged(reading.kind.is_error());
         // The other members of an object that the call made describe that object.
-        if !content.is_error && (has_id(members) || named.iter().any(Member::is_success_flag)) {
+        if !content.is_error && (has_id(members) || has_success_flag) {
             return reading.max(Rule::Confirmed.into());
         }
+
+        // Then the members that reported no failure. They may explain one, or have one further down.
         let has_message = named.iter().any(|member| member.is(List::MessageMember));
         let mut has_failure = content.is_error;
         for member in others {
@@ -176,6 +201,7 @@ impl<'a> Content<'a> {
                 value => content.read_members(value, level + 1),
             });
         }
+
         // In `{"status": "queued", "error": "timed out"}`, the error is a field of a stored record.
         let is_reported = self.is_error || (has_failure && !is_going_well && level == 0);
         reading.guessed_if(!is_reported)
@@ -293,8 +319,10 @@ impl<'a> Member<'a> {
 
 /// An HTTP error status, as a number or as a string.
 pub(super) fn read_status(value: &Value) -> Option<Rule> {
-    let status = (value.is_number() || value.is_string()).then(|| phrases::error_status(&plain(value)))?;
-    status.map(http::read_relayed_status)
+    if !value.is_number() && !value.is_string() {
+        return None;
+    }
+    phrases::error_status(&plain(value)).map(http::read_relayed_status)
 }
 
 /// A shell reports signal N as 128 + N, and Python as -N. `timeout(1)` exits with 124.

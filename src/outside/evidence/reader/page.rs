@@ -19,8 +19,14 @@ pub(super) fn headlines(text: &str) -> Vec<String> {
 
 /// The 5xx status of a page that an error quotes. A page from the call's own arguments is only an echo.
 pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rule> {
-    let read = |headline: &String| read_headline(headline).filter(|_| !arguments.contain(headline));
-    headlines(error).iter().find_map(read)
+    for headline in headlines(error) {
+        if let Some(rule) = read_headline(&headline)
+            && !arguments.contain(&headline)
+        {
+            return Some(rule);
+        }
+    }
+    None
 }
 
 /// Reads "502 Bad Gateway", "shop.test | 524: A timeout occurred" or "Service Unavailable", but not "Top 500 songs".
@@ -30,7 +36,8 @@ fn read_headline(headline: &str) -> Option<Rule> {
     match error::read_named(&Matches::new(headline)) {
         Some(Rule::ServerError(named)) => Some(Rule::ServerError(status.unwrap_or(named))),
         Some(rule) if rule.kind() == Kind::AmbiguousError => status.map(Rule::ServerError),
-        _ => status.filter(|_| found.has(List::StatusNumber)).map(Rule::ServerError),
+        _ if found.has(List::StatusNumber) => status.map(Rule::ServerError),
+        _ => None,
     }
 }
 

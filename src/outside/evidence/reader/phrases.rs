@@ -1,4 +1,7 @@
 //! Finds the phrases of `assets/phrases.txt` in a text. That file describes their syntax.
+//!
+//! A text is split into *clauses* at its punctuation, and then into lower-case words. A *phrase* is a sequence of
+//! patterns for such words, and belongs to one [`List`]. Positions are indices of words, not of bytes.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
@@ -135,21 +138,27 @@ pub(super) fn split(text: &str) -> Vec<Word> {
 impl Phrase {
     /// The words of the shortest match that begins at `start`.
     pub(super) fn find_at(&self, words: &[Word], start: usize) -> Option<Range<usize>> {
-        let end =
-            (!self.opens_clause || is_boundary(words, start)).then(|| self.end(&self.patterns, words, start))??;
+        if self.opens_clause && !is_boundary(words, start) {
+            return None;
+        }
+        let end = self.end(&self.patterns, words, start)?;
         Some(start..end)
     }
 
+    /// Matches the remaining `patterns` from the word `at` on, and returns the position after the match.
     fn end(&self, patterns: &[&str], words: &[Word], at: usize) -> Option<usize> {
-        match patterns {
-            [] if self.closes_text => (at == words.len()).then_some(at),
-            [] => (!self.closes_clause || is_boundary(words, at)).then_some(at),
-            ["..", rest @ ..] => {
-                let mut starts = (at..=at + GAP_MAX).take_while(|next| !is_boundary(words, *next));
-                starts.find_map(|next| self.end(rest, words, next))
-            }
-            [pattern, rest @ ..] => fits(pattern, &words.get(at)?.text).then(|| self.end(rest, words, at + 1))?,
+        let Some((&pattern, rest)) = patterns.split_first() else {
+            let may_end_here =
+                if self.closes_text { at == words.len() } else { !self.closes_clause || is_boundary(words, at) };
+            return may_end_here.then_some(at);
+        };
+
+        // A gap skips as few words as it can, and stays within its clause.
+        if pattern == ".." {
+            let mut starts = (at..=at + GAP_MAX).take_while(|next| !is_boundary(words, *next));
+            return starts.find_map(|next| self.end(rest, words, next));
         }
+        if fits(pattern, &words.get(at)?.text) { self.end(rest, words, at + 1) } else { None }
     }
 }
 
@@ -188,6 +197,7 @@ impl Matches {
             let candidates = INDEX.by_first_word.get(word.text.as_str()).into_iter().flatten().chain(&INDEX.others);
             found.extend(candidates.filter_map(|phrase| Some((phrase.list, phrase.find_at(&words, start)?))));
         }
+
         let mut matches = Self { words, found };
         let [timeout, bare, word] = [List::Timeout, List::BareTimeout, List::TimeoutWord];
         matches.remove_overlaps(List::Denial, &[timeout, bare, word, List::ErrorOpening, List::FailedState]);

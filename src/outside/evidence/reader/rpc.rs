@@ -1,8 +1,8 @@
 //! JSON-RPC responses to `tools/call`.
 //!
-//! Both official SDKs report invalid input and invalid output alike: as -32602, or as a result with `isError`. The first
-//! comes before the tool runs and the second after it, and only the SDK's wording tells them apart. That wording proves
-//! a rejection, so it is parsed exactly, and not matched as a phrase.
+//! Both official SDKs report invalid input and invalid output alike: as -32602, or as a result with `isError`. The
+//! first comes before the tool runs and the second after it, and only the SDK's wording tells them apart. That wording
+//! proves a rejection, so it is parsed exactly, and not matched as a phrase.
 
 use serde_json::Value;
 

@@ -1,4 +1,7 @@
 //! Messages in free text. Only the first and the last line count, so that a log that mentions a timeout is not one.
+//!
+//! An error is *reported* if the protocol flags it or its text starts like one, as "Error: timed out" does. In any
+//! other text, a timeout is only a *guess*, because it may be stored data.
 
 use super::json::Content;
 use super::lines::{END_BYTES, Lines, Quotes, only_closes, without_quotes};
@@ -22,8 +25,10 @@ pub(super) fn read(text: &str, content: Content<'_>) -> Reading {
     // The rest of a page is content.
     let title = page::headlines(text).into_iter().next().unwrap_or_default();
     let by_title = read_message(&title, content);
-    let by_status = page::server_error(text, content.arguments).filter(|_| is_reported(&title, content));
-    by_status.map_or(by_title, |rule| by_title.max(rule.into()))
+    match page::server_error(text, content.arguments) {
+        Some(rule) if is_reported(&title, content) => by_title.max(rule.into()),
+        _ => by_title,
+    }
 }
 
 fn read_message(text: &str, content: Content<'_>) -> Reading {
@@ -39,10 +44,11 @@ fn read_message(text: &str, content: Content<'_>) -> Reading {
 
 /// Whether a text is flagged as an error, or starts like one.
 pub(super) fn is_reported(text: &str, content: Content<'_>) -> bool {
-    content.is_error || {
-        let first = Lines::new(text, content.arguments, END_BYTES).first;
-        opening(&first) == Some(List::ErrorOpening) && !is_row(&first)
+    if content.is_error {
+        return true;
     }
+    let first = Lines::new(text, content.arguments, END_BYTES).first;
+    opening(&first) == Some(List::ErrorOpening) && !is_row(&first)
 }
 
 /// Whether a line starts like a table, a list of records or a log with timestamps, whose fields may be any word.
@@ -59,21 +65,24 @@ fn has_timestamp(line: &str) -> bool {
 /// Reads a text that nothing marks as an error.
 fn read_unreported(text: &str, lines: &Lines, content: Content<'_>) -> Rule {
     let (sentence, rest) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
-    let is_short = |text: &str| text.split_whitespace().nth(STATUS_WORDS_MAX).is_none();
-    let is_status = |text: &&str| is_short(text) || opening(text) == Some(List::ErrorOpening);
     let ends_with_content = text.lines().next_back().is_some_and(|line| is_content(line) || only_closes(line));
     let last = if ends_with_content { "" } else { &lines.last };
-    let later = [rest, last].into_iter().filter(is_status);
-    match later.chain([sentence]).filter_map(read_statement).max() {
-        Some(rule) if rule.kind() == Kind::AmbiguousError => rule,
-        Some(_) => error::read(text, content),
-        None if is_short(sentence) && Matches::new(sentence).has(List::Running) && !is_checklist(lines) => {
-            Rule::StillRunning
-        }
-        None if has_running_process(text, content) => Rule::StillRunning,
-        None if opening(&lines.first) == Some(List::Confirmation) => Rule::Confirmed,
-        None => Rule::NoError,
+
+    // The first sentence always counts. The rest of its line, and the last line, count if they may be a status.
+    let later = [rest, last].into_iter().filter(|text| is_short(text) || opening(text) == Some(List::ErrorOpening));
+    if let Some(failure) = later.chain([sentence]).filter_map(read_statement).max() {
+        return if failure.kind() == Kind::AmbiguousError { failure } else { error::read(text, content) };
     }
+
+    let says_running = is_short(sentence) && Matches::new(sentence).has(List::Running) && !is_checklist(lines);
+    if says_running || has_running_process(text, content) {
+        return Rule::StillRunning;
+    }
+    if opening(&lines.first) == Some(List::Confirmation) { Rule::Confirmed } else { Rule::NoError }
+}
+
+fn is_short(sentence: &str) -> bool {
+    sentence.split_whitespace().nth(STATUS_WORDS_MAX).is_none()
 }
 
 /// An indented line, or one with a timestamp, is part of a listing or a log.

@@ -156,7 +156,9 @@ impl<'a> Pass<'a> {
 
     fn member(&mut self, name: &str, member: &mut Value, secrecy: Secrecy) {
         // The other details of a card, such as its expiry date, are no secret.
-        if let Some(number) = member.get_mut("number").filter(|_| names::is_card(name)) {
+        if let Some(number) = member.get_mut("number")
+            && names::is_card(name)
+        {
             self.named_value(number, Secrecy::Always);
         }
         match member {
@@ -196,7 +198,8 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// Whether a slice of `text` is only a part of a quoted idempotency key, as `welcome:ann` is of `welcome:ann@shop.test`.
+    /// Whether a slice of `text` is only a part of a quoted idempotency key, as `welcome:ann` is of
+    /// `welcome:ann@shop.test`.
     fn is_inside_key(&self, text: &str, part: &str) -> bool {
         let start = scan::offset(text, part);
         self.keys.iter().filter(|key| key.len() > part.len()).any(|key| {

@@ -1,11 +1,11 @@
 //! Finds the secrets in a text of any kind: a command, a URL, code, JSON or a message. The text may be cut short.
 //!
 //! The scanner goes from word to word. A *word* is a run of letters, digits, `_`, `.` and `-`. A word may be a secret
-//! itself, as `sk_live_…` is, or introduce one, as `password` and `--token` do. [`values`] then finds the end of the secret,
-//! and the scan goes on from there.
+//! itself, as `sk_live_…` is, or introduce one, as `password` and `--token` do. [`values`] then finds the end of the
+//! secret, and the scan goes on from there.
 //!
-//! In `curl -H "Authorization: Bearer abc" /orders`, the word `Authorization` names a secret, its value is `Bearer abc`,
-//! and the credential in that value is `abc`.
+//! In `curl -H "Authorization: Bearer abc" /orders`, the word `Authorization` names a secret, its value is
+//! `Bearer abc`, and the credential in that value is `abc`.
 
 mod values;
 
@@ -221,7 +221,7 @@ fn is_telegram_bot(word: &str) -> bool {
 fn private_key(text: &str) -> Option<&str> {
     let body = text.trim_start_matches(|letter: char| letter == ' ' || letter.is_ascii_uppercase());
     let is_private = text[..text.len() - body.len()].contains("PRIVATE");
-    is_private.then(|| body.trim_start_matches('-').split("-----END").next())?
+    if is_private { body.trim_start_matches('-').split("-----END").next() } else { None }
 }
 
 /// The `user:password` of a URL, given the text after `://`. A user alone may be a token.

@@ -4,7 +4,8 @@ use super::{QUOTES, is_scheme, is_word_letter, offset};
 use crate::evidence::secrets::MASK_START;
 use crate::evidence::secrets::shapes::looks_random;
 
-/// The value after the name of a secret: `name=value`, `"name": "value"`, `<name>value`, `("name", "value")` and others.
+/// The value after the name of a secret: `name=value`, `"name": "value"`, `<name>value`, `("name", "value")` and
+/// others.
 pub(super) fn named_value<'a>(before: &str, after: &'a str) -> Option<&'a str> {
     let closed = after.trim_start_matches("%5D").trim_start_matches(['\\', '"', '\'', ']']);
     let is_quoted_name = closed.len() < after.len();
@@ -45,11 +46,13 @@ pub(super) fn value(text: &str) -> Option<&str> {
         let joined = if is_joined { 1 + until(after, char::is_whitespace).trim_end_matches(QUOTES).len() } else { 0 };
         return Some(&from_inside[..inside.len() + joined]);
     }
+
     if let Some(list) = text.strip_prefix("$(").or(text.strip_prefix(['(', '[', '{']))
         && !text.starts_with(MASK_START)
     {
         return Some(until(list, |letter| ")]}".contains(letter)));
     }
+
     let mut length = bare_word(text).len();
     if is_scheme(&text[..length]) && text[length..].starts_with(' ') {
         length += 1 + bare_word(&text[length + 1..]).len();
