@@ -1,4 +1,7 @@
 //! Guesses from a name whether repeating a call can do harm.
+//!
+//! A name is split into words, which are looked up in the lists below. Many words are both verbs and nouns, so their
+//! position matters: `order_pizza` creates something, but in `get_order` the order is only the object of a read.
 
 use serde_json::Value;
 
@@ -52,7 +55,8 @@ pub(super) fn base_name(tool: &str) -> &str {
     tool.rsplit("__").next().unwrap_or(tool)
 }
 
-/// What the names of one server's tools have in common: `mcp__shop` in `mcp__shop__pay`, or `browser` in `browser_click`.
+/// What the names of one server's tools have in common: `mcp__shop` in `mcp__shop__pay`, or `browser` in
+/// `browser_click`.
 pub(super) fn server_name(tool: &str) -> &str {
     tool.rsplit_once("__").or_else(|| tool.split_once(['_', '-', '.'])).map_or(tool, |(server, _)| server)
 }
@@ -63,48 +67,62 @@ impl Access {
     /// A name with both a read word and a write word may write, unless the write word is the object of a read verb.
     pub(super) fn of_name(name: &str) -> Option<Self> {
         let words = words::split(name);
-        let parts = || words.split(|word| words::lists("or and then", word)).map(Self::of_words);
+        let parts = words.split(|word| words::lists("or and then", word)).map(Self::of_words);
+
         // In `get_or_create` the most harmful part counts, and in `find_and_ban` the unknown one.
-        parts().max().flatten().filter(|access| *access != Self::Read || parts().all(|part| part.is_some()))
+        let most_harmful = parts.clone().flatten().max()?;
+        if most_harmful == Self::Read && parts.clone().any(|part| part.is_none()) {
+            return None;
+        }
+        Some(most_harmful)
+    }
+
+    /// Whether a name says that its call writes, rather than reading or leaving that open.
+    pub(super) fn name_writes(name: &str) -> bool {
+        matches!(Self::of_name(name), Some(Self::MayWrite | Self::Create))
     }
 
     fn of_words(words: &[String]) -> Option<Self> {
-        let position = |list| words.iter().position(|word| words::lists(list, word));
-        let (first, last) = words.first().zip(words.last())?;
+        let last = words.last()?;
         if words.windows(2).any(|pair| pair[0] == "check" && (pair[1] == "in" || pair[1] == "out")) {
             return Some(Self::MayWrite);
         }
-        // `tasks_list` reads, but in `share_list` the list is the object.
-        let ends_with_object =
-            matches!(words, [.., before, last] if words::lists("list view count", last) && !before.ends_with('s'));
-        let outer_verb = || [0, words.len() - 1].into_iter().find(|at| words::lists(OUTER_READ_VERBS, &words[*at]));
-        let read_verb = position(READ_VERBS).into_iter().chain(outer_verb()).min();
-        let read_verb = read_verb.filter(|verb| !ends_with_object || verb + 1 < words.len());
-        let is_weak_read = words::lists(WEAK_READ_VERBS, first) && (words.len() == 1 || words::lists(READ_NOUNS, last));
-        let runs_test = first == "run" && last == "test";
-        let leads_with_read = is_weak_read || runs_test || words::lists(LEADING_READ_VERBS, first);
-        let write_noun = position(CREATE_NOUNS).into_iter().chain(position(WRITE_NOUNS)).min();
-        let is_object = |noun: usize| {
-            read_verb.is_some_and(|verb| verb < noun)
-                || (leads_with_read && words::lists(READ_NOUNS, last))
-                || (words::lists(TRAILING_READ_VERBS, last) && position(WRITE_NOUNS).is_none())
-        };
-        let is_mixed = read_verb.is_some()
-            || [LEADING_READ_VERBS, WEAK_READ_VERBS, READ_NOUNS].into_iter().any(|list| position(list).is_some());
-        if position(CREATE_VERBS).is_some() {
-            Some(if read_verb == Some(0) && !words::lists(CREATE_VERBS, last) { Self::MayWrite } else { Self::Create })
-        } else if position(WRITE_VERBS).is_some() {
-            Some(Self::MayWrite)
-        } else if write_noun.is_some_and(|noun| !is_object(noun)) {
-            Some(if is_mixed || position(WRITE_NOUNS).is_some() { Self::MayWrite } else { Self::Create })
-        } else {
-            let has_only_read_nouns = words.iter().all(|word| words::lists(READ_NOUNS, word));
-            let is_change_object =
-                position(PLAIN_READ_VERBS) < position(CHANGE_NOUNS) && position(PLAIN_READ_VERBS).is_some();
-            let changes = position(CHANGE_VERBS).is_some() || (position(CHANGE_NOUNS).is_some() && !is_change_object);
-            let access = if changes { Self::MayWrite } else { Self::Read };
-            (read_verb.is_some() || leads_with_read || has_only_read_nouns).then_some(access)
+        let read_verb = read_verb_position(words);
+
+        // A verb that writes decides, wherever it is.
+        if words::lists_any(CREATE_VERBS, words) {
+            let may_only_read = read_verb == Some(0) && !words::lists(CREATE_VERBS, last);
+            return Some(if may_only_read { Self::MayWrite } else { Self::Create });
         }
+        if words::lists_any(WRITE_VERBS, words) {
+            return Some(Self::MayWrite);
+        }
+
+        // A word such as `refund` writes too, unless it is the object of a read: `get_refund`, `check_refund_status` or
+        // `refund_lookup`.
+        let leads_with_read = leads_with_read(words);
+        if let Some(noun) =
+            words.iter().position(|word| words::lists(CREATE_NOUNS, word) || words::lists(WRITE_NOUNS, word))
+        {
+            let has_write_noun = words::lists_any(WRITE_NOUNS, words);
+            let is_object = read_verb.is_some_and(|verb| verb < noun)
+                || (leads_with_read && words::lists(READ_NOUNS, last))
+                || (words::lists(TRAILING_READ_VERBS, last) && !has_write_noun);
+            if !is_object {
+                let has_read_word = read_verb.is_some()
+                    || [LEADING_READ_VERBS, WEAK_READ_VERBS, READ_NOUNS]
+                        .iter()
+                        .any(|list| words::lists_any(list, words));
+                return Some(if has_read_word || has_write_noun { Self::MayWrite } else { Self::Create });
+            }
+        }
+
+        let has_only_read_nouns = words.iter().all(|word| words::lists(READ_NOUNS, word));
+        let looks_like_read = read_verb.is_some() || leads_with_read || has_only_read_nouns;
+        if !looks_like_read {
+            return None;
+        }
+        Some(if names_change(words) { Self::MayWrite } else { Self::Read })
     }
 
     pub(super) fn of_method(method: &str) -> Self {
@@ -119,20 +137,22 @@ impl Access {
     pub(super) fn of_request(method: &str, path: &str) -> Self {
         const READ_ENDPOINTS: &str = "search msearch query lookup list get find count validate preview";
         let access = Self::of_method(method);
-        let last_segment = path.trim_end_matches('/').rsplit(['/', ':', '.']).next().unwrap_or_default();
+        if access != Self::MayWrite {
+            return access;
+        }
         let is_telemetry = ["/v1/traces", "/v1/metrics", "/v1/logs"].contains(&path);
-        let is_read = || {
-            words::split(last_segment).first().is_some_and(|verb| words::lists(READ_ENDPOINTS, verb))
-                && Self::of_name(last_segment) <= Some(Self::Read)
-        };
-        let is_login = || {
-            let words = words::split(last_segment);
-            let is_token = words == ["token"] && path.contains("auth");
-            is_token
-                || words.last().is_some_and(|last| words::lists("login signin logout", last))
-                || words == ["sign", "in"]
-        };
-        if access == Self::MayWrite && (is_telemetry || is_read() || is_login()) { Self::Read } else { access }
+        if is_telemetry {
+            return Self::Read;
+        }
+
+        let last_segment = path.trim_end_matches('/').rsplit(['/', ':', '.']).next().unwrap_or_default();
+        let words = words::split(last_segment);
+        let is_read =
+            words.first().is_some_and(|verb| words::lists(READ_ENDPOINTS, verb)) && !Self::name_writes(last_segment);
+        let is_login = (words == ["token"] && path.contains("auth"))
+            || words.last().is_some_and(|last| words::lists("login signin logout", last))
+            || words == ["sign", "in"];
+        if is_read || is_login { Self::Read } else { Self::MayWrite }
     }
 
     /// Classifies a GraphQL or JSON-RPC payload. `None` if it is neither.
@@ -146,6 +166,39 @@ impl Access {
         let name = payload["params"]["name"].as_str().or(payload["method"].as_str())?;
         Self::of_name(name)
     }
+}
+
+/// The index of the first word that reads in its position.
+fn read_verb_position(words: &[String]) -> Option<usize> {
+    let last = words.len().checked_sub(1)?;
+    let verb = words.iter().enumerate().position(|(index, word)| {
+        let is_outer = index == 0 || index == last;
+        words::lists(READ_VERBS, word) || (is_outer && words::lists(OUTER_READ_VERBS, word))
+    })?;
+
+    // `tasks_list` reads, but in `share_list` the list is the object.
+    let ends_with_object =
+        matches!(words, [.., before, noun] if words::lists("list view count", noun) && !before.ends_with('s'));
+    if verb == last && ends_with_object { None } else { Some(verb) }
+}
+
+/// Whether a name reads only because of how it starts, as `check_stock`, `test_connection` and `run_speed_test` do.
+fn leads_with_read(words: &[String]) -> bool {
+    let (Some(first), Some(last)) = (words.first(), words.last()) else { return false };
+    let is_weak_read = words::lists(WEAK_READ_VERBS, first) && (words.len() == 1 || words::lists(READ_NOUNS, last));
+    let runs_test = first == "run" && last == "test";
+    is_weak_read || runs_test || words::lists(LEADING_READ_VERBS, first)
+}
+
+/// Whether a name that looks like a read also changes something. `view_count_reset` does, and `get_credit_score` does
+/// not.
+fn names_change(words: &[String]) -> bool {
+    if words::lists_any(CHANGE_VERBS, words) {
+        return true;
+    }
+    let Some(noun) = words::first_listed(CHANGE_NOUNS, words) else { return false };
+    let is_object_of_read = words::lists_any(PLAIN_READ_VERBS, &words[..noun]);
+    !is_object_of_read
 }
 
 /// Classifies a word that is certainly the verb, as in a subcommand.
@@ -164,7 +217,7 @@ pub(super) fn of_verb(word: &str) -> Option<Access> {
 
 /// Whether a tool's name says that it writes, rather than leaving that open.
 pub(super) fn is_named_write(tool: &str) -> bool {
-    Access::of_name(base_name(tool)) >= Some(Access::MayWrite)
+    Access::name_writes(base_name(tool))
 }
 
 /// Whether a tool is named like `deployment_status`, whose result changes from call to call.
@@ -173,7 +226,8 @@ pub(super) fn reports_status(tool: &str) -> bool {
     words.last().is_some_and(|last| words::lists("status state progress", last)) && !starts_with_write(&words)
 }
 
-/// Whether a function is named like `create_issue` or `sendEmail`. `create_app` and `add_argument` stay in their process.
+/// Whether a function is named like `create_issue` or `sendEmail`. `create_app` and `add_argument` stay in their
+/// process.
 pub(super) fn creates_record(function: &str) -> bool {
     const RECORDS: &str = "message mail sms payment payout invoice ticket booking subscription";
     let words = words::split(function);
@@ -195,7 +249,10 @@ pub(super) fn of_script(name: &str) -> Option<Access> {
     // A script such as `make_plots.py` makes local files.
     let is_creation = |word: &String| words::lists(CREATE_VERBS, word) || words::lists(CREATE_NOUNS, word);
     let creates = words.iter().any(|word| is_creation(word) && word != "make");
-    Access::of_name(stem).filter(|access| *access >= Access::MayWrite && creates && !is_test)
+    if is_test || !creates {
+        return None;
+    }
+    Access::of_name(stem).filter(|access| *access >= Access::MayWrite)
 }
 
 /// Whether a tool may undo an earlier call, so that repeating that call is a new task.

@@ -43,12 +43,15 @@ pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
 /// The outcome of a failed span that is not an HTTP request. `None` if the message does not say.
 pub(super) fn of_span_error(message: &str) -> Option<Outcome> {
     let reading = read_logged(message, true);
+    if reading.rule != Rule::OtherError {
+        return Some(to_outcome(reading));
+    }
+
     // Any other sentence was written by whoever handled the call, so a response arrived.
-    let has_response = || {
-        let lower = message.to_lowercase();
-        lower.split([' ', '_']).nth(1).is_some() && !lower.contains("connect") && !lower.contains("error running tool")
-    };
-    (reading.rule != Rule::OtherError || has_response()).then(|| to_outcome(reading))
+    let lower = message.to_lowercase();
+    let is_sentence = lower.contains([' ', '_']);
+    let has_response = is_sentence && !lower.contains("connect") && !lower.contains("error running tool");
+    if has_response { Some(to_outcome(reading)) } else { None }
 }
 
 /// The outcome of a tool call, from its result and from whether the log flags that as an error.

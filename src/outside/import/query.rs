@@ -15,10 +15,13 @@ pub(super) fn of_request(method: &str, url: &str, body: &Value) -> Access {
     if by_method != Access::MayWrite {
         return by_method;
     }
+    if let Some(by_body) = of_body(body) {
+        return by_body;
+    }
+
     let path = url.split('?').next().unwrap_or(url);
     let asks_model = body["model"].is_string() && body["messages"].is_array();
-    let by_url = || if asks_model || is_model_url(path) { Access::Read } else { Access::of_request(method, path) };
-    of_body(body).unwrap_or_else(by_url)
+    if asks_model || is_model_url(path) { Access::Read } else { Access::of_request(method, path) }
 }
 
 /// `None` unless the body is GraphQL, JSON-RPC or SQL.

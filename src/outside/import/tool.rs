@@ -1,4 +1,10 @@
 //! Interprets a tool call or request body: its idempotency key, its arguments, and whether it writes.
+//!
+//! | The tool | Example | It is judged by |
+//! |---|---|---|
+//! | A *runner* runs a command or code, which is its *source* | `Bash` | each write in that source |
+//! | A *gateway* passes the call on to another tool, its *action* | `execute_action` | that other tool |
+//! | Any other | `create_issue` | its HTTP request or statement, or else its name |
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -37,6 +43,8 @@ const RUNNER_OBJECTS: &str = "code script cell file snippet commands in on remot
     unsafe tool javascript container pod";
 /// Those that name a shell beyond doubt.
 const SHELL_WORDS: &str = "bash shell sh terminal powershell cmd exec";
+/// Those that name an interpreter of another language.
+const INTERPRETER_WORDS: &str = "python ipython js repl";
 /// The arguments in which such tools take their source.
 const COMMAND_FIELDS: [&str; 4] = ["command", "cmd", "commands", "input"];
 const CODE_FIELDS: [&str; 6] = ["code", "script", "expression", "function", "source", "cell_source"];
@@ -45,7 +53,8 @@ const FILE_TOOL_WORDS: &str = "write edit replace create insert append patch del
     string content multi file files directory";
 const HTTP_WORDS: &str = "http fetch request api curl";
 
-/// The names of tools that only pass a call on, such as `execute_action`: one of these verbs, and then only these nouns.
+/// The names of tools that only pass a call on, such as `execute_action`: one of these verbs, and then only these
+/// nouns.
 const GATEWAY_VERBS: &str = "execute exec run call invoke use dispatch perform gateway";
 /// Their argument for the real tool is named after one of the nouns too, as `action_name` is, or is `name`.
 const GATEWAY_NOUNS: &str = "action tool operation function method mcp api";
@@ -65,12 +74,18 @@ impl Payload {
             return Self::default();
         }
         let value = Value::Object(fields);
-        let field = |name, option| payload::find_field(&value, name).inspect(|_| options.matched.add(option));
         let key = match &options.given.selection.key {
-            Some(name) => field(name, OptionValue::KeyAttribute),
+            Some(name) => payload::find_field(&value, name),
             None => payload::find_key(&value),
         };
-        let task_name = options.given.task_field.as_ref().and_then(|name| field(name, OptionValue::TaskField));
+        if key.is_some() && options.given.selection.key.is_some() {
+            options.matched.add(OptionValue::KeyAttribute);
+        }
+        let task_name = options.given.task_field.as_ref().and_then(|name| payload::find_field(&value, name));
+        if task_name.is_some() {
+            options.matched.add(OptionValue::TaskField);
+        }
+
         let Value::Object(mut fields) = value else { unreachable!("it was made from an object") };
         if let Some(name) = &options.given.selection.key {
             remove_field(&mut fields, name);
@@ -119,42 +134,57 @@ impl ToolUse {
         let base_name = access::base_name(tool);
         let source = source(base_name, &input);
         let action = if source.is_none() { gateway_action(base_name, &input) } else { None };
+
+        // `--write-tool` and `--read-tool` override every guess below.
         let names = [Some(tool), Some(base_name), source.as_ref().map(Source::text), action.as_deref()];
         let names: Vec<&str> = names.into_iter().flatten().collect();
         let declared = options.declares_write(&names).map(|writes| if writes { Access::Create } else { Access::Read });
-        let is_unread = declared != Some(Access::Read) && has_unparsed_json(&input);
-        let mut limits = BTreeSet::from_iter(is_unread.then_some(Limit::ArgumentSize));
-        let Some(source) = &source else {
-            let guessed = match &action {
-                Some(action) => Self::through_gateway(tool, action, input, options),
-                None => Self::direct(tool, input, options),
-            };
-            let only = Self { access: declared.unwrap_or(guessed.access), is_declared: declared.is_some(), ..guessed };
-            return ToolUses { uses: vec![only], limits };
-        };
-        let found = if declared == Some(Access::Read) { Writes::default() } else { source.writes() };
-        limits.extend(found.limits);
-        let mut writes = found.writes;
-        if writes.is_empty() {
-            writes.push(shell::Write { access: Access::Read, ..source.as_one_write() });
+        let is_declared_read = declared == Some(Access::Read);
+
+        let mut limits = BTreeSet::new();
+        if !is_declared_read && has_unparsed_json(&input) {
+            limits.insert(Limit::ArgumentSize);
         }
-        let of_write = |write: shell::Write| {
-            let arguments = Arguments::from_payload(input.clone()).identified_by(&write.operation, &write.identity);
-            let key = if options.given.selection.key.is_some() { None } else { write.key };
-            let key = key.map_or(Key::Absent, |key| {
-                // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
-                if key.contains(['$', '`']) { Key::Unknown } else { Key::new(&key) }
-            });
-            Self {
-                operation: format!("{tool}: {}", write.program),
-                kind: write.tool_kind,
-                access: declared.unwrap_or(write.access),
-                payload: Payload { key, arguments: Some(Arc::new(arguments)), task_name: None },
-                step: Some(write.step),
-                is_declared: declared.is_some(),
+
+        let mut uses = match (&source, &action) {
+            (None, None) => vec![Self::direct(tool, input, options)],
+            (None, Some(action)) => vec![Self::through_gateway(tool, action, input, options)],
+            (Some(source), _) => {
+                let mut found = if is_declared_read { Writes::default() } else { source.writes() };
+                limits.extend(found.limits);
+                if found.writes.is_empty() {
+                    found.writes.push(shell::Write { access: Access::Read, ..source.as_one_write() });
+                }
+                found.writes.into_iter().map(|write| Self::in_source(tool, write, &input, options)).collect()
             }
         };
-        ToolUses { uses: writes.into_iter().map(of_write).collect(), limits }
+
+        if let Some(access) = declared {
+            for tool_use in &mut uses {
+                tool_use.access = access;
+                tool_use.is_declared = true;
+            }
+        }
+        ToolUses { uses, limits }
+    }
+
+    fn in_source(tool: &str, write: shell::Write, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
+        let arguments = Arguments::from_payload(input.clone()).identified_by(&write.operation, &write.identity);
+        let found_key = if options.given.selection.key.is_some() { None } else { write.key };
+        let key = match found_key {
+            // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
+            Some(key) if key.contains(['$', '`']) => Key::Unknown,
+            Some(key) => Key::new(&key),
+            None => Key::Absent,
+        };
+        Self {
+            operation: format!("{tool}: {}", write.program),
+            kind: write.tool_kind,
+            access: write.access,
+            payload: Payload { key, arguments: Some(Arc::new(arguments)), task_name: None },
+            step: Some(write.step),
+            is_declared: false,
+        }
     }
 
     fn direct(tool: &str, input: Map<String, Value>, options: &TrackedOptions) -> Self {
@@ -173,11 +203,14 @@ impl ToolUse {
         // A gateway often takes the real arguments as JSON in a string.
         let is_small =
             !json_size::is_too_large(input.values().filter_map(Value::as_str).collect::<String>().as_bytes());
-        for value in input.values_mut().filter(|_| is_small) {
-            if let Some(parsed) = value.as_str().and_then(json_size::parse::<Map<_, _>>) {
-                *value = parsed.into();
+        if is_small {
+            for value in input.values_mut() {
+                if let Some(parsed) = value.as_str().and_then(json_size::parse::<Map<_, _>>) {
+                    *value = parsed.into();
+                }
             }
         }
+
         let inner = input.values().filter_map(Value::as_object).flatten();
         let inner = inner.map(|(name, value)| (name.clone(), value.clone())).collect();
         // With a prefix, an action such as `write` is not taken for one of the agent's own file tools.
@@ -203,47 +236,53 @@ fn gateway_action(tool: &str, input: &Map<String, Value>) -> Option<String> {
     if !words::lists(GATEWAY_VERBS, &name[verb]) || Access::of_name(tool).is_some() {
         return None;
     }
-    let names_action = |field: &str| match words::split(field).as_slice() {
+
+    let mut actions = input.iter().filter(|(field, _)| names_action(field)).filter_map(|(_, value)| value.as_str());
+    let action = actions.next()?;
+    // With two candidates, the one that reads may be the wrong one.
+    if actions.next().is_some() {
+        return None;
+    }
+
+    let is_identifier = action.chars().all(|letter| letter.is_alphanumeric() || "_-./:".contains(letter));
+    // An HTTP method such as `POST` is judged with its URL instead.
+    if is_identifier && !is_upper_case(action) { Some(action.to_owned()) } else { None }
+}
+
+/// Whether a gateway's argument is named like `action`, `name` or `tool_slug`.
+fn names_action(field: &str) -> bool {
+    match words::split(field).as_slice() {
         [word] => word == "name" || words::lists(GATEWAY_NOUNS, word),
         [noun, word] => words::lists(GATEWAY_NOUNS, noun) && words::lists("name slug id", word),
         _ => false,
-    };
-    let is_identifier = |text: &&str| text.chars().all(|letter| letter.is_alphanumeric() || "_-./:".contains(letter));
-    let mut actions = input.iter().filter(|(field, _)| names_action(field)).filter_map(|(_, value)| value.as_str());
-    // With two candidates, the one that reads may be the wrong one. An HTTP method is judged with its URL.
-    let action = actions.next().filter(is_identifier).filter(|_| actions.next().is_none())?;
-    (!is_upper_case(action)).then(|| action.to_owned())
+    }
 }
 
 /// The command or code that a tool runs. `None` for any other tool.
 fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
     let name = words::split(tool);
-    let has_word = |list| name.iter().any(|word| words::lists(list, word));
+    let runner_word = words::first_listed(RUNNER_WORDS, &name)?;
     // `save_command` and `create_run` store their argument.
-    if !has_word(RUNNER_WORDS) || Access::of_name(tool) >= Some(Access::MayWrite) {
+    if Access::name_writes(tool) {
         return None;
     }
-    let is_shell = has_word(SHELL_WORDS);
+
+    let is_shell = words::lists_any(SHELL_WORDS, &name);
+    let is_interpreter = words::lists_any(INTERPRETER_WORDS, &name);
     // `process_transaction` and `execute_trade` are no runners, even if they have a `command` or a `code`.
-    let mut objects = name.iter().skip_while(|word| !words::lists(RUNNER_WORDS, word));
-    let has_other_object = objects.any(|word| !words::lists(RUNNER_WORDS, word) && !words::lists(RUNNER_OBJECTS, word));
-    if has_other_object && !is_shell && !has_word("python ipython js repl") {
+    let has_other_object =
+        name[runner_word..].iter().any(|word| !words::lists(RUNNER_WORDS, word) && !words::lists(RUNNER_OBJECTS, word));
+    if has_other_object && !is_shell && !is_interpreter {
         return None;
     }
-    let text = |field: &str| input.get(field)?.as_str();
-    let is_code = |code: &&str| has_word("code") || code.contains([' ', '(', '\n']);
-    if let Some(code) = CODE_FIELDS.into_iter().find_map(text).filter(is_code) {
-        let language = text("language").or(text("lang")).map(str::to_lowercase);
-        let looks_like_shell = (is_shell && !has_word("exec")) || (has_word("script") && starts_like_command(code));
-        let is_shell = language.map_or(looks_like_shell, |language| language.contains("sh"));
-        return Some(if is_shell { Source::Shell(code.to_owned()) } else { Source::Code(code.to_owned()) });
+
+    if let Some(source) = source_in_code_field(&name, input) {
+        return Some(source);
     }
     let field = COMMAND_FIELDS.into_iter().find(|field| input.contains_key(*field))?;
     match (field, &input[field]) {
         // In Codex's code mode, `exec` takes JavaScript.
-        ("input", Value::String(code)) if code.contains("tools.") || has_word("python ipython js repl") => {
-            Some(Source::Code(code.clone()))
-        }
+        ("input", Value::String(code)) if code.contains("tools.") || is_interpreter => Some(Source::Code(code.clone())),
         ("input", _) if !is_shell => None,
         // Redis, a game or a device has commands too.
         (_, Value::String(line)) if !is_shell && line.split(' ').next().is_some_and(is_upper_case) => None,
@@ -252,6 +291,29 @@ fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
         }
         (_, command) => Source::shell(command),
     }
+}
+
+/// The source in an argument such as `code` or `script`. `name` has the words of the tool's name.
+fn source_in_code_field(name: &[String], input: &Map<String, Value>) -> Option<Source> {
+    let code = first_text(input, &CODE_FIELDS)?;
+    // A single word may be the name of a script or a function.
+    let is_single_word = !code.contains([' ', '(', '\n']);
+    if is_single_word && !words::lists_any("code", name) {
+        return None;
+    }
+
+    let is_shell = if let Some(language) = first_text(input, &["language", "lang"]) {
+        language.to_lowercase().contains("sh")
+    } else {
+        let names_shell = words::lists_any(SHELL_WORDS, name) && !words::lists_any("exec", name);
+        names_shell || (words::lists_any("script", name) && starts_like_command(code))
+    };
+    Some(if is_shell { Source::Shell(code.to_owned()) } else { Source::Code(code.to_owned()) })
+}
+
+/// The first of these arguments that is a string.
+fn first_text<'a>(input: &'a Map<String, Value>, fields: &[&str]) -> Option<&'a str> {
+    fields.iter().find_map(|field| input.get(*field)?.as_str())
 }
 
 /// Whether a script starts with a shebang for a shell, or with a program and an option.
@@ -270,18 +332,16 @@ fn guess(tool: &str, input: &Map<String, Value>) -> (Access, ToolKind) {
     let name = words::split(base_name);
     let letters = name.concat();
     let is_built_in = base_name == tool;
-    let edits_file = || {
-        let has_path = input.keys().any(|field| field.to_lowercase().contains("path") || field.ends_with("file"));
-        is_built_in && has_path && name.iter().all(|word| words::lists(FILE_TOOL_WORDS, word))
-    };
+
     // An MCP server's `edit` or `write` may well be remote, and `task_create` is not Claude Code's `TaskCreate`.
     let is_listed = words::lists(LOCAL_TOOLS, &letters)
         && (is_built_in || letters.contains("file"))
         && !base_name.starts_with("task_");
+
     // Harnesses put the name of an MCP server before those of its tools.
     let kind = if is_built_in { ToolKind::Other } else { ToolKind::Mcp };
     let kind = if name.iter().any(|word| word == "sql") { ToolKind::Sql } else { kind };
-    if is_listed || edits_file() {
+    if is_listed || (is_built_in && edits_file(&name, input)) {
         (Access::Idempotent, kind)
     } else if words::lists(KNOWN_READS, &letters) {
         (Access::Read, kind)
@@ -290,22 +350,35 @@ fn guess(tool: &str, input: &Map<String, Value>) -> (Access, ToolKind) {
     }
 }
 
+/// Whether a tool is named like `write_to_file`, and is given a path.
+fn edits_file(name: &[String], input: &Map<String, Value>) -> bool {
+    name.iter().all(|word| words::lists(FILE_TOOL_WORDS, word))
+        && input.keys().any(|field| field.to_lowercase().contains("path") || field.ends_with("file"))
+}
+
 /// Classifies a general HTTP, SQL or GraphQL tool by what it is asked to do.
 fn by_input(tool: &str, input: &Map<String, Value>) -> Option<(Access, ToolKind)> {
-    let text = |name: &str| input.get(name)?.as_str();
-    let has_word = |list| words::split(tool).iter().any(|word| words::lists(list, word));
-    let nested_method = || input.values().find_map(|options| options["method"].as_str());
-    if let Some(method) = text("method").or_else(|| text("url").and_then(|_| nested_method()))
+    let has_word = |list| words::lists_any(list, &words::split(tool));
+
+    let url = first_text(input, &["url"]);
+    let method = match first_text(input, &["method"]) {
+        // As in `fetch(url, options)`.
+        None if url.is_some() => input.values().find_map(|options| options["method"].as_str()),
+        method => method,
+    };
+    if let Some(method) = method
         && (input.contains_key("url") || has_word(HTTP_WORDS))
     {
         let body = ["body", "json", "data"].iter().find_map(|name| input.get(*name)).cloned().unwrap_or_default();
-        let access = query::of_request(method, text("url").unwrap_or_default(), &named_arguments(body).into());
+        let access = query::of_request(method, url.unwrap_or_default(), &named_arguments(body).into());
         return Some((access, ToolKind::Http));
     }
-    let query = ["sql", "query", "statement", "stmt", "q", "text"].into_iter().find_map(text)?;
+
+    let query = first_text(input, &["sql", "query", "statement", "stmt", "q", "text"])?;
     if has_word("graphql") || query.trim_start().starts_with("mutation") {
         return Some((Access::of_payload(&Value::Object(input.clone()))?, ToolKind::Other));
     }
+
     if !input.contains_key("sql") && !has_word("sql query db database postgres mysql sqlite") {
         return None;
     }
@@ -330,6 +403,7 @@ pub(super) fn named_arguments(input: Value) -> Map<String, Value> {
         Value::Null => return Map::new(),
         other => return Map::from_iter([("input".to_owned(), other)]),
     };
+
     // Python decorators record `args` and `kwargs`. LangChain puts `inputs` beside fields that change with each run.
     let wrapper = if fields.contains_key("input_str") { "inputs" } else { "kwargs" };
     let has_positional = fields.get("args").and_then(Value::as_array).is_some_and(|args| !args.is_empty());
@@ -352,12 +426,16 @@ pub(super) fn identified_result(result: &str) -> Option<Box<evidence::Response>>
 /// The ids in a short confirmation such as `Created ticket T-102`.
 fn id_in_text(result: &str) -> Option<Value> {
     const CONFIRMATION_BYTES_MAX: usize = 200;
-    let has_digit = |word: &&str| word.contains(|letter: char| letter.is_ascii_digit());
-    let has_prefix = |word: &&str| word.starts_with(|letter: char| letter.is_alphabetic() || letter == '#');
     if result.len() > CONFIRMATION_BYTES_MAX {
         return None;
     }
     let words = result.split_whitespace().map(|word| word.trim_matches(|letter: char| ".,;()\"'".contains(letter)));
-    let ids: Vec<&str> = words.filter(has_digit).filter(has_prefix).collect();
-    (!ids.is_empty()).then(|| serde_json::json!({ "id": ids }))
+    let ids: Vec<&str> = words.filter(|word| looks_like_id(word)).collect();
+    if ids.is_empty() { None } else { Some(serde_json::json!({ "id": ids })) }
+}
+
+/// `T-102` and `#7` do, but a bare number may be a count or an amount.
+fn looks_like_id(word: &str) -> bool {
+    let has_prefix = word.starts_with(|letter: char| letter.is_alphabetic() || letter == '#');
+    has_prefix && word.contains(|letter: char| letter.is_ascii_digit())
 }

@@ -1,4 +1,8 @@
 //! Reads from a shell tool's result how a write in its command line ended.
+//!
+//! A line has one exit code and one output, however many commands it runs. So an error rules out an effect only if it
+//! is certainly the write's own: in `curl -d a=1 URL | jq .id`, a missing `jq` fails the line after the request.
+//! The *harness* is the agent's program, which runs the line and may put a header before its output.
 
 use super::{of_tool_result, read_logged, to_outcome};
 use crate::evidence::reader::{Kind, Rule};
@@ -8,6 +12,9 @@ use crate::import::task::Outcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.
 const TIMED_OUT: i64 = 124;
+const CURL_COULD_NOT_CONNECT: i64 = 7;
+const CURL_HTTP_ERROR: i64 = 22;
+const CURL_TIMED_OUT: i64 = 28;
 /// How harnesses say that a command is still running, up to the handle with which the agent can poll it.
 const RUNNING: [&str; 5] = [
     "Process running with session ID ",
@@ -81,7 +88,7 @@ impl<'a> Output<'a> {
     fn echoed_exit_code(self) -> Option<i64> {
         let (label, code) = self.printed().trim_end().lines().next_back()?.rsplit_once(['=', ':', ' '])?;
         let label = label.to_lowercase().replace([' ', '_', ':', '='], "");
-        words::lists("exit exitcode exitstatus rc", &label).then(|| code.parse().ok())?
+        if words::lists("exit exitcode exitstatus rc", &label) { code.parse().ok() } else { None }
     }
 
     /// Whether the command printed something before its error, and so may have done a part of its work.
@@ -129,10 +136,14 @@ impl Step {
     }
 
     pub(in crate::import) fn outcome(&self, mut output: Output<'_>) -> Outcome {
-        if let Some(code) = output.echoed_exit_code().filter(|code| *code != 0 && !output.is_error) {
+        if !output.is_error
+            && let Some(code) = output.echoed_exit_code()
+            && code != 0
+        {
             output = Output { exit_code: Some(code), is_error: true, ..output };
         }
         let (header, printed) = output.parts();
+
         // Gemini CLI starts with the command, which may contain any words.
         let is_cut_short =
             !header.starts_with("Command:") && named_failure(first_line(header)) == Some(Outcome::TimedOut);
@@ -151,6 +162,7 @@ impl Step {
         if output.was_killed() {
             return named_failure(printed).filter(|outcome| outcome.is_ambiguous()).unwrap_or(Outcome::AmbiguousError);
         }
+
         if self.kind == ProgramKind::Curl
             && let Some(outcome) = self.curl_failure(output)
         {
@@ -159,21 +171,27 @@ impl Step {
             let may_be_later = self.is_followed_by_request || follows_response;
             return if may_be_later && !outcome.is_ambiguous() { Outcome::AmbiguousError } else { outcome };
         }
-        if !output.is_error {
-            let outcome = of_tool_result(printed.trim(), false);
-            // Without an exit code, or with that of a later `tail`, a crash is only seen in the text.
-            return if outcome.is_success() {
-                // The response may follow other commands' output.
-                let last_line = printed.trim_end().lines().next_back().filter(|line| line.starts_with('{'));
-                let last = last_line.map(|line| of_tool_result(line, false));
-                last.filter(|last| last.is_ambiguous() || *last == Outcome::Failed).unwrap_or(outcome)
-            } else if printed.trim_start().starts_with('{') {
-                outcome
-            } else {
-                self.failure(output)
-            };
+
+        if output.is_error {
+            return self.failure(output);
         }
-        self.failure(output)
+
+        // Without an exit code, or with that of a later `tail`, a crash is only seen in the text.
+        let outcome = of_tool_result(printed.trim(), false);
+        if !outcome.is_success() {
+            let is_json_response = printed.trim_start().starts_with('{');
+            return if is_json_response { outcome } else { self.failure(output) };
+        }
+
+        // The response may follow other commands' output.
+        let last_line = printed.trim_end().lines().next_back().unwrap_or_default();
+        if last_line.starts_with('{') {
+            let by_last_line = of_tool_result(last_line, false);
+            if by_last_line.is_ambiguous() || by_last_line == Outcome::Failed {
+                return by_last_line;
+            }
+        }
+        outcome
     }
 
     fn failure(&self, output: Output<'_>) -> Outcome {
@@ -189,10 +207,13 @@ impl Step {
         if !self.is_last || (self.kind == ProgramKind::Script && output.has_output_before_error()) {
             return Outcome::AmbiguousError;
         }
-        let did_not_start = matches!(output.exit_code, Some(126 | 127)) || names_start_failure(printed);
+
+        // A shell exits with 126 or 127 if it cannot run or find a program.
+        if matches!(output.exit_code, Some(126 | 127)) || names_start_failure(printed) {
+            return Outcome::NotSent;
+        }
         let has_crashed = printed.contains("Traceback (most recent") || printed.contains("\n    at ");
         match named {
-            _ if did_not_start => Outcome::NotSent,
             Some(rejection) => rejection,
             None if has_crashed => Outcome::Failed,
             None => of_tool_result(printed, true),
@@ -205,13 +226,21 @@ impl Step {
         let in_message = printed.split_once("curl: (").and_then(|(_, rest)| rest.split(')').next()?.parse().ok());
         // With `-sv`, only the trace shows that no connection was made.
         let never_connected = printed.contains("* Failed to connect to ") && !printed.contains("* Connected to ");
-        match in_message.or(never_connected.then_some(7)).or(output.exit_code.filter(|_| self.is_last)) {
-            Some(28) => named_failure(printed).or(Some(Outcome::TimedOut)),
+        let exit_code = match in_message {
+            Some(code) => Some(code),
+            None if never_connected => Some(CURL_COULD_NOT_CONNECT),
+            None if self.is_last => output.exit_code,
+            None => None,
+        };
+
+        match exit_code {
+            Some(CURL_TIMED_OUT) => named_failure(printed).or(Some(Outcome::TimedOut)),
             // A bad option or URL, no address, no connection, an unreadable file, or a failed TLS handshake.
             Some(2 | 3 | 5..=7 | 26 | 35 | 60) => {
                 named_failure(printed).filter(|outcome| outcome.is_ambiguous()).or(Some(Outcome::NotSent))
             }
-            Some(22) => named_failure(printed),
+            Some(CURL_HTTP_ERROR) => named_failure(printed),
+            // A partial or empty response, or a failure while sending or receiving.
             Some(18 | 52 | 55 | 56 | 92) => Some(Outcome::Reset),
             _ => match printed.split_whitespace().next_back()?.rsplit([':', '=', '}']).next()? {
                 "000" => Some(Outcome::AmbiguousError),

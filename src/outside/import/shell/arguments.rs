@@ -1,4 +1,6 @@
 //! Turns a command's arguments into named fields, so that two commands can be compared like two tool calls.
+//!
+//! For example, `--to ann --timeout 5 note.txt` becomes `{"to": "ann", "operand": "note.txt"}`.
 
 use serde_json::{Map, Value};
 
@@ -42,14 +44,17 @@ impl Identity {
 
     /// Adds a value, unless it is an idempotency key in the form `name=key` or `name: key`.
     fn add_pair(&mut self, name: &str, value: &str) {
-        match value.split_once([':', '=']).filter(|(inner, _)| fields::is_key(inner)) {
-            Some((inner, key)) => self.add(inner, key.trim().into()),
+        if let Some((key_name, key)) = value.split_once([':', '='])
+            && fields::is_key(key_name)
+        {
+            self.add(key_name, key.trim().into());
+        } else if name != "operand"
+            && let Some((field, value)) = assignment(value)
+        {
             // `-d a=1 -d b=2` may come in any order.
-            None if name != "operand" && assignment(value).is_some() => {
-                let (field, value) = assignment(value).unwrap_or_default();
-                self.add(&format!("{name} {field}"), value.into());
-            }
-            None => self.add(name, structured(value.trim_start_matches("./"))),
+            self.add(&format!("{name} {field}"), value.into());
+        } else {
+            self.add(name, structured(value.trim_start_matches("./")));
         }
     }
 
@@ -71,6 +76,10 @@ pub(super) fn is_verbosity_option(word: &str) -> bool {
 
 /// JSON objects and arrays are parsed, so that their spacing and order do not matter.
 pub(super) fn structured(text: &str) -> Value {
-    let parsed = text.trim_start().starts_with(['{', '[']).then(|| json_size::parse(text));
-    parsed.flatten().unwrap_or_else(|| text.into())
+    if text.trim_start().starts_with(['{', '['])
+        && let Some(parsed) = json_size::parse(text)
+    {
+        return parsed;
+    }
+    text.into()
 }

@@ -1,11 +1,13 @@
 //! Finds writes in Python, JavaScript and similar code, by its calls and string literals. The code is not parsed.
+//!
+//! In `requests.post("https://shop.test/orders")`, the *call* is `requests.post`, and the URL is a *literal*.
 
 use serde_json::{Value, json};
 
 use super::arguments::Identity;
 use super::programs::Action;
 use super::{ProgramKind, syntax};
-use crate::evidence::words;
+use crate::evidence::{fields, words};
 use crate::import::access::{self, Access};
 use crate::import::query;
 use crate::import::spans::sql::{self, Statement};
@@ -78,51 +80,71 @@ pub(super) fn shell_lines(code: &str, literals: &[String]) -> Vec<String> {
 /// The write that the code makes itself.
 pub(super) fn action(code: &str, literals: &[String], interpreter: &str) -> Option<Action> {
     let calls: Vec<&str> = called_names(code).filter(|name| !words::lists(OTHER_CALLS, name)).collect();
-    let calls_any = |methods: &str| {
-        calls.iter().any(|call| call.rsplit_once('.').is_some_and(|(_, method)| words::lists(methods, method)))
-    };
-    let names_post = || literals.iter().any(|literal| words::lists("POST PATCH post patch", literal));
-    let sends_post = calls_any("post")
-        || (calls.contains(&"post") && code.contains("://"))
-        || (names_post() && (code.contains("method") || calls_any("request")));
-    let sends_post = sends_post || (calls_any("urlopen") && (code.contains("data=") || code.contains("b'")));
-    let is_defined =
-        |name: &str| ["def ", "function "].iter().any(|keyword| code.contains(&format!("{keyword}{name}(")));
-    let creates_record = || {
-        let mut functions = calls.iter().filter_map(|call| call.rsplit('.').next());
-        functions.find(|function| access::creates_record(function)).is_some_and(|function| !is_defined(function))
-    };
-    let writes_rows = || {
-        !code.contains(":memory:")
-            && calls_any("execute executemany executescript exec query run prepare")
-            && literals
-                .iter()
-                .any(|text| text.contains(' ') && matches!(sql::classify(text), Some(Statement::Write(_))))
-    };
-    // In a harness's code mode, each tool is a method of `tools`.
-    let calls_tool = || {
-        let mut tools = calls.iter().filter_map(|call| call.strip_prefix("tools.")).filter(|tool| tool.contains("__"));
-        tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(|access| access >= Access::MayWrite))
-    };
-    let is_write = (sends_post && !only_queries(literals))
-        || calls_any(CREATING_METHODS)
-        || writes_rows()
-        || calls_tool()
-        || creates_record();
+    let is_write = (sends_post(code, &calls, literals) && !only_queries(literals))
+        || calls_method(&calls, CREATING_METHODS)
+        || writes_rows(code, &calls, literals)
+        || calls_writing_tool(&calls)
+        || creates_record(code, &calls);
     if !is_write {
         return None;
     }
-    let mut identity = Identity::default();
-    let key_position = literals.iter().position(|literal| crate::evidence::fields::is_key(literal));
-    // Only a literal that directly follows the name is known to be its value.
-    identity.key = key_position.map(|position| {
-        let value = literals.get(position + 1).filter(|value| is_value_of(code, &literals[position], value));
-        value.map_or_else(|| "$unknown".to_owned(), Clone::clone)
-    });
+
+    let mut identity = Identity { key: idempotency_key(code, literals), ..Identity::default() };
     identity.add("code", without_timeouts(code).into());
     Some(Action { kind: ProgramKind::Script, ..Action::new(interpreter, Access::MayWrite, identity) })
 }
 
+/// Whether one of the space-separated `methods` is called on any object.
+fn calls_method(calls: &[&str], methods: &str) -> bool {
+    calls.iter().any(|call| call.rsplit_once('.').is_some_and(|(_, method)| words::lists(methods, method)))
+}
+
+fn sends_post(code: &str, calls: &[&str], literals: &[String]) -> bool {
+    // `requests.post(url)`, or `post(url)` after an import.
+    if calls_method(calls, "post") || (calls.contains(&"post") && code.contains("://")) {
+        return true;
+    }
+    // `fetch(url, {method: "POST"})` or `session.request("POST", url)`.
+    let names_post = words::lists_any("POST PATCH post patch", literals);
+    if names_post && (code.contains("method") || calls_method(calls, "request")) {
+        return true;
+    }
+    // Python's `urlopen` posts if it is given a body.
+    calls_method(calls, "urlopen") && (code.contains("data=") || code.contains("b'"))
+}
+
+/// Whether the code runs an SQL write on a database that outlives it.
+fn writes_rows(code: &str, calls: &[&str], literals: &[String]) -> bool {
+    !code.contains(":memory:")
+        && calls_method(calls, "execute executemany executescript exec query run prepare")
+        && literals.iter().any(|text| text.contains(' ') && matches!(sql::classify(text), Some(Statement::Write(_))))
+}
+
+/// Whether an MCP tool that may write is called. In a harness's code mode, each tool is a method of `tools`.
+fn calls_writing_tool(calls: &[&str]) -> bool {
+    let mut tools = calls.iter().filter_map(|call| call.strip_prefix("tools.")).filter(|tool| tool.contains("__"));
+    tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(|access| access >= Access::MayWrite))
+}
+
+/// Whether the first function that is named like `create_issue` comes from a library.
+fn creates_record(code: &str, calls: &[&str]) -> bool {
+    let mut functions = calls.iter().filter_map(|call| call.rsplit('.').next());
+    let Some(name) = functions.find(|function| access::creates_record(function)) else { return false };
+    let is_defined_here = code.contains(&format!("def {name}(")) || code.contains(&format!("function {name}("));
+    !is_defined_here
+}
+
+/// The key in `"Idempotency-Key": "abc"`. A key that the code computes is given as a shell variable, so that it counts
+/// as unknown.
+fn idempotency_key(code: &str, literals: &[String]) -> Option<String> {
+    let position = literals.iter().position(|literal| fields::is_key(literal))?;
+    match literals.get(position + 1) {
+        Some(value) if is_value_of(code, &literals[position], value) => Some(value.clone()),
+        _ => Some("$unknown".to_owned()),
+    }
+}
+
+/// Whether the literal `value` directly follows `name`, and nothing is appended to it.
 fn is_value_of(code: &str, name: &str, value: &str) -> bool {
     let is_punctuation = |letter: char| "\"': ".contains(letter);
     let rest = code.split_once(name).and_then(|(_, rest)| rest.trim_start_matches(is_punctuation).strip_prefix(value));
@@ -138,13 +160,21 @@ fn called_names(code: &str) -> impl Iterator<Item = &str> {
 
 /// Whether every URL in the code is a search, or is sent a query.
 fn only_queries(literals: &[String]) -> bool {
-    let is_graphql = |text: &&String| ["query", "mutation"].iter().any(|kind| text.trim_start().starts_with(kind));
-    let documents: Vec<&str> =
-        literals.iter().filter(is_graphql).filter(|text| text.contains('{')).map(String::as_str).collect();
-    let by_body = query::of_body(&json!({ "query": documents.join("\n") }));
-    let access = |url: &str| by_body.unwrap_or_else(|| query::of_request("POST", url, &Value::Null));
     let mut urls = literals.iter().filter(|literal| literal.contains("://")).peekable();
-    urls.peek().is_some() && urls.all(|url| access(url) == Access::Read)
+    if urls.peek().is_none() {
+        return false;
+    }
+
+    let documents: Vec<&str> = literals.iter().map(String::as_str).filter(|text| is_graphql(text)).collect();
+    match query::of_body(&json!({ "query": documents.join("\n") })) {
+        Some(access) => access == Access::Read,
+        None => urls.all(|url| query::of_request("POST", url, &Value::Null) == Access::Read),
+    }
+}
+
+fn is_graphql(text: &str) -> bool {
+    let text = text.trim_start();
+    (text.starts_with("query") || text.starts_with("mutation")) && text.contains('{')
 }
 
 /// The words of the code, except those such as `timeout=5`, which a retry often changes.

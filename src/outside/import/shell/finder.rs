@@ -1,4 +1,7 @@
 //! Follows a command line through its wrappers, scripts and inline code, and collects its writes.
+//!
+//! A *wrapper* is a program that runs another command. In `ssh db1 "sudo psql -c 'INSERT ...'"`, `ssh` and `sudo` are
+//! wrappers, `db1` is the *target*, and the write is that of `psql`.
 
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
@@ -88,6 +91,7 @@ impl Finder {
         if words::lists(INFALLIBLE, program) {
             return;
         }
+
         if scope.depth > SHELL_DEPTH_MAX {
             self.limits.insert(Limit::ShellDepth);
             return;
@@ -100,12 +104,13 @@ impl Finder {
         if programs::name(program) == "curl" {
             self.writes.iter_mut().for_each(|write| write.step.is_followed_by_request = true);
         }
+
         if let Some((target, inner)) = wrappers::unwrap(&command) {
             self.inner(inner, command.input, &scope.inside(&target));
         } else if let Some(code) = programs::inline_code(&command) {
             self.code(code, programs::unversioned(programs::name(program)), scope);
         } else if let Some(action) = programs::action(&command) {
-            self.add(Some(action), scope);
+            self.add(action, scope);
         } else if let Some((file, script)) = programs::script_file(&command).and_then(|it| self.files.remove_entry(it))
         {
             if script.starts_with("#!/bin/") || file.ends_with("sh") {
@@ -149,15 +154,18 @@ impl Finder {
         }
         // The code goes on after a command, and may fail there.
         self.note_later_step();
-        self.add(code::action(code, &literals, interpreter), scope);
+        if let Some(action) = code::action(code, &literals, interpreter) {
+            self.add(action, scope);
+        }
     }
 
+    /// Notes that something that can fail runs after the writes so far. The line's error may then not be theirs.
     fn note_later_step(&mut self) {
         self.writes.iter_mut().for_each(|write| write.step.is_last = false);
     }
 
-    fn add(&mut self, action: Option<Action>, scope: &Scope) {
-        let Some(Action { program, kind, tool_kind, subcommand, access, identity }) = action else { return };
+    fn add(&mut self, action: Action, scope: &Scope) {
+        let Action { program, kind, tool_kind, subcommand, access, identity } = action;
         let Identity { fields, key } = identity;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());

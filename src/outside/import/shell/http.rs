@@ -1,4 +1,7 @@
 //! The request that `curl`, `wget`, `gh api`, `HTTPie` or PowerShell sends.
+//!
+//! All clients share one table of options. `is_api` means `gh api` or `glab api`, where a few options differ from
+//! curl's. A *cluster* is several short options in one word, as in `-sSd`.
 
 use std::collections::VecDeque;
 
@@ -71,6 +74,7 @@ impl Request {
         if !is_api && !is_httpie && !is_client {
             return None;
         }
+
         // HTTPie posts whatever it gets on its standard input.
         let mut request = Self { has_body: is_httpie && input.is_some(), ..Self::default() };
         let input = input.and_then(Input::text);
@@ -84,9 +88,11 @@ impl Request {
                 }
                 continue;
             }
+
             let (option, attached) = split_option(word, is_api);
             let is_cluster = program == "curl" && !word.starts_with("--");
-            if word == "--get" || (is_cluster && word[..word.len() - attached.map_or(0, str::len)].contains('G')) {
+            let without_value = &word[..word.len() - attached.map_or(0, str::len)];
+            if word == "--get" || (is_cluster && without_value.contains('G')) {
                 request.method.get_or_insert_with(|| "GET".to_owned());
             }
             if let Some(part) = Part::of(&option, is_api) {
@@ -94,6 +100,7 @@ impl Request {
                 request.set(part, if matches!(value, "@-" | "-") { input.unwrap_or(value) } else { value });
             }
         }
+
         if is_httpie && let Some(input) = input {
             request.set(Part::Body, input);
         }
@@ -151,6 +158,7 @@ impl Request {
         if query::of_request(method, &url, &body) < Access::MayWrite {
             return None;
         }
+
         let mut identity = Identity { key: payload::find_key(&body), ..Identity::default() };
         for (name, value) in self.headers.iter().filter_map(|header| header.split_once(':')) {
             let name = name.to_lowercase();

@@ -1,4 +1,5 @@
-//! Finds what a line's output must show if one of its commands ran. `make && echo built && curl ...` prints "built" first.
+//! Finds what a line's output must show if one of its commands ran. `make && echo built && curl ...` prints "built"
+//! first.
 
 use std::sync::Arc;
 
@@ -32,6 +33,7 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
     let mut chain = Preconditions::default();
     let mut follows_alternative = false;
     let mut all = Vec::new();
+
     for (index, command) in commands.iter().enumerate() {
         if command.is_substituted || !is_straight {
             all.push(always.clone());
@@ -42,11 +44,14 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
             follows_alternative = command.follows == Separator::Or;
         }
         all.push(chain.clone());
+
+        // A command is evidence for later ones only if it must have run, in this shell and with its output visible.
         let next = commands[index + 1..].iter().find(|next| !next.is_substituted).map(|next| next.follows);
         let is_in_pipeline = command.follows == Separator::Pipe || next == Some(Separator::Pipe);
         if follows_alternative || is_in_pipeline || command.is_detached || command.is_redirected {
             continue;
         }
+
         match command.words.as_slice() {
             [program, text] if program == "echo" && is_constant(text) => {
                 chain.marker = Some(text.trim().into());

@@ -1,4 +1,7 @@
 //! What a program does, judged by its name, its subcommand or its statement.
+//!
+//! For example, `gh issue create --title a` gives an [`Action`], and `gh issue list` gives none. A *runner* is an
+//! interpreter or a task runner, which is judged by the name of its script.
 
 use super::arguments::{Identity, is_verbosity_option};
 use super::syntax::{Command, Input};
@@ -108,12 +111,18 @@ pub(super) fn action(command: &Command) -> Option<Action> {
     }
     let program = name(path);
     let input = command.input.as_ref();
-    let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::lists(clients, program));
-    let mut action = if let Some(request) = http::Request::parse(program, arguments, input) {
+
+    // These clients take their standard input as the body or the statement.
+    if let Some(request) = http::Request::parse(program, arguments, input) {
         return request.into_action(program);
-    } else if words::lists(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
+    }
+    if words::lists(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
         return statement(program, arguments, input.and_then(Input::text));
-    } else if words::lists(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P")) {
+    }
+
+    let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::lists(clients, program));
+    let is_sender = words::lists(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P"));
+    let mut action = if is_sender {
         Action::new(program, Access::Create, Identity::of_arguments(arguments))
     } else if let Some((_, depth)) = service {
         subcommand(program, arguments, *depth)?
@@ -144,8 +153,8 @@ pub(super) fn action(command: &Command) -> Option<Action> {
 /// The name of the file that a command runs, itself or through an interpreter.
 pub(super) fn script_file(command: &Command) -> Option<&str> {
     let (program, arguments) = command.words.split_first()?;
-    if is_runner(name(program)) { arguments.iter().find(|word| is_script(word)) } else { Some(program) }
-        .map(|it| name(it))
+    let path = if is_runner(name(program)) { arguments.iter().find(|word| is_script(word))? } else { program };
+    Some(name(path))
 }
 
 /// Whether a program's operands are text, even if they name another program.
@@ -179,14 +188,18 @@ fn is_script(path: &str) -> bool {
 }
 
 fn script(path: &str, arguments: &[String]) -> Option<Action> {
-    let is_outward =
-        || arguments.first().is_some_and(|word| words::lists(OUTWARD_VERBS, word.trim_start_matches("--")));
-    let access =
-        access::of_script(name(path)).or_else(|| (path.contains('.') && is_outward()).then_some(Access::MayWrite))?;
+    let has_outward_verb =
+        arguments.first().is_some_and(|word| words::lists(OUTWARD_VERBS, word.trim_start_matches("--")));
+    let access = match access::of_script(name(path)) {
+        Some(access) => access,
+        None if path.contains('.') && has_outward_verb => Access::MayWrite,
+        None => return None,
+    };
     Some(Action { kind: ProgramKind::Script, ..Action::new(name(path), access, Identity::of_arguments(arguments)) })
 }
 
-/// An unknown program writes if it is called like a service's client: `chat send --to ann`, `tracker issue create --title a`.
+/// An unknown program writes if it is called like a service's client: `chat send --to ann`,
+/// `tracker issue create --title a`.
 fn other_program(program: &str, arguments: &[String]) -> Option<Action> {
     if words::lists(TEXT_TOOLS, program) {
         return None;
@@ -245,26 +258,40 @@ fn runner(arguments: &[String]) -> Option<Action> {
     if words::lists("add create make publish", first) { None } else { script(first, rest) }
 }
 
-/// Any subcommand of a service's client may write, unless it is known to be safe to repeat.
+/// The write of a service's client, whose subcommand has at most `depth` words.
 fn subcommand(program: &str, arguments: &[String], depth: usize) -> Option<Action> {
     let rest = skip_options(arguments, |option| words::lists(CONTEXT_OPTIONS, option));
-    let is_plain = |word: &&String| {
-        word.starts_with(char::is_alphabetic)
-            && word.chars().all(|letter| letter.is_alphanumeric() || "-_:".contains(letter))
-    };
-    let (path, own_arguments) = rest.split_at(rest.iter().take(depth).take_while(is_plain).count());
-    let verbs = || path.iter().flat_map(|word| words::split(word));
-    // The first verb decides, as in `get-send-quota` and `label create`.
-    let access = match verbs().find_map(|word| access::of_verb(&word)) {
-        Some(Access::Read) => return None,
-        Some(Access::Create) => Access::Create,
-        _ if path.last()?.split(['-', '_', ':']).any(|word| words::lists(REPEATABLE, word)) => return None,
-        _ if words::lists("auth config configure extension alias components help", &path[0]) => return None,
-        _ => Access::of_name(path.last()?).filter(|access| *access == Access::Create).unwrap_or(Access::MayWrite),
-    };
     let context = &arguments[..arguments.len() - rest.len()];
+    let length = rest.iter().take(depth).take_while(|word| may_be_subcommand(word)).count();
+    let (path, own_arguments) = rest.split_at(length);
+
+    let access = subcommand_access(path)?;
     let identity = Identity::of_arguments(&[own_arguments, context].concat());
     Some(Action { subcommand: path.join(" "), ..Action::new(program, access, identity) })
+}
+
+fn may_be_subcommand(word: &str) -> bool {
+    word.starts_with(char::is_alphabetic)
+        && word.chars().all(|letter| letter.is_alphanumeric() || "-_:".contains(letter))
+}
+
+/// Any subcommand may write. `None` if it is known to be safe to repeat.
+fn subcommand_access(path: &[String]) -> Option<Access> {
+    // The first verb decides, as in `get-send-quota` and `label create`.
+    let by_verb = path.iter().flat_map(|word| words::split(word)).find_map(|word| access::of_verb(&word));
+    match by_verb {
+        Some(Access::Read) => return None,
+        Some(Access::Create) => return Some(Access::Create),
+        _ => {}
+    }
+
+    let last = path.last()?;
+    let is_repeatable = last.split(['-', '_', ':']).any(|word| words::lists(REPEATABLE, word));
+    let manages_client = words::lists("auth config configure extension alias components help", &path[0]);
+    if is_repeatable || manages_client {
+        return None;
+    }
+    Some(if Access::of_name(last) == Some(Access::Create) { Access::Create } else { Access::MayWrite })
 }
 
 /// The statement may be any argument, or the standard input.

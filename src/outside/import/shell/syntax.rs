@@ -1,7 +1,7 @@
 //! Groups the [tokens](super::tokens) of a shell line into simple commands, and expands their words.
 //!
-//! Any command in the line may have run, unless its [preconditions](super::preconditions) rule that out. An invalid line
-//! is split at white space and separators instead, so that it cannot hide a write.
+//! Any command in the line may have run, unless its [preconditions](super::preconditions) rule that out. An invalid
+//! line is split at white space and separators instead, so that it cannot hide a write.
 
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
@@ -125,10 +125,12 @@ impl Parser {
     fn group(&mut self, tokens: &[Token<'_>]) -> Vec<Command> {
         let mut commands = Vec::new();
         let is_nested = tokens.iter().any(starts_nesting);
-        let start = |follows, input| Command { follows, is_nested, input, ..Command::default() };
-        let mut command = start(Separator::Sequence, None);
+        let mut command = Command { follows: Separator::Sequence, is_nested, ..Command::default() };
+        // An operator such as `>`, which takes the next word.
         let mut redirection = None;
+        // The index in `commands` at which the current pipeline starts.
         let mut pipeline_start = 0;
+
         for token in tokens {
             match *token {
                 Token::Redirection(operator) => {
@@ -144,10 +146,14 @@ impl Parser {
                 Token::Control(operator) => {
                     redirection = None;
                     let follows = command.separator_after(operator);
-                    let next = start(follows, if follows == Separator::Pipe { command.piped_output() } else { None });
-                    self.finish(std::mem::replace(&mut command, next), &mut commands);
+                    let input = if follows == Separator::Pipe { command.piped_output() } else { None };
+                    self.finish(command, &mut commands);
+                    command = Command { follows, is_nested, input, ..Command::default() };
+
                     if operator == "&" {
-                        commands[pipeline_start..].iter_mut().for_each(|command| command.is_detached = true);
+                        for member in &mut commands[pipeline_start..] {
+                            member.is_detached = true;
+                        }
                     }
                     if follows != Separator::Pipe {
                         pipeline_start = commands.len();
@@ -174,7 +180,9 @@ impl Parser {
     fn finish(&mut self, mut command: Command, commands: &mut Vec<Command>) {
         let prefix = command.words.drain(..prefix_length(&command.words));
         for word in prefix {
-            self.variables.extend(assignment(&word).map(|(name, value)| (name.to_owned(), value.to_owned())));
+            if let Some((name, value)) = assignment(&word) {
+                self.variables.insert(name.to_owned(), value.to_owned());
+            }
         }
         match command.words.as_slice() {
             [] => {}

@@ -104,6 +104,7 @@ impl<'a> Tokenizer<'a> {
                 self.limit = Some(Limit::Words);
                 return None;
             }
+
             if self.eat("\n") {
                 for (index, PendingDocument { delimiter, token }) in documents.drain(..).enumerate() {
                     if index > 0 {
@@ -114,6 +115,7 @@ impl<'a> Tokenizer<'a> {
                 tokens.push(Token::Control("\n"));
                 continue;
             }
+
             match self.operator() {
                 None => tokens.push(Token::Word(self.word()?)),
                 Some("<<" | "<<-") => {
@@ -205,7 +207,8 @@ impl<'a> Tokenizer<'a> {
                 self.take_while(is_name);
                 word.0.push(Piece::Parameter(source(self.rest)));
             }
-            '$' if self.eat("(") => {
+            '$' if self.rest.starts_with('(') => {
+                self.eat("(");
                 let tokens = self.substitution(Until::ClosingParenthesis)?;
                 word.0.push(Piece::Substitution { source: source(self.rest), tokens });
             }
@@ -237,9 +240,11 @@ impl<'a> Tokenizer<'a> {
         loop {
             match self.next()? {
                 '\'' => return Some(()),
-                '\\' if self.eat("n") => word.push('\n'),
-                '\\' if self.eat("t") => word.push('\t'),
-                '\\' => word.push(self.next()?),
+                '\\' => match self.next()? {
+                    'n' => word.push('\n'),
+                    't' => word.push('\t'),
+                    escaped => word.push(escaped),
+                },
                 letter => word.push(letter),
             }
         }
@@ -263,8 +268,11 @@ impl<'a> Tokenizer<'a> {
         Some(letter)
     }
 
+    /// Consumes `text` if it comes next, and returns whether it did.
     fn eat(&mut self, text: &str) -> bool {
-        self.rest.strip_prefix(text).inspect(|rest| self.rest = rest).is_some()
+        let Some(rest) = self.rest.strip_prefix(text) else { return false };
+        self.rest = rest;
+        true
     }
 
     fn eat_continuation(&mut self) -> bool {

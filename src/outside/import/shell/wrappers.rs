@@ -56,18 +56,15 @@ pub(super) enum Inner {
 pub(super) fn unwrap(command: &Command) -> Option<(String, Inner)> {
     let (program, arguments) = command.words.split_first()?;
     let program = programs::name(program);
-    let local = |inner| Some((String::new(), inner));
     if program == "eval" {
-        return local(Inner::Line(arguments.join(" ")));
+        return Some((String::new(), Inner::Line(arguments.join(" "))));
     }
     if words::lists(SHELLS, program) {
-        return local(shell_script(arguments)?);
+        return Some((String::new(), shell_script(arguments)?));
     }
+
     if program == "ssh" {
-        let (host, rest) = skip_options(arguments, |option| words::lists(SSH_VALUE_OPTIONS, option)).split_first()?;
-        // The remote shell parses the joined words again.
-        let line = skip_options(rest, |option| words::lists(SSH_VALUE_OPTIONS, option)).join(" ");
-        return Some((host.clone(), if line.is_empty() { Inner::Input } else { Inner::Line(line) }));
+        return ssh_command(arguments);
     }
     // `gcloud compute ssh HOST --command LINE` and `fly ssh console -C LINE`.
     if arguments.iter().take(3).any(|word| word == "ssh")
@@ -75,23 +72,50 @@ pub(super) fn unwrap(command: &Command) -> Option<(String, Inner)> {
     {
         return Some((arguments[..option].join(" "), Inner::Line(arguments.get(option + 1)?.clone())));
     }
-    let after_run = arguments.iter().position(|word| word == "exec" || word == "run").map(|at| &arguments[at + 1..]);
     if words::lists(CONTAINER_CLIENTS, program) {
-        let takes_value = |option: &str| !option.contains('=') && !words::lists(CONTAINER_FLAGS, option);
-        let (container, rest) = skip_options(after_run?, takes_value).split_first()?;
-        // Options right after an image go to its entry point, as in `curlimages/curl -d a=1 URL`.
-        let entry_point =
-            container.split(':').next().filter(|_| rest.first().is_some_and(|word| word.starts_with('-')));
-        let words = entry_point.map(str::to_owned).into_iter().chain(rest.iter().cloned());
-        return Some((container.clone(), Inner::Command(words.collect())));
+        return container_command(arguments);
     }
+
     if let Some(rest) = WRAPPERS.iter().find_map(|wrapper| wrapper.command(program, arguments)) {
-        return local(Inner::Command(rest.to_vec()));
+        return Some((String::new(), Inner::Command(rest.to_vec())));
     }
+
     // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. A task runner passes arguments that way.
-    let after_run = after_run.filter(|_| !programs::is_runner(program))?;
-    let separator = after_run.iter().position(|word| word == "--")?;
-    local(Inner::Command(after_run[separator + 1..].to_vec()))
+    let rest = after_exec_or_run(arguments)?;
+    if programs::is_runner(program) {
+        return None;
+    }
+    let separator = rest.iter().position(|word| word == "--")?;
+    Some((String::new(), Inner::Command(rest[separator + 1..].to_vec())))
+}
+
+/// The host and the command in `ssh HOST COMMAND`.
+fn ssh_command(arguments: &[String]) -> Option<(String, Inner)> {
+    let takes_value = |option: &str| words::lists(SSH_VALUE_OPTIONS, option);
+    let (host, rest) = skip_options(arguments, takes_value).split_first()?;
+    // The remote shell parses the joined words again.
+    let line = skip_options(rest, takes_value).join(" ");
+    Some((host.clone(), if line.is_empty() { Inner::Input } else { Inner::Line(line) }))
+}
+
+/// The container and the command in `docker exec CONTAINER COMMAND` or `docker run IMAGE COMMAND`.
+fn container_command(arguments: &[String]) -> Option<(String, Inner)> {
+    let takes_value = |option: &str| !option.contains('=') && !words::lists(CONTAINER_FLAGS, option);
+    let (container, rest) = skip_options(after_exec_or_run(arguments)?, takes_value).split_first()?;
+
+    let mut words = Vec::new();
+    // Options right after an image go to its entry point, as in `curlimages/curl -d a=1 URL`.
+    if rest.first().is_some_and(|word| word.starts_with('-')) {
+        let image_without_tag = container.split(':').next()?;
+        words.push(image_without_tag.to_owned());
+    }
+    words.extend_from_slice(rest);
+    Some((container.clone(), Inner::Command(words)))
+}
+
+fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
+    let position = words::first_listed("exec run", arguments)?;
+    Some(&arguments[position + 1..])
 }
 
 /// A client's write among the arguments of an unknown program, which is then taken for a wrapper: `retry curl ...`.
@@ -102,21 +126,29 @@ pub(super) fn embedded_client(command: &Command) -> Result<Option<Inner>, Limit>
         None if programs::takes_text(programs::name(program)) => return Ok(None),
         None => 0,
     };
-    let names_client = |index: &usize| {
-        let word = arguments[*index].as_str();
-        programs::is_client(word) || word.split_whitespace().next().is_some_and(programs::is_client)
-    };
-    // Each candidate is read with all the words after it.
-    let mut candidates = (start..arguments.len()).filter(names_client);
-    let inner = candidates.by_ref().take(CLIENTS_MAX).find_map(|index| {
-        let quoted: Vec<String> = arguments[index].split_whitespace().map(str::to_owned).collect();
-        if programs::is_certain_write(&quoted) {
-            Some(Inner::Line(arguments[index].clone()))
-        } else {
-            programs::is_certain_write(&arguments[index..]).then(|| Inner::Command(arguments[index..].to_vec()))
+
+    let mut clients_tried = 0;
+    for (index, word) in arguments.iter().enumerate().skip(start) {
+        let names_client = programs::is_client(word) || word.split_whitespace().next().is_some_and(programs::is_client);
+        if !names_client {
+            continue;
         }
-    });
-    if inner.is_none() && candidates.next().is_some() { Err(Limit::Clients) } else { Ok(inner) }
+        // Each client is read with all the words after it, so only a limit keeps the time linear.
+        if clients_tried == CLIENTS_MAX {
+            return Err(Limit::Clients);
+        }
+        clients_tried += 1;
+
+        // The command is either quoted in this one argument, or starts with it.
+        let quoted: Vec<String> = word.split_whitespace().map(str::to_owned).collect();
+        if programs::is_certain_write(&quoted) {
+            return Ok(Some(Inner::Line(word.clone())));
+        }
+        if programs::is_certain_write(&arguments[index..]) {
+            return Ok(Some(Inner::Command(arguments[index..].to_vec())));
+        }
+    }
+    Ok(None)
 }
 
 impl Wrapper {
