@@ -67,6 +67,7 @@ pub(super) fn read(
         has_typed_object: false,
         expects_records: false,
     };
+
     let mut head = Vec::new();
     let text = open_text(reader);
     let may_hide_calls = matches!(&text, Err(DecodeError::Unsupported(format)) if format.may_hide_calls());
@@ -75,6 +76,7 @@ pub(super) fn read(
         let leftovers = walk(with_line_feeds(&head, text), &mut sink)?;
         sink.check(leftovers)
     });
+
     if let Err(mut error) = result {
         if let ImportError::Invalid(error) = &mut error
             && !options.given.show_secrets
@@ -94,6 +96,7 @@ pub(super) fn read(
         };
         return Err(ReadError { error, is_log });
     }
+
     *usage = sink.usage;
     Ok(sink.contents)
 }
@@ -104,6 +107,7 @@ struct FileSink<'a> {
     options: &'a TrackedOptions,
     strings: Interner,
     usage: Usage,
+    /// Whether any object looked like a message or a run, even if no reader understood it.
     has_typed_object: bool,
     /// Whether the file has the outline of a log, even if no record was read.
     expects_records: bool,
@@ -143,11 +147,13 @@ impl FileSink<'_> {
         }
         self.contents.span_count += 1;
         self.contents.span_formats.insert(format);
+
         let wanted = self.options.given.selection.trace.as_deref();
         let is_wanted_in_base64 = || wanted.is_some_and(|id| otlp::hex_id(id.to_owned()) == record.id.trace);
         if !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
             return Ok(());
         }
+
         record.unify_spelling(self.options);
         let span = Span::new(&record, SpanSource { format, file: self.file, line }, self.options, &mut self.strings);
         self.usage.add(span.usage())?;

@@ -1,4 +1,8 @@
 //! Agent transcripts. A reader turns one record into [`Entry`] values, and a [`Conversation`] turns those into tasks.
+//!
+//! A *record* is one message or log line. A *conversation* is one agent's messages in one file, and a *session* may
+//! have several: a subagent has its own. A *run* is a step that Langfuse or `LangSmith` traced. The *harness* is the
+//! program that runs the model's tool calls.
 
 mod codex;
 pub(super) mod content;
@@ -160,9 +164,12 @@ impl Transcripts {
     ) -> Usage {
         /// The entries of one line in `seen_lines` and `line_positions`.
         const LINE_INDEX_BYTES: usize = 64;
+
         let record = messages::unwrap_progress(Value::Object(record));
-        let parsed = codex::parse(&record).or_else(|| copilot::parse(&record)).or_else(|| responses::parse(&record));
-        let parsed = parsed.or_else(|| messages::parse(&record));
+        let parsed = codex::parse(&record)
+            .or_else(|| copilot::parse(&record))
+            .or_else(|| responses::parse(&record))
+            .or_else(|| messages::parse(&record));
         self.unread.add(&record, parsed.as_ref());
         self.follows_summary |= orphans::is_summary(&record);
         let Some(Parsed { format, entries }) = parsed else { return Usage::default() };
@@ -170,13 +177,21 @@ impl Transcripts {
         if let Some(session) = codex::session(&record).or_else(|| copilot::session(&record)) {
             self.session = Some(session.to_owned());
         }
+
         let uuid = record["uuid"].as_str();
-        if uuid.is_some_and(|uuid| !self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])))) {
-            return Usage::default();
+        if let Some(uuid) = uuid {
+            let is_new_line = self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])));
+            if !is_new_line {
+                return Usage::default();
+            }
         }
+
         let known_conversations = self.conversations.len();
         let position = self.position(&record, place);
-        self.line_positions.extend(uuid.map(|uuid| (Fingerprint::of(uuid), position)));
+        if let Some(uuid) = uuid {
+            self.line_positions.insert(Fingerprint::of(uuid), position);
+        }
+
         let time = time::any_timestamp(&record["timestamp"]);
         let stamp = Stamp {
             line: place.line,
@@ -185,7 +200,10 @@ impl Transcripts {
             is_in_session: self.session(&record).is_some(),
             follows_summary: self.follows_summary,
         };
-        self.follows_summary &= !entries.iter().any(|entry| matches!(entry, Entry::Call(_)));
+        if entries.iter().any(|entry| matches!(entry, Entry::Call(_))) {
+            self.follows_summary = false;
+        }
+
         let conversation = &mut self.conversations[position];
         let before = if position < known_conversations { conversation.usage } else { Usage::default() };
         for entry in entries {
@@ -223,8 +241,9 @@ impl Transcripts {
         if let Some(position) = self.positions.get(&key) {
             return *position;
         }
+
         // A resumed session gets a new id, but its first line continues the old one.
-        let parent = record["parentUuid"].as_str().filter(|_| !is_sidechain);
+        let parent = if is_sidechain { None } else { record["parentUuid"].as_str() };
         let resumed = parent.and_then(|parent| self.line_positions.get(&Fingerprint::of(parent)).copied());
         let position = resumed.unwrap_or(self.conversations.len());
         if resumed.is_none() {
@@ -284,7 +303,8 @@ impl Transcripts {
         }
     }
 
-    /// Passes each task of the file with index `file` to `emit`, and adds to `limits`. Returns the number of tool calls.
+    /// Passes each task of the file with index `file` to `emit`, and adds to `limits`. Returns the number of tool
+    /// calls.
     pub(super) fn analyze(
         self,
         file: usize,
@@ -299,13 +319,14 @@ impl Transcripts {
             conversations.retain(|conversation| conversation.is_in_session);
             conversations.extend(self.runs.into_conversations(options));
         }
-        let numbered = conversations.into_iter().enumerate();
-        let selected = numbered.filter(|(_, conversation)| options.selects_trace(&conversation.id));
-        selected
-            .map(|(position, conversation)| {
+
+        let mut tool_calls = 0;
+        for (position, conversation) in conversations.into_iter().enumerate() {
+            if options.selects_trace(&conversation.id) {
                 limits.extend(conversation.limits.iter().map(|&(limit, line)| Reached { limit, file, line }));
-                conversation.analyze(ConversationId { file, position }, owners, emit)
-            })
-            .sum()
+                tool_calls += conversation.analyze(ConversationId { file, position }, owners, emit);
+            }
+        }
+        tool_calls
     }
 }

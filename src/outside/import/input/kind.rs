@@ -1,4 +1,7 @@
 //! Recognises a record by its keys, in any order.
+//!
+//! A *record* is a JSON object that is parsed as a whole: a span, a HAR entry, an event, a message or a run.
+//! A *container* only holds records, as `{"spans": [...]}` does.
 
 use crate::evidence::words;
 use crate::import::transcript::unread::{CALL_KEYS, has_call_keys};
@@ -50,32 +53,44 @@ impl Expected {
 pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordKind> {
     let has = |wanted: &str| keys.iter().any(|key| key == wanted);
     let has_any = |wanted: &[&str]| wanted.iter().any(|wanted| has(wanted));
+
+    // A top-level `event` that lacks its other fields is still an event, so that its error is reported.
+    let is_untyped_document = expected == Expected::Document && !has_any(&["type", "role"]);
+    if has("event") && (has_any(&["at", "call"]) || is_untyped_document) {
+        return Some(RecordKind::Event);
+    }
+
     // A patch that completes an earlier run has no `run_type`.
     let is_langsmith_run = has("run_type") || (has("dotted_order") && has("id"));
+    let is_langfuse_run = has("type") && has_any(&["startTime", "start_time"]);
+    if is_langsmith_run || is_langfuse_run {
+        return Some(RecordKind::Run);
+    }
+
     let is_otlp_span = has_any(&["spanId", "span_id"]) && has_any(&["startTimeUnixNano", "start_time_unix_nano"]);
-    // A top-level `event` that lacks its other fields is still an event, so that its error is reported.
-    let is_event =
-        has("event") && (has_any(&["at", "call"]) || (expected == Expected::Document && !has_any(&["type", "role"])));
+    let is_jaeger_span = has("spanID") && has("startTime");
+    if is_otlp_span || is_jaeger_span {
+        return Some(RecordKind::Span);
+    }
+
+    if has("traceId") && has("id") && has_any(&["timestamp", "localEndpoint", "tags", "parentId", "kind"]) {
+        // Zipkin v1, OpenTelemetry's console exporter and Langfuse use some of the same keys.
+        let is_other_format = has_any(&["binaryAnnotations", "attributes", "observations"]);
+        return if is_other_format { None } else { Some(RecordKind::ZipkinSpan) };
+    }
+
+    if has("role") && has_any(&["content", "message"]) {
+        return Some(RecordKind::Message);
+    }
     let holds_records =
         has_any(&["messages", "traj", "trajectory", "history", "conversation", "observations", "spans"]);
-    let is_message = || {
-        has_any(&["role", "type", "jsonrpc"])
-            || has_call_keys(keys.iter())
-            || (has("name") && has("arguments"))
-            || (has("message") && has_any(&["uuid", "sessionId"]))
-            || keys.iter().any(|key| words::lists(CALL_KEYS, key))
-    };
-    if is_event {
-        Some(RecordKind::Event)
-    } else if is_langsmith_run || (has("type") && has_any(&["startTime", "start_time"])) {
-        Some(RecordKind::Run)
-    } else if is_otlp_span || (has("spanID") && has("startTime")) {
-        Some(RecordKind::Span)
-    } else if has("traceId") && has("id") && has_any(&["timestamp", "localEndpoint", "tags", "parentId", "kind"]) {
-        (!has_any(&["binaryAnnotations", "attributes", "observations"])).then_some(RecordKind::ZipkinSpan)
-    } else if is_message() && (!holds_records || (has("role") && has_any(&["content", "message"]))) {
-        Some(RecordKind::Message)
-    } else {
-        None
+    if holds_records {
+        return None;
     }
+    let resembles_message = has_any(&["role", "type", "jsonrpc"])
+        || has_call_keys(keys.iter())
+        || (has("name") && has("arguments"))
+        || (has("message") && has_any(&["uuid", "sessionId"]))
+        || words::lists_any(CALL_KEYS, keys);
+    resembles_message.then_some(RecordKind::Message)
 }

@@ -189,14 +189,16 @@ impl<R: Read> JsonStream<R> {
     /// Parses the next value. Logs that cut strings short contain invalid Unicode, which is replaced.
     fn parse_leniently<T: DeserializeOwned>(&mut self) -> Result<T, StreamError> {
         self.peek_required()?;
-        let (value, length) = self.parse().or_else(|error| {
-            if matches!(error, StreamError::Other(_)) {
-                return Err(error);
+        let (value, length) = match self.parse() {
+            Ok(parsed) => parsed,
+            Err(error @ StreamError::Other(_)) => return Err(error),
+            Err(error) => {
+                let length = self.measure()?;
+                let repaired = repair_unicode(&self.unread()[..length]);
+                let Ok(value) = serde_json::from_str(&repaired) else { return Err(error) };
+                (value, length)
             }
-            let length = self.measure()?;
-            let repaired = serde_json::from_str(&repair_unicode(&self.unread()[..length]));
-            repaired.map(|value| (value, length)).or(Err(error))
-        })?;
+        };
         self.advance(length);
         Ok(value)
     }

@@ -51,7 +51,8 @@ impl Number {
         (0.0..1e19).contains(&number).then(|| Self { whole: number as u64, fraction: number.fract() })
     }
 
-    /// Milliseconds, microseconds or nanoseconds: the unit in which the number is a date, or else the largest that fits.
+    /// Milliseconds, microseconds or nanoseconds: the unit in which the number is a date, or else the largest that
+    /// fits.
     pub(in crate::import) fn subsecond_unit(self) -> u64 {
         if self.whole <= LATEST_NS / MILLISECOND_NS {
             MILLISECOND_NS

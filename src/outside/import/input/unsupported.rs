@@ -8,6 +8,11 @@ const TO_JSON_EXPORTER: &str = "JSON is needed: set `format: json` in the OpenTe
 const TO_OTLP: &str = "export the spans as OTLP JSON, for example with the OpenTelemetry Collector's file exporter";
 const TO_EVENTS: &str = "export it as JSON, or convert it to an event log (see retryscope import --help)";
 
+/// Starts a colour code in a terminal's output.
+const ESCAPE: u8 = 0x1b;
+/// Precedes each value in a JSON text sequence (RFC 7464).
+const RECORD_SEPARATOR: u8 = 0x1e;
+
 /// How much of a file is searched for [mentions of calls](mentions_calls).
 pub(in crate::import) const SEARCHED_BYTES: u64 = 1 << 20;
 
@@ -87,14 +92,15 @@ pub(super) fn by_first_bytes(head: &[u8]) -> Option<Unsupported> {
     use Category::{OtherFormat, Packed, Unidentified};
 
     let text = head.trim_ascii_start();
-    let first_line = text.split(|byte| *byte == b'\n').next().unwrap_or_default();
-    let is_control = |byte: &u8| *byte < 0x20 && !byte.is_ascii_whitespace() && ![0x1b, 0x1e].contains(byte);
-    let starts_json = matches!(text.first(), None | Some(b'{' | b'[' | 0x1e));
+    let is_binary = head.iter().copied().any(is_binary_byte);
+    let starts_like_json = matches!(text.first().copied(), None | Some(b'{' | b'[' | RECORD_SEPARATOR));
     // In protobuf, 0x0a starts the first field, and the length after it may happen to be a bracket.
-    if starts_json && !(head.starts_with(b"\n") && head.iter().any(is_control)) {
+    let may_be_protobuf = head.starts_with(b"\n") && is_binary;
+    if starts_like_json && !may_be_protobuf {
         return None;
     }
 
+    let first_line = text.split(|byte| *byte == b'\n').next().unwrap_or_default();
     let has_columns = first_line.split(|byte| b",;\t".contains(byte)).nth(2).is_some();
     let (category, found, advice) = match head {
         [b'P', b'K', 3, 4, ..] => (Packed, "a zip archive", EXTRACT),
@@ -108,12 +114,17 @@ pub(super) fn by_first_bytes(head: &[u8]) -> Option<Unsupported> {
         [0xd4, 0xc3, 0xb2, 0xa1, ..] | [0x0a, 0x0d, 0x0d, 0x0a, ..] => {
             (OtherFormat, "a packet capture", "record the requests as HAR, with a browser or mitmproxy")
         }
-        _ if head.iter().any(is_control) => (Unidentified, "binary data, perhaps OTLP protobuf", TO_JSON_EXPORTER),
+        _ if is_binary => (Unidentified, "binary data, perhaps OTLP protobuf", TO_JSON_EXPORTER),
         _ if text.starts_with(b"<") => (OtherFormat, "XML or HTML", TO_EVENTS),
         _ if has_columns => (Unidentified, "text that may be CSV", TO_EVENTS),
         _ => (Unidentified, "plain text, not JSON", TO_EVENTS),
     };
     Some(Unsupported { category, found, advice })
+}
+
+/// Whether a byte is a control character that a log in text form does not have.
+const fn is_binary_byte(byte: u8) -> bool {
+    byte < b' ' && !byte.is_ascii_whitespace() && byte != ESCAPE && byte != RECORD_SEPARATOR
 }
 
 /// The known format of a JSON object that is not read, judged by its keys.

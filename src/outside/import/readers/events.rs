@@ -1,4 +1,7 @@
 //! The JSON Lines event log, for programs that write neither spans nor HAR. `docs/reference/import.md` has the format.
+//!
+//! Each line is an event such as `{"event":"sent","at":0,"call":"a"}`. The events with one `call` make up a call. Calls
+//! are grouped by their `task`, or else by their keys, arguments and order.
 
 mod units;
 
@@ -79,10 +82,12 @@ impl Event {
         if kind == EventKind::Reported && report.is_none() {
             return Err(invalid("report", &report_text.into(), "completed, failed or unknown"));
         }
+
         let allowed_times = format!("a number that is not negative, or {TIMESTAMP_EXAMPLE}");
         let at = item.take("at").ok_or_else(|| missing("at", &allowed_times))?;
         let reading = Reading::of(&at).ok_or_else(|| invalid("at", &at, &allowed_times))?;
         let at = reading.default_ns();
+
         let call = match kind {
             EventKind::Reported => item.text("call")?,
             _ => item.required_text("call", "an id that all events of one call share")?,
@@ -94,6 +99,7 @@ impl Event {
         };
         let replayed = item.take("replayed").unwrap_or(false.into());
         let is_replay = replayed.as_bool().ok_or_else(|| invalid("replayed", &replayed, "true or false"))?;
+
         let mut payload = Payload::new("", arguments(&mut item)?, options);
         let mut key = Key::new(&item.text("key")?);
         key.merge(&payload.key);
@@ -157,41 +163,57 @@ impl EventLog {
 
     /// Passes each task to `emit`. Returns warnings.
     pub(in crate::import) fn analyze(mut self, options: &TrackedOptions, emit: &mut dyn FnMut(Task)) -> Vec<String> {
-        let unit_warning = units::settle(&mut self.events);
+        let mut warnings = Vec::from_iter(units::settle(&mut self.events));
         self.events.sort_by_key(|event| (event.at, event.kind));
-        let names = task_names(&self.events);
-        let mut positions = HashMap::new();
+
+        // Tasks keep the order of their first events.
         let mut tasks: Vec<(&str, Vec<&Event>)> = Vec::new();
-        for (event, name) in self.events.iter().zip(&names) {
-            if let Some(name) =
-                name.filter(|name| options.given.selection.trace.as_deref().is_none_or(|only| only == *name))
-            {
-                let position = *positions.entry(name).or_insert(tasks.len());
-                tasks.resize_with(tasks.len().max(position + 1), || (name, Vec::new()));
-                tasks[position].1.push(event);
+        let mut positions = HashMap::new();
+        let mut unassigned = 0_usize;
+        for (event, name) in self.events.iter().zip(task_names(&self.events)) {
+            let Some(name) = name else {
+                unassigned += 1;
+                continue;
+            };
+            if options.given.selection.trace.as_deref().is_some_and(|selected| selected != name) {
+                continue;
             }
+            let position = *positions.entry(name).or_insert(tasks.len());
+            if position == tasks.len() {
+                tasks.push((name, Vec::new()));
+            }
+            tasks[position].1.push(event);
         }
+
         for (name, events) in tasks {
             emit_tasks(name, events, emit);
         }
-        let unassigned = names.iter().filter(|name| name.is_none()).count();
-        let warning = format!("Ignored {} that could belong to several tasks.", counted(unassigned, "report"));
-        unit_warning.into_iter().chain((unassigned > 0).then_some(warning)).collect()
+        if unassigned > 0 {
+            warnings.push(format!("Ignored {} that could belong to several tasks.", counted(unassigned, "report")));
+        }
+        warnings
     }
 }
 
 /// The task of each event: its own, its call's, the only one in the file, or for a report the only one in progress.
+///
+/// The name is empty for a call that names no task, and `None` for a report that could belong to several.
 fn task_names(events: &[Event]) -> Vec<Option<&str>> {
-    let with_task = || events.iter().filter(|event| !event.task.is_empty());
-    let with_call = with_task().rev().filter(|event| !event.call.is_empty());
-    let by_call: HashMap<&str, &str> = with_call.map(|event| (&*event.call, &*event.task)).collect();
-    let all_names: BTreeSet<&str> = with_task().map(|event| &*event.task).collect();
+    let mut all_names: BTreeSet<&str> = BTreeSet::new();
+    let mut by_call: HashMap<&str, &str> = HashMap::new();
+    for event in events.iter().filter(|event| !event.task.is_empty()) {
+        all_names.insert(&event.task);
+        if !event.call.is_empty() {
+            by_call.entry(&event.call).or_insert(&event.task);
+        }
+    }
+
     let mut in_progress = BTreeSet::new();
     let mut names = Vec::with_capacity(events.len());
     for event in events {
-        let name = match by_call.get(&*event.call) {
-            _ if !event.task.is_empty() => Some(&*event.task),
-            Some(name) => Some(*name),
+        let stated = if event.task.is_empty() { by_call.get(&*event.call).copied() } else { Some(&*event.task) };
+        let name = match stated {
+            Some(name) => Some(name),
             None if all_names.len() < 2 => Some(all_names.first().copied().unwrap_or_default()),
             None if !event.call.is_empty() => Some(""),
             None if in_progress.len() == 1 => in_progress.first().copied(),
@@ -207,16 +229,15 @@ fn task_names(events: &[Event]) -> Vec<Option<&str>> {
     names
 }
 
-/// Emits the task of this name or, if the name is empty, the tasks that the calls' keys, arguments and order give.
-fn emit_tasks(name: &str, mut events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
+/// The calls that the events describe, in sending order.
+fn collect_calls(mut events: Vec<&Event>) -> Vec<NamedCall> {
     // The client's response comes last, so that it can take its status from the service's event.
     events.sort_by_key(|event| event.kind == EventKind::Answered);
-    let mut reports = Vec::new();
+
     let mut positions = HashMap::new();
     let mut calls: Vec<NamedCall> = Vec::new();
     for event in events {
         if event.kind == EventKind::Reported {
-            reports.extend(event.report.map(|status| TimedReport { at: event.at, status }));
             continue;
         }
         let position = *positions.entry(&event.call).or_insert(calls.len());
@@ -231,6 +252,14 @@ fn emit_tasks(name: &str, mut events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
         apply(event, call);
     }
     calls.sort_by_key(|named| named.call.sent_at);
+    calls
+}
+
+/// Emits the task of this name or, if the name is empty, the tasks that the calls' keys, arguments and order give.
+fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
+    let last_report = events.iter().rfind(|event| event.kind == EventKind::Reported);
+    let report = last_report.and_then(|event| Some(TimedReport { at: event.at, status: event.report? }));
+    let calls = collect_calls(events);
 
     let route = Fingerprint::of(name);
     let logged: Vec<_> = calls
@@ -242,13 +271,14 @@ fn emit_tasks(name: &str, mut events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
         .collect();
     let memberships = history::group(&logged);
     let groups = split_into_tasks(calls, &memberships, |named| &mut named.call);
+
     let is_only_task = groups.len() == 1;
     for group in groups {
         let operation: Arc<str> = if name.is_empty() { "calls" } else { name }.into();
         let mut task =
             Task::new(Format::EventLog, Arc::clone(&operation), group.into_iter().map(|named| named.call).collect());
         task.trace = (!name.is_empty()).then_some(operation);
-        task.report = if is_only_task { reports.last().copied() } else { None };
+        task.report = if is_only_task { report } else { None };
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
             task.note("No event names a task. Equal calls are treated as one task, even after a success.");
         }
@@ -267,6 +297,7 @@ fn apply(event: &Event, call: &mut Call) {
     if event.kind == EventKind::Received || implies_arrival {
         call.deliveries.push(Delivery { arrived_at: at, ..Delivery::default() });
     }
+
     match (event.kind, call.deliveries.last_mut()) {
         (EventKind::Sent, _) => {
             call.sent_at = at;

@@ -41,9 +41,11 @@ pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Re
 
     // A proxy that got no response records how long sending took, not when the client gave up.
     let mut timings = entry.object("timings")?;
-    let mut timing = |name| timings.take(name).and_then(|time| time.as_f64());
-    let lacks_end = status.is_none() && timing("send") > Some(0.0) && timing("wait") == Some(0.0);
+    let send_ms = timings.take("send").and_then(|time| time.as_f64());
+    let wait_ms = timings.take("wait").and_then(|time| time.as_f64());
+    let lacks_end = status.is_none() && send_ms.is_some_and(|ms| ms > 0.0) && wait_ms == Some(0.0);
     let end = time::from_milliseconds(duration).map(|duration| start.saturating_add(duration));
+
     Ok(SpanRecord {
         id: SpanId { trace: String::new(), span: number.to_string() },
         service: "browser".to_owned(),
@@ -60,6 +62,7 @@ pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Re
     })
 }
 
+/// Puts the name of the enclosing member before the path of an error.
 fn within(parent: &'static str) -> impl Fn(Error) -> Error {
     move |error| Error::at_path(format!("{parent}.{}", error.path), error.message)
 }
@@ -110,6 +113,7 @@ fn response_evidence(status: u16, headers: &Attributes, response: &mut Item) -> 
     let decoded = if content["encoding"] == "base64" { STANDARD.decode(text).ok() } else { None };
     let body = decoded.as_deref().unwrap_or(text.as_bytes());
     let headers = || headers.iter().filter_map(|(name, value)| Some((name.rsplit('.').next()?, value.as_str()?)));
+
     // Only an id shows that two responses describe different objects. Other bodies differ for many reasons.
     let has_id = payload::parse(body).is_some_and(|body| evidence::object_id(&body).is_some());
     let mut evidence = evidence::Response::http(status, headers(), Some(if has_id { body } else { b"" }));

@@ -26,6 +26,7 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         attributes: span.attributes("tags")?,
         ..SpanRecord::default()
     };
+
     let tag = |name: &str| record.text(&[name]).unwrap_or_default().into_owned();
     let kind = Kind::parse(&tag("span.kind")).unwrap_or_default().unwrap_or_else(|| record.implied_kind());
     let has_failed = tag("error") == "true" || tag("otel.status_code") == "ERROR";
@@ -33,19 +34,9 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
     record.kind = kind;
     record.has_failed = has_failed;
 
-    let mut logged_errors = Vec::new();
-    for mut log in span.objects("logs")? {
-        let fields = log.attributes("fields")?;
-        let field = |wanted: &str| fields.iter().find(|(name, _)| name == wanted).and_then(|(_, value)| text_of(value));
-        let texts = ERROR_FIELDS.iter().filter_map(|name| field(name)).map(String::from);
-        logged_errors.extend(texts.filter(|text| !["error", "exception"].contains(&text.as_str())));
-        let event_name = field("event").unwrap_or_default().into_owned();
-        add_event(&mut record.attributes, &event_name, fields);
-    }
-    if record.has_failed && record.message.is_empty() {
-        record.message = logged_errors.join(": ");
-    }
+    add_logs(&mut record, span.objects("logs")?)?;
 
+    // `FOLLOWS_FROM` is a link, not a parent. But the only link of a server or consumer names the sender.
     let references = span.objects("references")?;
     let follows_only_link = references.len() == 1 && record.kind.receives();
     for mut reference in references {
@@ -56,6 +47,24 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         }
     }
     Ok(record)
+}
+
+/// Copies exceptions and tool arguments from a span's logs. A failed span without a message gets their error texts.
+fn add_logs(record: &mut SpanRecord, logs: Vec<Item>) -> Result<(), Error> {
+    let mut logged_errors = Vec::new();
+    for mut log in logs {
+        let fields = log.attributes("fields")?;
+        let field = |wanted: &str| fields.iter().find(|(name, _)| name == wanted).and_then(|(_, value)| text_of(value));
+        let texts = ERROR_FIELDS.iter().filter_map(|name| field(name)).map(String::from);
+        logged_errors.extend(texts.filter(|text| !["error", "exception"].contains(&text.as_str())));
+        let event_name = field("event").unwrap_or_default().into_owned();
+        add_event(&mut record.attributes, &event_name, fields);
+    }
+
+    if record.has_failed && record.message.is_empty() {
+        record.message = logged_errors.join(": ");
+    }
+    Ok(())
 }
 
 /// A member in microseconds, as nanoseconds. A value too large for that is refused later, as a time out of range.

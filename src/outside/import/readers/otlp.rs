@@ -14,16 +14,21 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
     let mut span = Item::with_camel_case(members);
     let id =
         SpanId { trace: hex_id(span.text("traceId")?), span: hex_id(span.required_text("spanId", "16 hex digits")?) };
+
     let start = span.integer("startTimeUnixNano")?;
     let start = start.ok_or_else(|| missing("startTimeUnixNano", "nanoseconds since 1970"))?;
     let end = span.integer("endTimeUnixNano")?.filter(|end| *end != 0);
-    if let Some(end) = end.filter(|end| *end < start) {
+    if let Some(end) = end
+        && end < start
+    {
         return Err(invalid("endTimeUnixNano", &end.into(), "a time that is not before startTimeUnixNano"));
     }
+
     let mut attributes = span.attributes("attributes")?;
     for mut event in span.objects("events")? {
         add_event(&mut attributes, &event.text("name")?, event.attributes("attributes")?);
     }
+
     let mut status = span.object("status")?;
     let mut record = SpanRecord {
         parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentSpanId")?) },
@@ -37,6 +42,8 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         ..SpanRecord::default()
     };
     record.kind = Kind::parse(&span.text("kind")?)?.unwrap_or_else(|| record.implied_kind());
+
+    // A server or consumer that starts its own trace may name the sender in a link.
     if let [link] = span.objects("links")?.as_mut_slice()
         && record.kind.receives()
         && record.parent.span.is_empty()

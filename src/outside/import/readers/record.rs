@@ -1,4 +1,7 @@
 //! The tasks in a record that the lab or the simulator saved. The record's own verdict is kept.
+//!
+//! A *record* is a saved trace. This module reads its events back into calls, with their *deliveries*: their arrivals
+//! at the service.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -23,11 +26,13 @@ pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<T
         |agent: &AgentId| options.given.selection.trace.as_ref().is_none_or(|only| *only == number(*agent));
     let whole: Vec<Task> = trace.agents().filter(is_selected).filter_map(|agent| read_agent(trace, agent)).collect();
     let mut tasks: Vec<Task> = whole.iter().flat_map(|task| split(trace, task.clone())).collect();
+
     let has_duplicate = tasks.iter().any(|task| task.effects() > 1);
     if trace.verdict() == Verdict::Duplicate && !has_duplicate && options.given.selection.trace.is_none() {
         // Several agents share the task, or the lab knew more about the calls than the record does.
         tasks = merged(whole).into_iter().collect();
     }
+
     for task in &mut tasks {
         if trace.knows_ledger() {
             task.evidence = Evidence::Observed;
@@ -58,6 +63,7 @@ fn split(trace: &Trace, mut whole: Task) -> Vec<Task> {
     if trace.observed().is_none() {
         return vec![whole];
     }
+
     let calls = std::mem::take(&mut whole.calls);
     let route = Fingerprint::of(&whole.operation);
     let logged = calls.iter().map(|call| LoggedCall {
@@ -66,15 +72,21 @@ fn split(trace: &Trace, mut whole: Task) -> Vec<Task> {
         ..call.logged(route)
     });
     let memberships = history::group(&logged.collect::<Vec<_>>());
+
     let mut tasks: Vec<Task> = Vec::new();
     for calls in split_into_tasks(calls, &memberships, |call| call) {
-        // Without a duplicate in the record, each effect ends a task.
+        // Without a duplicate in the record, each effect but the last ends a task.
         let mut effects_left: usize = calls.iter().map(Call::effects).sum();
-        let ends_task = |call: &Call| {
-            effects_left -= call.effects();
-            trace.verdict() != Verdict::Duplicate && call.effects() > 0 && effects_left > 0
-        };
-        tasks.extend(calls.split_inclusive(ends_task).map(|calls| Task { calls: calls.to_vec(), ..whole.clone() }));
+        let mut current = Vec::new();
+        for call in calls {
+            let effects = call.effects();
+            effects_left -= effects;
+            current.push(call);
+            if trace.verdict() != Verdict::Duplicate && effects > 0 && effects_left > 0 {
+                tasks.push(Task { calls: std::mem::take(&mut current), ..whole.clone() });
+            }
+        }
+        tasks.push(Task { calls: current, ..whole.clone() });
     }
     tasks
 }
@@ -91,8 +103,10 @@ fn read_agent(trace: &Trace, agent: AgentId) -> Option<Task> {
         deliveries: BTreeMap::new(),
         lookups: BTreeMap::new(),
     };
-    trace.events().iter().filter(|event| event.agent == agent).for_each(|event| reader.read(event));
-    (!reader.task.calls.is_empty()).then_some(reader.task)
+    for event in trace.events().iter().filter(|event| event.agent == agent) {
+        reader.read(event);
+    }
+    if reader.task.calls.is_empty() { None } else { Some(reader.task) }
 }
 
 #[derive(Clone, Copy)]

@@ -1,4 +1,14 @@
 //! Builds calls from client spans, and gives each its deliveries from the server spans.
+//!
+//! A *delivery* is one arrival of a call at the service. A *wrapper* is a tool or SDK span around a call:
+//!
+//! ```text
+//! execute_tool pay        a wrapper
+//! └ POST /charges         the client's span: the call
+//!   └ POST /charges       the server's span: its delivery
+//! ```
+//!
+//! Spans are named by their index in the tree, and calls by their index in [`Calls::nodes`].
 
 mod wrappers;
 
@@ -50,6 +60,7 @@ pub(super) struct Calls {
 impl Calls {
     pub(super) fn add_delivery(&mut self, node: usize, delivery: Delivery) -> DeliveryRef {
         let deliveries = &mut self.nodes[node].call.deliveries;
+        // Most calls have one delivery, and a first `push` would make room for four.
         deliveries.reserve_exact(usize::from(deliveries.is_empty()));
         deliveries.push(delivery);
         DeliveryRef { node, delivery: deliveries.len() - 1 }
@@ -64,6 +75,7 @@ pub(super) fn collect(tree: &SpanTree, roles: &[PathRole]) -> Calls {
     let owners = tree.nearest(|index| !matches!(roles[index], PathRole::None | PathRole::Proxy));
     let mut builder = Builder { tree, roles, owners, calls: Calls::default(), wrapped: HashMap::new() };
     builder.add_calls();
+    builder.inherit_failures_of_steps();
     builder.inherit_from_wrappers();
     builder.add_deliveries();
     for node in &mut builder.calls.nodes {
@@ -76,6 +88,7 @@ pub(super) fn collect(tree: &SpanTree, roles: &[PathRole]) -> Calls {
 struct Builder<'a> {
     tree: &'a SpanTree,
     roles: &'a [PathRole],
+    /// The nearest span that is a call, a wrapper, a delivery or an unrelated request.
     owners: Nearest<'a>,
     calls: Calls,
     /// The nodes below each wrapper, in sending order.
@@ -140,17 +153,24 @@ impl<'a> Builder<'a> {
                 self.calls.limits.push(span.reached(Limit::SpanDepth));
             }
         }
-        // A tool's own span may have no status, while the step that ran inside it has.
+    }
+
+    /// A tool's own span may have no status, while the last step that ran inside it has.
+    fn inherit_failures_of_steps(&mut self) {
         let mut last_steps: HashMap<usize, &Span> = HashMap::new();
         for (index, span) in self.tree.spans.iter().enumerate() {
-            let node = self.tree.parent(index).and_then(|parent| self.calls.by_span.get(&parent)).copied();
-            if let Some(node) = node.filter(|node| self.calls.nodes[*node].is_from_tool)
+            if let Some(parent) = self.tree.parent(index)
+                && let Some(&node) = self.calls.by_span.get(&parent)
+                && self.calls.nodes[node].is_from_tool
                 && matches!(span.role, Role::Other)
             {
                 let last = last_steps.entry(node).or_insert(span);
-                *last = if span.end > last.end { span } else { last };
+                if span.end > last.end {
+                    *last = span;
+                }
             }
         }
+
         for (node, step) in last_steps {
             let call = &mut self.calls.nodes[node].call;
             if let Some(outcome) = step.failure
@@ -165,13 +185,14 @@ impl<'a> Builder<'a> {
     /// The call that a server or proxy span belongs to by its parents.
     fn caller(&self, index: usize) -> Option<usize> {
         let owner = self.owners.above(index)?;
-        self.calls.by_span.get(&owner).copied().or_else(|| {
-            // The trace context was injected above the span of the request itself.
-            let nodes = self.wrapped.get(&owner)?;
-            let sent =
-                nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= self.tree.spans[index].start);
-            Some(nodes[sent.saturating_sub(1)])
-        })
+        if let Some(&node) = self.calls.by_span.get(&owner) {
+            return Some(node);
+        }
+
+        // The trace context was injected above the span of the request itself. The wrapper's latest call is meant.
+        let nodes = self.wrapped.get(&owner)?;
+        let sent = nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= self.tree.spans[index].start);
+        Some(nodes[sent.saturating_sub(1)])
     }
 
     fn add_deliveries(&mut self) {
@@ -180,6 +201,7 @@ impl<'a> Builder<'a> {
                 self.calls.nodes[node].call.key.merge(&request.key);
             }
         }
+
         let mut orphans = Vec::new();
         for (index, span, request) in self.with_role(PathRole::Delivery) {
             match self.caller(index) {
@@ -187,6 +209,8 @@ impl<'a> Builder<'a> {
                 None => orphans.push((index, span, request)),
             }
         }
+
+        // A server span without a call above it is matched by its key or payload.
         let by_content = if orphans.is_empty() { HashMap::new() } else { self.index_by_content() };
         for (index, span, request) in orphans {
             let candidates = content(&request.key, request).and_then(|content| by_content.get(&content));
@@ -195,17 +219,23 @@ impl<'a> Builder<'a> {
             if caller.is_none() && has_untried_callers && request.access >= Access::MayWrite {
                 self.calls.limits.push(span.reached(Limit::Callers));
             }
-            let caller = caller.unwrap_or_else(|| {
-                let mut node = node(index, span, request);
-                // Such a span is a task only if it is seen to write.
-                if request.protocol == Protocol::Message || (request.protocol == Protocol::Unknown && !span.is_root()) {
-                    node.access = Access::Read;
-                }
-                self.calls.nodes.push(node);
-                self.calls.nodes.len() - 1
-            });
+            let caller = match caller {
+                Some(caller) => caller,
+                None => self.add_call_without_client(index, span, request),
+            };
             self.deliver(caller, index, span, request);
         }
+    }
+
+    /// Adds a call of which the log has only the server's span, and returns its node.
+    fn add_call_without_client(&mut self, index: usize, span: &Span, request: &Request) -> usize {
+        let mut node = node(index, span, request);
+        // Such a span is a task only if it is seen to write.
+        if request.protocol == Protocol::Message || (request.protocol == Protocol::Unknown && !span.is_root()) {
+            node.access = Access::Read;
+        }
+        self.calls.nodes.push(node);
+        self.calls.nodes.len() - 1
     }
 
     /// The outermost calls, by their key or else their payload.
@@ -253,6 +283,7 @@ impl<'a> Builder<'a> {
         if request.access == Access::Read && !is_message {
             node.access = node.access.min(Access::Read);
         }
+
         let delivery = Delivery {
             arrived_at: span.start,
             responded_at: span.end,
@@ -268,6 +299,8 @@ impl<'a> Builder<'a> {
 }
 
 fn content(key: &Key, request: &Request) -> Option<Fingerprint> {
-    let payload = || Some(request.arguments.as_ref()?.payload?.exact);
-    key.text().map(Fingerprint::of).or_else(payload)
+    match key.text() {
+        Some(key) => Some(Fingerprint::of(key)),
+        None => Some(request.arguments.as_ref()?.payload?.exact),
+    }
 }

@@ -1,4 +1,8 @@
 //! Attaches database writes and `--effect` spans to the deliveries that caused them.
+//!
+//! A *delivery* is one arrival of a call at the service. A *handler* is the span that processes a request or a message.
+//! Handlers that process the same input in the same way are *runs* of one *job*. For example, two `INSERT` spans below
+//! one handler are one effect, but two runs with one `INSERT` each are two.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -37,6 +41,7 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
         calls,
     };
     let boundaries = attributor.boundaries();
+
     let mut writes = Vec::new();
     let mut unattributed = 0_usize;
     for (index, span) in tree.spans.iter().enumerate() {
@@ -51,11 +56,15 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
         };
         let Some(delivery) = attributor.delivery_of(index) else {
             let owner = attributor.owners.at_or_above(index);
-            unattributed += usize::from(owner.is_none_or(|owner| roles[owner] != PathRole::Unrelated));
+            let is_in_unrelated_request = owner.is_some_and(|owner| roles[owner] == PathRole::Unrelated);
+            if !is_in_unrelated_request {
+                unattributed += 1;
+            }
             continue;
         };
         writes.push(attributor.write(index, delivery, kind, system, &boundaries));
     }
+
     writes.sort_by_key(|write| write.delivery);
     for writes in writes.chunk_by(|first, second| first.delivery == second.delivery) {
         count(tree, writes, calls.delivery_mut(writes[0].delivery));
@@ -93,6 +102,7 @@ type Boundaries = HashMap<(Fingerprint, Fingerprint), Vec<TimedBoundary>>;
 struct Attributor<'a> {
     tree: &'a SpanTree,
     roles: &'a [PathRole],
+    /// The nearest span that is a call, a wrapper, a delivery or an unrelated request.
     owners: Nearest<'a>,
     /// The nearest request or message, or else the topmost span.
     works: Nearest<'a>,
@@ -159,6 +169,7 @@ impl<'a> Attributor<'a> {
             }
             by_trace
         });
+
         let in_trace = by_trace.get(&*span.trace)?;
         let sent = &in_trace[..in_trace.partition_point(|node| nodes[*node].call.sent_at <= span.end_or_start())];
         let waiting = sent.iter().rev().take(CALLERS_MAX).find(|node| nodes[**node].server.is_none());
@@ -196,6 +207,7 @@ impl<'a> Attributor<'a> {
             None if self.owners.at_or_above(index).is_none() => Some(self.stand_ins.contains_key(&delivery.node)),
             None => None,
         };
+
         let at = span.end_or_start();
         // Only a database can roll back.
         let durability = system.map_or(Durability::Committed, |system| {
@@ -212,30 +224,46 @@ impl<'a> Attributor<'a> {
 /// All writes of one handler are one effect. A handler that ran twice, as for a redelivered message, had two.
 fn count(tree: &SpanTree, writes: &[Write], delivery: &mut Delivery) {
     delivery.source = Some(Source::Observed);
-    let surviving = || writes.iter().filter(|write| write.durability != Durability::RolledBack);
-    let strongest = surviving().filter_map(|write| write.kind).max();
-    // For each job, the time of the last committed write in each of its runs.
-    let mut jobs: BTreeMap<Option<Fingerprint>, BTreeMap<Option<usize>, Option<u64>>> = BTreeMap::new();
-    for write in surviving().filter(|write| write.kind.is_none() || write.kind == strongest) {
+    let surviving = writes.iter().filter(|write| write.durability != Durability::RolledBack);
+    let strongest = surviving.clone().filter_map(|write| write.kind).max();
+
+    let mut jobs: BTreeMap<Option<Fingerprint>, Runs> = BTreeMap::new();
+    for write in surviving {
         let is_committed = write.durability == Durability::Committed;
         if write.kind.is_none() {
+            // The span is an effect in itself.
             delivery.has_own_effects = true;
-            delivery.effects.extend(is_committed.then_some(write.at));
-            delivery.uncertain_effects += usize::from(!is_committed);
-            continue;
+            if is_committed {
+                delivery.effects.push(write.at);
+            } else {
+                delivery.uncertain_effects += 1;
+            }
+        } else if write.kind == strongest {
+            delivery.writes += 1;
+            let job = write.handler.map(|handler| job_of(&tree.spans[handler]));
+            let last_commit = jobs.entry(job).or_default().entry(write.handler).or_default();
+            if is_committed && last_commit.is_none_or(|at| at < write.at) {
+                *last_commit = Some(write.at);
+            }
         }
-        let job = write.handler.map(|handler| job_of(&tree.spans[handler]));
-        let last_commit = jobs.entry(job).or_default().entry(write.handler).or_default();
-        *last_commit = (*last_commit).max(is_committed.then_some(write.at));
-        delivery.writes += 1;
     }
-    let committed = |runs: &BTreeMap<_, Option<u64>>| runs.values().flatten().count();
-    if let Some(runs) = jobs.values().max_by_key(|runs| (committed(runs), runs.len(), runs.values().max().copied())) {
+
+    // Different jobs are steps of one effect, so only the job that committed most often counts.
+    let most_repeated =
+        jobs.values().max_by_key(|runs| (committed_count(runs), runs.len(), runs.values().max().copied()));
+    if let Some(runs) = most_repeated {
         delivery.write_kind = strongest;
         delivery.effects.extend(runs.values().flatten());
-        delivery.uncertain_effects += runs.len() - committed(runs);
+        delivery.uncertain_effects += runs.len() - committed_count(runs);
     }
     delivery.effects.sort_unstable();
+}
+
+/// For each handler of one job, the time of its last committed write, if it has one.
+type Runs = BTreeMap<Option<usize>, Option<u64>>;
+
+fn committed_count(runs: &Runs) -> usize {
+    runs.values().flatten().count()
 }
 
 /// Equal for the spans that handle the same request or message in the same way.

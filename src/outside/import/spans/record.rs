@@ -179,8 +179,11 @@ impl SpanRecord {
         if let Some(outcome) = self.grpc_outcome() {
             return Some(outcome);
         }
+
         let status = self.http_status();
-        if let Some(status) = status.filter(|status| !is_success(*status) || !self.has_failed) {
+        if let Some(status) = status
+            && (!is_success(status) || !self.has_failed)
+        {
             return Some(Outcome::Status(status));
         }
         let message = self.error_message();
@@ -189,6 +192,7 @@ impl SpanRecord {
             let fallback = status.map_or(without_response, Outcome::Status);
             return Some(failure::of_transport_error(&message).unwrap_or(fallback));
         }
+
         let is_flagged = self.has_failed || !message.is_empty();
         let by_result = self.tool_result().map(|result| failure::of_tool_result(&result.text, false));
         let by_result = by_result.filter(|outcome| !outcome.is_success());

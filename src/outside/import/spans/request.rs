@@ -1,4 +1,7 @@
 //! The request details in a client or server span.
+//!
+//! A [`Request`] has the same form for HTTP, RPC, a message and a tool: what was called, with which key and arguments,
+//! and how it ended. Its *route* identifies what was called, so a retry has the route of its first attempt.
 
 use std::sync::Arc;
 
@@ -167,7 +170,9 @@ impl CallDetails {
 
         // A span is one call, so only the first write of a command is judged.
         let mut limits = Vec::from_iter(all.limits);
-        limits.extend((all.uses.len() > 1).then_some(Limit::WritesInSpan));
+        if all.uses.len() > 1 {
+            limits.push(Limit::WritesInSpan);
+        }
         let mut tool = all.uses.swap_remove(0);
         if is_key_hidden {
             tool.payload.key = Key::Unknown;
@@ -376,18 +381,25 @@ fn own_attributes(
 ) -> Option<Arc<Arguments>> {
     let own = record.attributes.iter().filter(|(name, value)| {
         let is_scalar = matches!(value, Value::String(_) | Value::Number(_) | Value::Bool(_));
-        is_scalar
-            && !is_technical(name)
-            && !is_key_attribute(name)
-            && options.given.selection.key.as_ref() != Some(name)
-            && (key.text().is_none() || value.as_str() != key.text())
+        if !is_scalar || is_technical(name) {
+            return false;
+        }
+        let is_named_like_key = is_key_attribute(name) || options.given.selection.key.as_ref() == Some(name);
+        let repeats_key = key.text().is_some_and(|key| value.as_str() == Some(key));
+        !is_named_like_key && !repeats_key
     });
     let mut attributes: Map<String, Value> = own.cloned().collect();
+    if attributes.is_empty() {
+        return None;
+    }
+
     if attributes.len() > ATTRIBUTES_MAX {
         let (identifying, others): (Vec<_>, Vec<_>) =
             attributes.into_iter().partition(|(name, _)| LabelKind::of(name).is_some());
-        limits.extend((identifying.len() > ATTRIBUTES_MAX).then_some(Limit::Attributes));
+        if identifying.len() > ATTRIBUTES_MAX {
+            limits.push(Limit::Attributes);
+        }
         attributes = identifying.into_iter().chain(others).take(ATTRIBUTES_MAX).collect();
     }
-    (!attributes.is_empty()).then(|| Arc::new(Arguments::from_attributes(&record.operation(), attributes)))
+    Some(Arc::new(Arguments::from_attributes(&record.operation(), attributes)))
 }

@@ -1,4 +1,15 @@
 //! Decides which spans are calls and deliveries, and which only wrap or forward them.
+//!
+//! A *handler* is a server's or consumer's span, and a *hop* is a handler or a client span that may write. A call
+//! through a gateway has these spans, each the parent of the next:
+//!
+//! | Span | Role |
+//! |---|---|
+//! | The agent's tool | `Wrapper` |
+//! | Its `POST /charges` | `Call` |
+//! | The gateway's handler | `Proxy` |
+//! | The gateway's own `POST /charges` | `None` |
+//! | The service's handler | `Delivery` |
 
 use std::collections::HashSet;
 
@@ -28,15 +39,16 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole>
     let is_handler = |index: usize| matches!(tree.spans[index].role, Role::Handler(_));
     let hops = tree.nearest(|index| roles[index] == PathRole::Call || is_handler(index));
     let forwards = find_forwarders(tree, &roles, &hops);
-    // Whether each call or handler is below a call or delivery that is imported.
+
+    // For each call or handler, the role of the nearest hop above it that has one.
     let mut upstream = vec![PathRole::None; tree.spans.len()];
     for &index in &tree.top_down {
         let Some(request) = tree.spans[index].request() else { continue };
         let hop = hops.above(index);
-        upstream[index] = hop.map_or(PathRole::None, |hop| match roles[hop] {
-            PathRole::None => upstream[hop],
-            role => role,
-        });
+        if let Some(hop) = hop {
+            upstream[index] = if roles[hop] == PathRole::None { upstream[hop] } else { roles[hop] };
+        }
+
         if is_handler(index) {
             let caller = hop.and_then(|hop| tree.spans[hop].request());
             roles[index] = handler_role(request, caller, upstream[index], forwards[index]);
@@ -55,20 +67,20 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole>
 }
 
 fn handler_role(request: &Request, caller: Option<&Request>, upstream: PathRole, forwards: bool) -> PathRole {
-    let is_direct_from_call = caller.is_some_and(|caller| caller.protocol != Protocol::Tool);
-    match upstream {
-        // An inner layer of the same server, or a consumer that works for the request.
-        PathRole::Delivery => PathRole::None,
-        _ if request.is_safe() => PathRole::Unrelated,
-        PathRole::Call | PathRole::Wrapper | PathRole::Proxy if request.is_selected || is_direct_from_call => {
-            if forwards {
-                PathRole::Proxy
-            } else {
-                PathRole::Delivery
-            }
-        }
-        _ if request.is_selected => PathRole::Delivery,
-        _ => PathRole::Unrelated,
+    // An inner layer of the same server, or a consumer that works for the request.
+    if upstream == PathRole::Delivery {
+        return PathRole::None;
+    }
+
+    let is_below_call = matches!(upstream, PathRole::Call | PathRole::Wrapper | PathRole::Proxy);
+    let answers_call = is_below_call && caller.is_some_and(|caller| caller.protocol != Protocol::Tool);
+    let is_imported = request.is_selected || answers_call;
+    if request.is_safe() || !is_imported {
+        PathRole::Unrelated
+    } else if is_below_call && forwards {
+        PathRole::Proxy
+    } else {
+        PathRole::Delivery
     }
 }
 
@@ -79,17 +91,19 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
         Role::Call(request) => request.protocol == Protocol::Tool,
         _ => false,
     });
-    let is_for_model = |index| {
-        let step = steps.at_or_above(index);
-        options.given.selection.calls.is_empty()
-            && step.is_some_and(|step| matches!(tree.spans[step].role, Role::Model))
-    };
-    let role = |index: usize| match &tree.spans[index].role {
-        Role::Call(request) if request.is_selected && !request.is_safe() && !is_for_model(index) => PathRole::Call,
-        _ => PathRole::None,
-    };
-    let mut roles: Vec<PathRole> = (0..tree.spans.len()).map(role).collect();
-    if options.given.selection.calls.is_empty() {
+    // `--match` overrides these guesses.
+    let uses_conventions = options.given.selection.calls.is_empty();
+
+    let mut roles = vec![PathRole::None; tree.spans.len()];
+    for (index, span) in tree.spans.iter().enumerate() {
+        let Role::Call(request) = &span.role else { continue };
+        let is_for_model = uses_conventions
+            && steps.at_or_above(index).is_some_and(|step| matches!(tree.spans[step].role, Role::Model));
+        if request.is_selected && !request.is_safe() && !is_for_model {
+            roles[index] = PathRole::Call;
+        }
+    }
+    if uses_conventions {
         drop_unconventional_calls(tree, &steps, &mut roles);
     }
     roles
@@ -110,6 +124,7 @@ fn drop_unconventional_calls(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [
             has_server.insert(parent);
         }
     }
+
     for (index, role) in roles.iter_mut().enumerate() {
         let is_in_tool = || steps.above(index).is_some_and(|step| has_protocol(step, Protocol::Tool));
         if has_protocol(index, Protocol::Unknown) && is_in_tool() && !has_server.contains(&index) {

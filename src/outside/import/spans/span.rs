@@ -185,30 +185,37 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
 fn role(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Role {
     let selection = &options.given.selection;
     let matches = |pattern: &Pattern| pattern.matches_span(record);
-    let is_effect = options.matched.any(OptionValue::Effect, &selection.effects, matches);
     let system = record.database().map(Fingerprint::of);
-    let is_exported_commit = || record.name.starts_with("commit") && record.attribute(&["retryscope.charge"]).is_some();
-    if is_effect || (selection.effects.is_empty() && is_exported_commit()) {
+
+    let is_effect = if selection.effects.is_empty() {
+        // A commit in a run that retryscope exported.
+        record.name.starts_with("commit") && record.attribute(&["retryscope.charge"]).is_some()
+    } else {
+        options.matched.any(OptionValue::Effect, &selection.effects, matches)
+    };
+    if is_effect {
         return if record.has_failed { Role::Other } else { Role::Effect { system } };
     }
+
     let is_matched = options.names_call(matches);
     if !is_matched && let Some(system) = system {
         return statement(record, options).map_or(Role::Other, |statement| Role::Database { system, statement });
     }
+
     let calls_model = record.calls_model() && !record.runs_tool();
-    let is_selected = is_matched || (selection.calls.is_empty() && !calls_model);
-    let mut request = || Box::new(Request { is_selected, ..Request::new(record, is_matched, options, strings) });
-    if record.kind.receives() {
-        Role::Handler(request())
-    } else if is_matched || record.runs_tool() {
-        Role::Call(request())
-    } else if calls_model {
-        Role::Model
-    } else if record.kind == Kind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
-        Role::Other
-    } else {
-        Role::Call(request())
+    let is_certain_request = record.kind.receives() || is_matched || record.runs_tool();
+    if !is_certain_request {
+        if calls_model {
+            return Role::Model;
+        }
+        if record.kind == Kind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
+            return Role::Other;
+        }
     }
+
+    let is_selected = is_matched || (selection.calls.is_empty() && !calls_model);
+    let request = Box::new(Request { is_selected, ..Request::new(record, is_matched, options, strings) });
+    if record.kind.receives() { Role::Handler(request) } else { Role::Call(request) }
 }
 
 fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement> {

@@ -96,28 +96,45 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
     let tokens = &tokens[start..];
     // Go's libraries write `sql.tx.rollback`, and MongoDB's `orders.insert`.
     let verb = tokens[0].rsplit('.').next()?;
-    let savepoint = || Fingerprint::of(tokens.last());
-    let second = tokens.get(1).copied().unwrap_or_default();
-    Some(match verb {
-        "begin" | "begin_tx" | "start" | "starttransaction" => Statement::Transaction(Boundary::Begin),
-        "commit" | "committransaction" => Statement::Transaction(Boundary::Commit),
-        "rollback" if tokens.contains(&"to") => Statement::Transaction(Boundary::RollbackTo(savepoint())),
-        "rollback" | "aborttransaction" => Statement::Transaction(Boundary::Rollback),
-        "savepoint" => Statement::Transaction(Boundary::Savepoint(savepoint())),
-        "create" if words::lists("table index unique temp temporary view or schema", second) => return None,
-        "select" if tokens.get(2) == Some(&"(") && Access::of_name(second) >= Some(Access::MayWrite) => {
-            Statement::Write(WriteKind::Overwrite)
+    if let Some(boundary) = boundary(verb, tokens) {
+        return Some(Statement::Transaction(boundary));
+    }
+
+    match (verb, &tokens[1..]) {
+        ("create", [object, ..]) if words::lists("table index unique temp temporary view or schema", object) => {
+            return None;
         }
-        _ if words::lists(INSERTS, verb) => {
-            let is_conditional = tokens.windows(2).any(|pair| CONDITIONS.iter().any(|clause| clause == pair));
-            Statement::Write(if is_conditional { WriteKind::Overwrite } else { WriteKind::Insert })
+        // `SELECT create_order($1)`.
+        ("select", [function, "(", ..]) if Access::name_writes(function) => {
+            return Some(Statement::Write(WriteKind::Overwrite));
         }
-        "update" if increments(tokens) => Statement::Write(WriteKind::Increment),
-        _ if words::lists(INCREMENTS, verb) => Statement::Write(WriteKind::Increment),
-        _ if words::lists(OVERWRITES, verb) => Statement::Write(WriteKind::Overwrite),
-        _ if words::lists(READS, verb) => Statement::Read,
-        _ => return None,
-    })
+        _ => {}
+    }
+
+    if words::lists(INSERTS, verb) {
+        let is_conditional = tokens.windows(2).any(|pair| CONDITIONS.iter().any(|clause| clause == pair));
+        Some(Statement::Write(if is_conditional { WriteKind::Overwrite } else { WriteKind::Insert }))
+    } else if words::lists(INCREMENTS, verb) || (verb == "update" && increments(tokens)) {
+        Some(Statement::Write(WriteKind::Increment))
+    } else if words::lists(OVERWRITES, verb) {
+        Some(Statement::Write(WriteKind::Overwrite))
+    } else if words::lists(READS, verb) {
+        Some(Statement::Read)
+    } else {
+        None
+    }
+}
+
+/// `None` unless the statement controls a transaction. A savepoint's name is its last token.
+fn boundary(verb: &str, tokens: &[&str]) -> Option<Boundary> {
+    match verb {
+        "begin" | "begin_tx" | "start" | "starttransaction" => Some(Boundary::Begin),
+        "commit" | "committransaction" => Some(Boundary::Commit),
+        "rollback" if tokens.contains(&"to") => Some(Boundary::RollbackTo(Fingerprint::of(tokens.last()))),
+        "rollback" | "aborttransaction" => Some(Boundary::Rollback),
+        "savepoint" => Some(Boundary::Savepoint(Fingerprint::of(tokens.last()))),
+        _ => None,
+    }
 }
 
 /// Whether an update has an assignment such as `n = n + 1`.
@@ -157,24 +174,36 @@ pub(super) enum Durability {
 pub(super) fn durability(boundaries: &[TimedBoundary], written_at: u64, work_failed: Option<bool>) -> Durability {
     /// Keeps the time linear in a request with very many savepoints. A write before more of them is uncertain.
     const FOLLOWING_MAX: usize = 200;
-    let opens = |boundary| matches!(boundary, Boundary::Begin | Boundary::Savepoint(_));
-    let is_before = |timed: &TimedBoundary| timed.at < written_at || (timed.at == written_at && opens(timed.boundary));
-    let (before, after) = boundaries.split_at(boundaries.partition_point(is_before));
+
+    // At one instant, a transaction opens before the write and closes after it.
+    let earlier_count = boundaries.partition_point(|timed| match timed.boundary {
+        Boundary::Begin | Boundary::Savepoint(_) => timed.at <= written_at,
+        Boundary::Commit | Boundary::Rollback | Boundary::RollbackTo(_) => timed.at < written_at,
+    });
+    let (before, after) = boundaries.split_at(earlier_count);
     let is_in_transaction =
         before.last().is_some_and(|last| !matches!(last.boundary, Boundary::Commit | Boundary::Rollback));
+
     for (index, timed) in after.iter().enumerate() {
         if index == FOLLOWING_MAX {
             return Durability::Unknown;
         }
-        let is_later_savepoint = |name| after[..index].iter().any(|other| other.boundary == Boundary::Savepoint(name));
         match timed.boundary {
+            // The end of the write's own transaction was not logged.
             Boundary::Begin if is_in_transaction => break,
             Boundary::Begin | Boundary::Commit => return Durability::Committed,
             Boundary::Rollback => return Durability::RolledBack,
-            Boundary::RollbackTo(name) if !is_later_savepoint(name) => return Durability::RolledBack,
-            Boundary::RollbackTo(_) | Boundary::Savepoint(_) => {}
+            Boundary::RollbackTo(name) => {
+                let was_saved_after_write =
+                    after[..index].iter().any(|other| other.boundary == Boundary::Savepoint(name));
+                if !was_saved_after_write {
+                    return Durability::RolledBack;
+                }
+            }
+            Boundary::Savepoint(_) => {}
         }
     }
+
     if work_failed.unwrap_or(is_in_transaction) { Durability::Unknown } else { Durability::Committed }
 }
 

@@ -1,4 +1,7 @@
 //! What the spans around a task's calls add: lookups, deletions and the reported status.
+//!
+//! A *lookup* is a read with which the client may have checked on a failed call. A *deletion* makes a repeat a new
+//! task: after `DELETE /orders/7`, another `POST /orders` is intended. `/orders` is the *collection* of both.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -55,6 +58,7 @@ impl<'a> Surroundings<'a> {
             if request.access == Access::Read && enclosing_reads.above(index).is_none() {
                 reads.entry(&span.trace).or_default().push(index);
             }
+
             let deleted_from = match request.target.strip_prefix("DELETE ") {
                 Some(path) => path.trim_end_matches('/').rsplit_once('/').map(|(path, _)| collection(span, Some(path))),
                 None if request.protocol == Protocol::Tool && access::undoes(&request.operation) => {
@@ -100,6 +104,7 @@ impl<'a> Surroundings<'a> {
         if self.deletions.is_empty() {
             return 0;
         }
+
         let tool = self.tree.spans[node.outermost].request().filter(|tool| tool.protocol == Protocol::Tool);
         let by_path = request.target.strip_prefix("POST ").map(|path| collection(span, Some(path)));
         let by_tool = tool.filter(|tool| !access::undoes(&tool.operation)).map(|_| collection(span, None));
@@ -132,20 +137,25 @@ impl<'a> Surroundings<'a> {
         if nodes.iter().all(|node| node.call.succeeded()) {
             return Vec::new();
         }
+
         let own = &self.tree.spans[first.span];
         let Some(reads) = self.reads.get(&*self.tree.spans[first.outermost].trace) else { return Vec::new() };
         let until = last.call.ended_at().unwrap_or(last.call.sent_at).max(report.map_or(0, |report| report.at));
         let start = reads.partition_point(|read| self.tree.spans[*read].start < first.call.sent_at);
         let during = reads[start..].iter().take(READS_MAX).take_while(|read| self.tree.spans[**read].start <= until);
-        let related = during.filter_map(|index| {
+
+        let mut lookups = Vec::new();
+        for index in during {
             let span = &self.tree.spans[*index];
-            let request = read_request(span)?;
+            let Some(request) = read_request(span) else { continue };
             let is_related = span.service == own.service
                 && (resource(request) == own.request().and_then(resource) || request.protocol == Protocol::Tool)
                 && self.task_name(*index) == self.task_name(first.span);
-            is_related.then(|| lookup(span, request, nodes))
-        });
-        related.collect()
+            if is_related {
+                lookups.push(lookup(span, request, nodes));
+            }
+        }
+        lookups
     }
 }
 
@@ -174,13 +184,17 @@ pub(super) fn tasks_without_calls(tree: &SpanTree, nodes: &[CallNode]) -> Option
     if idle.is_empty() {
         return None;
     }
+
     let tasks = annotated(tree, |annotations| annotations.task.is_some());
     for span in nodes.iter().filter_map(|node| tasks.at_or_above(node.span)) {
         if let Some(task) = tree.spans[span].annotations.as_ref().and_then(|annotations| annotations.task) {
             idle.remove(&task);
         }
     }
+    if idle.is_empty() {
+        return None;
+    }
+
     let completed = idle.values().filter(|report| **report == Report::Completed).count();
-    let tasks = counted(idle.len(), "task");
-    (!idle.is_empty()).then(|| format!("{tasks} made no call; {completed} of them reported success."))
+    Some(format!("{} made no call; {completed} of them reported success.", counted(idle.len(), "task")))
 }

@@ -1,7 +1,8 @@
 //! Groups calls into tasks, one nesting level at a time.
 //!
 //! A service that handles a call may make calls of its own. These are grouped from the top down, because a retry above
-//! explains a repeat below. They are counted from the bottom up, because an effect below is an effect of the call above.
+//! explains a repeat below. They are counted from the bottom up, because an effect below is an effect of the call
+//! above.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -35,9 +36,22 @@ struct Level {
 /// The worst tasks found so far below an outermost task.
 #[derive(Default)]
 struct Worst {
+    /// `None` is less severe than any finding.
     kind: Option<FindingKind>,
     depth: usize,
     tasks: Vec<Task>,
+}
+
+impl Worst {
+    /// Levels are added from the bottom up. Of two levels with the same finding, the outer one is kept.
+    fn add(&mut self, task: Task, depth: usize) {
+        let kind = FindingKind::of(&task);
+        if kind > self.kind || (kind == self.kind && depth != self.depth) {
+            *self = Self { kind, depth, tasks: vec![task] };
+        } else if kind == self.kind {
+            self.tasks.push(task);
+        }
+    }
 }
 
 pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOptions, emit: &mut dyn FnMut(Task)) {
@@ -52,6 +66,7 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
         let (above, below) = levels.split_at_mut(depth);
         builder.group(&mut below[0], above.last());
     }
+
     // One duplicate shows at several levels. It is reported once, at the outermost level that shows it best.
     let mut nested: HashMap<usize, Worst> = HashMap::new();
     while let Some(level) = levels.pop() {
@@ -61,20 +76,17 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
             let root = members[0].1;
             let nodes = members.into_iter().map(|(node, _)| node).collect();
             let task = builder.task(nodes, levels.last_mut());
-            let kind = task.as_ref().and_then(FindingKind::of);
-            if depth == 0 {
-                match (task, nested.remove(&root)) {
-                    (Some(task), below) if below.as_ref().is_none_or(|below| kind >= below.kind) => emit(task),
-                    (_, below) => below.into_iter().flat_map(|below| below.tasks).for_each(&mut *emit),
+            if depth > 0 {
+                if let Some(task) = task {
+                    nested.entry(root).or_default().add(task, depth);
                 }
-            } else if let Some(task) = task {
-                let worst = nested.entry(root).or_default();
-                if kind > worst.kind || (kind == worst.kind && depth != worst.depth) {
-                    *worst = Worst { kind, depth, tasks: Vec::new() };
-                }
-                if kind == worst.kind {
-                    worst.tasks.push(task);
-                }
+                continue;
+            }
+
+            let below = nested.remove(&root).unwrap_or_default();
+            match task {
+                Some(task) if FindingKind::of(&task) >= below.kind => emit(task),
+                _ => below.tasks.into_iter().for_each(&mut *emit),
             }
         }
     }
@@ -121,22 +133,32 @@ impl Builder<'_> {
             self.mark_reruns(&level.nodes, &mut calls, above);
         }
         level.memberships = history::group(&calls);
-        let root = |(node, membership): (&CallNode, &Membership)| {
-            node.outer.zip(above).map_or(membership.task, |(outer, above)| above.roots[outer.node])
-        };
-        level.roots = level.nodes.iter().zip(&level.memberships).map(root).collect();
+
+        let roots = level.nodes.iter().zip(&level.memberships).map(|(node, membership)| match (node.outer, above) {
+            (Some(outer), Some(above)) => above.roots[outer.node],
+            _ => membership.task,
+        });
+        level.roots = roots.collect();
     }
 
+    /// The facts by which a call is grouped: its own, and those that its place in the tree adds.
     fn logged<'n>(&self, node: &'n CallNode) -> LoggedCall<'n> {
         let span = &self.tree.spans[node.span];
         let request = span.request();
         let trace = Fingerprint::of(&self.tree.spans[node.outermost].trace);
         let conversation = self.surroundings.conversation(node.span);
         let own = node.call.logged(node.route);
+
+        // A redelivered message is recognised by its sender's span or by its id.
         let is_consumer = !node.call.has_client && request.is_some_and(|request| request.protocol == Protocol::Message);
         let is_redeliverable = is_consumer && (!span.is_root() || request.is_some_and(|it| it.message_id.is_some()));
+
         // Agents repeat harmless tools on purpose, and without a service's spans only the name tells which those are.
         let may_repeat = !node.is_from_tool || node.access == Access::Create || node.server.is_some();
+        // After a deletion, an equal call is a new task.
+        let turn =
+            if may_repeat { Some(Fingerprint::of((trace, self.surroundings.deletions_before(node)))) } else { None };
+
         LoggedCall {
             route_without_ids: request.and_then(|request| request.route_without_ids),
             host: if node.call.has_client { request.and_then(|request| request.host) } else { None },
@@ -145,7 +167,7 @@ impl Builder<'_> {
             name: node.task_name.or_else(|| self.task_name(node)),
             rerun: is_redeliverable.then(|| job_of(span)),
             scope: conversation.unwrap_or(trace),
-            turn: may_repeat.then(|| Fingerprint::of((trace, self.surroundings.deletions_before(node)))),
+            turn,
             repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { u64::MAX },
             origin: if conversation.is_some() { Origin::Contained } else { self.origin(node) },
             ended_at: own.ended_at.min(node.tool_failed_at.unwrap_or(u64::MAX)),
@@ -161,9 +183,13 @@ impl Builder<'_> {
 
     fn origin(&self, node: &CallNode) -> Origin {
         let span = &self.tree.spans[node.outermost];
+        if node.outer.is_some() || span.format == Format::Har {
+            return Origin::Contained;
+        }
+        if !node.call.has_client {
+            return Origin::Unknown;
+        }
         match self.tree.parent(node.outermost).map(|parent| &self.tree.spans[parent]) {
-            _ if node.outer.is_some() || span.format == Format::Har => Origin::Contained,
-            _ if !node.call.has_client => Origin::Unknown,
             Some(job) => Origin::Job { name: job.name, has_failed: job.failure.is_some() && !job.kind.receives() },
             None if span.is_root() => Origin::Root,
             None => Origin::Unknown,
@@ -178,6 +204,7 @@ impl Builder<'_> {
             let handler = self.handlers.above(node.outermost);
             alike.entry((handler, Fingerprint::of((call.route, payload)))).or_default().push(position);
         }
+
         for ((handler, content), positions) in alike {
             let consumer = handler
                 .map(|handler| &self.tree.spans[handler])
@@ -194,6 +221,7 @@ impl Builder<'_> {
     fn task(&self, mut nodes: Vec<CallNode>, above: Option<&mut Level>) -> Option<Task> {
         let first = &nodes[0];
         let span = &self.tree.spans[first.span];
+        let request = span.request()?;
         let trace = &self.tree.spans[first.outermost].trace;
         let report = self.surroundings.report(&nodes);
         let mut task = Task {
@@ -203,15 +231,16 @@ impl Builder<'_> {
             lookups: self.surroundings.lookups(&nodes, report),
             report,
             is_tool: first.is_from_tool,
-            is_http: span.request()?.protocol == Protocol::Http,
-            tool_kind: span.request()?.tool_kind,
+            is_http: request.protocol == Protocol::Http,
+            tool_kind: request.tool_kind,
             notes: self.notes(&nodes),
-            ..Task::new(span.format, span.request()?.operation.clone(), Vec::new())
+            ..Task::new(span.format, request.operation.clone(), Vec::new())
         };
         let coverage = count::Coverage {
             is_complete: self.surroundings.has_complete_ledger(first.span),
             has_one_trace: nodes.iter().all(|node| self.tree.spans[node.span].trace == span.trace),
         };
+
         if span.format != Format::Har && self.options.given.selection.key.is_none() {
             self.doubt_absent_keys(&mut nodes);
         }
@@ -267,6 +296,7 @@ impl Builder<'_> {
         if keyed().next().is_none() || keyed().any(|node| node.call.status().is_none()) {
             return;
         }
+
         let mut servers = nodes.iter().filter_map(|node| self.tree.spans[node.server?].request());
         let server_records_keys = servers.any(|request| request.key.text().is_some());
         for call in nodes.iter_mut().map(|node| &mut node.call) {

@@ -7,11 +7,11 @@ use super::record::Kind;
 use super::request::Protocol;
 use super::span::{Role, Span};
 use crate::evidence::Fingerprint;
+use crate::import::format::Format;
+use crate::import::input::time::LATEST_NS;
 
 /// How many of a service's latest tool runs are checked for being in progress.
 const RECENT_TOOLS_MAX: usize = 10;
-use crate::import::format::Format;
-use crate::import::input::time::LATEST_NS;
 
 /// Spans in order of their start, without duplicates or cycles. A span is named by its index.
 pub(super) struct SpanTree {
@@ -69,15 +69,19 @@ fn place_untimed(spans: &mut [Span]) {
     if !spans.iter().any(is_untimed) {
         return;
     }
+
+    // The start of each span by its id, and of each trace by the fingerprint of its id.
     let mut starts = HashMap::new();
     for span in spans.iter().filter(|span| !is_untimed(span)) {
         starts.insert(span.id, span.start);
         let trace_start = starts.entry(Fingerprint::of(&span.trace)).or_insert(span.start);
         *trace_start = span.start.min(*trace_start);
     }
+
     for span in spans.iter_mut().filter(|span| is_untimed(span)) {
-        let mut anchors = span.parent.into_iter().chain([Fingerprint::of(&span.trace)]);
-        span.start = anchors.find_map(|anchor| starts.get(&anchor).copied()).unwrap_or_default();
+        let parent_start = span.parent.and_then(|parent| starts.get(&parent));
+        let trace_start = starts.get(&Fingerprint::of(&span.trace));
+        span.start = parent_start.or(trace_start).copied().unwrap_or_default();
         span.end = span.end.map(|duration| span.start.saturating_add(duration).min(LATEST_NS));
     }
 }
@@ -96,6 +100,7 @@ fn resolve_parents(spans: &[Span]) -> Vec<Option<usize>> {
             },
         }
     }
+
     let mut parents: Vec<Option<usize>> = spans.iter().map(|span| indices.get(&span.parent?).copied()).collect();
     for [client, server] in shared {
         parents[server] = Some(client);
@@ -112,35 +117,45 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<usize>]) {
         tool: usize,
         request: usize,
     }
+
+    // The latest tool runs of each service.
     let mut recent_tools: HashMap<&str, VecDeque<usize>> = HashMap::new();
     let mut run_counts: HashMap<Fingerprint, usize> = HashMap::new();
+    // By the tool in its trace, and the route of the request.
     let mut candidates: HashMap<(Fingerprint, Fingerprint), Vec<Adoption>> = HashMap::new();
-    let runs_of = |tool: &Span| Fingerprint::of((&tool.trace, tool.request().map(|request| &request.target)));
     for (index, span) in spans.iter().enumerate() {
         let Role::Call(request) = &span.role else { continue };
         if request.protocol == Protocol::Tool {
-            *run_counts.entry(runs_of(span)).or_default() += 1;
+            *run_counts.entry(tool_in_trace(span)).or_default() += 1;
             let recent = recent_tools.entry(&span.service).or_default();
             recent.truncate(RECENT_TOOLS_MAX - 1);
             recent.push_front(index);
         } else if span.is_root() && request.protocol == Protocol::Http && !request.is_safe() {
             let recent = recent_tools.get(&*span.service).into_iter().flatten().copied();
             let mut running = recent.filter(|tool| spans[*tool].end >= span.end);
-            if let (Some(tool), None) = (running.next(), running.next())
-                && (spans[tool].failure.is_none() || span.failure.is_some())
-            {
+            let Some(tool) = running.next() else { continue };
+            let is_only_tool = running.next().is_none();
+            let results_match = spans[tool].failure.is_none() || span.failure.is_some();
+            if is_only_tool && results_match {
                 let adoption = Adoption { tool, request: index };
-                candidates.entry((runs_of(&spans[tool]), request.route)).or_default().push(adoption);
+                candidates.entry((tool_in_trace(&spans[tool]), request.route)).or_default().push(adoption);
             }
         }
     }
-    for ((runs, _), adoptions) in candidates {
-        if adoptions.chunk_by(|first, second| first.tool == second.tool).count() == run_counts[&runs] {
+
+    for ((tool, _), adoptions) in candidates {
+        let runs_with_request = adoptions.chunk_by(|first, second| first.tool == second.tool).count();
+        if runs_with_request == run_counts[&tool] {
             for adoption in adoptions {
                 parents[adoption.request] = Some(adoption.tool);
             }
         }
     }
+}
+
+/// Equal for all runs of one tool in one trace.
+fn tool_in_trace(tool: &Span) -> Fingerprint {
+    Fingerprint::of((&tool.trace, tool.request().map(|request| &request.target)))
 }
 
 /// Orders spans parents first. A cycle is cut above its earliest span.
@@ -150,6 +165,7 @@ fn order_and_break_cycles(parents: &mut [Option<usize>]) -> Vec<usize> {
     let mut is_on_path = vec![false; parents.len()];
     let mut path = Vec::new();
     for start in 0..parents.len() {
+        // Climb to a root or an ordered ancestor, and then add the path from the top. After a cut, climb again.
         let mut next = Some(start);
         while let Some(index) = next.filter(|index| !is_ordered[*index]) {
             if is_on_path[index] {

@@ -1,4 +1,7 @@
 //! Extracts text from message content and tool results, which APIs wrap in many ways.
+//!
+//! A *block* is one item of content, such as `{"type": "text", "text": "ok"}`. An *envelope* is an object around the
+//! content, such as `{"content": [...], "isError": true}`. Both are *wrappers*, and may be nested.
 
 use serde_json::{Value, json};
 
@@ -59,24 +62,22 @@ impl ToolResult {
         result
     }
 
-    /// Takes the text and what its wrappers say about it. Any wrapper may be JSON in a string. Returns the innermost value.
+    /// Takes the text and what its wrappers say about it. Any wrapper may be JSON in a string. Returns the innermost
+    /// value.
     fn unwrap(&mut self, output: &Value, wrappers_left: usize) -> Value {
         let json = output.as_str().filter(|text| text.starts_with(['{', '[']));
         let parsed = json.and_then(json_size::parse).or_else(|| printed_result(output.as_str()?));
         let value = parsed.as_ref().unwrap_or(output);
+
         let inner = payload(value);
         self.is_too_deep = inner.is_some() && wrappers_left == 0;
         if let Some(inner) = inner
             && !self.is_too_deep
         {
-            self.is_error |= ["isError", "is_error"].iter().any(|flag| value[flag] == true)
-                || value["success"] == false
-                || value["status"] == "error";
-            self.exit_code = self.exit_code.or(value["metadata"]["exit_code"].as_i64());
-            let seconds = value["metadata"]["duration_seconds"].as_f64();
-            self.duration = self.duration.or_else(|| time::from_milliseconds(seconds? * 1e3));
+            self.read_wrapper(value);
             return self.unwrap(inner, wrappers_left - 1);
         }
+
         let is_block = |block: &Value| block["type"].is_string() || block["text"].is_string();
         self.text = match output {
             Value::Null => String::new(),
@@ -86,6 +87,20 @@ impl ToolResult {
             other => plain(other),
         };
         parsed.unwrap_or_else(|| output.clone())
+    }
+
+    /// Takes a wrapper's error flag, exit code and duration. The values of an outer wrapper take precedence.
+    fn read_wrapper(&mut self, wrapper: &Value) {
+        self.is_error |= wrapper["isError"] == true
+            || wrapper["is_error"] == true
+            || wrapper["success"] == false
+            || wrapper["status"] == "error";
+        self.exit_code = self.exit_code.or(wrapper["metadata"]["exit_code"].as_i64());
+        if self.duration.is_none()
+            && let Some(seconds) = wrapper["metadata"]["duration_seconds"].as_f64()
+        {
+            self.duration = time::from_milliseconds(seconds * 1e3);
+        }
     }
 }
 
@@ -102,10 +117,13 @@ fn printed_result(text: &str) -> Option<Value> {
 
 /// The content of a value that is only a wrapper: an envelope, a content block, or a list of one block.
 fn payload(output: &Value) -> Option<&Value> {
-    match output.as_array().map(Vec::as_slice) {
-        Some([block]) => block.get("json").filter(|json| json.is_object()).or_else(|| block_text(block)),
+    if let Some([block]) = output.as_array().map(Vec::as_slice) {
+        return if block["json"].is_object() { Some(&block["json"]) } else { block_text(block) };
+    }
+    match block_text(output) {
         // A record that happens to have a type and a text also has an id.
-        _ => block_text(output).filter(|_| output.get("id").is_none()).or_else(|| envelope_payload(output)),
+        Some(text) if output.get("id").is_none() => Some(text),
+        _ => envelope_payload(output),
     }
 }
 

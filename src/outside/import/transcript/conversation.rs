@@ -1,4 +1,10 @@
 //! Pairs the tool calls of one conversation with their results.
+//!
+//! Each call waits under its id as a [`Pending`], until a result with that id ends it. Writes are kept in full. Of
+//! reads and local edits, only enough is kept to say what the agent did between two writes.
+//!
+//! A *step* is the position of an entry, and stands in for a time. A *turn* starts whenever the user speaks. An
+//! *orphan* is a result for which no call was waiting.
 
 mod events;
 mod outcome;
@@ -165,9 +171,15 @@ impl Conversation {
             Entry::User => self.turn += 1,
             Entry::Assistant(text) => self.set_last_message(&text),
             Entry::Call(call) if self.is_logged(&call) => {}
-            // A session may log an earlier call again, with its id.
-            Entry::Call(call) if call.identity(stamp).is_some_and(|identity| !self.known_calls.insert(identity)) => {}
             Entry::Call(call) => {
+                // A session may log an earlier call again, with its id.
+                if let Some(identity) = call.identity(stamp) {
+                    let is_new = self.known_calls.insert(identity);
+                    if !is_new {
+                        return;
+                    }
+                }
+
                 let id = call.id.clone();
                 let record = call.record;
                 let tool = Fingerprint::of(&call.name);
@@ -197,10 +209,12 @@ impl Conversation {
         self.tool_names.insert(Fingerprint::of(call.name.as_str()));
         crate::evidence::spelling::unify_in_place(&mut call.name);
         self.nameless_calls += usize::from(call.name.is_empty());
+
         let input = named_arguments(call.input);
         if let Some(writes) = self.polled_writes(&input) {
             return Pending::Poll(writes);
         }
+
         let patterns = &options.given.selection.calls;
         let is_matched = !patterns.is_empty() && {
             let arguments = Value::Object(input.clone());
@@ -211,26 +225,22 @@ impl Conversation {
         if is_matched || patterns.is_empty() {
             self.limits.extend(limits.into_iter().map(|limit| (limit, stamp.line)));
         }
-        if uses[0].access == Access::Read && uses[0].step.is_some() {
+
+        // A call has several uses only if they are all writes, so the first decides. `--match` overrides the guess.
+        let access = uses[0].access;
+        if access == Access::Read && uses[0].step.is_some() {
             self.command_steps.push(self.step);
         }
-        if uses[0].access == Access::Read && !is_matched {
-            self.usage.text_bytes += memory::name_bytes([uses[0].operation.as_str()]);
-            let operation = uses[0].operation.as_str().into();
-            let lookup = Lookup { at: self.step, operation, by_key: false, found: Found::Unknown };
-            let arguments = uses[0].step.as_ref().and(uses[0].payload.arguments.as_ref());
-            let command = arguments.and_then(|arguments| arguments.payload).map(|payload| payload.stable);
-            // The user has already said that such a command only reads.
-            let command = command.filter(|_| !uses[0].is_declared);
-            self.rerun_commands += usize::from(command.is_some_and(|it| self.timed_out_commands.remove(&it)));
-            let server = Fingerprint::of(access::server_name(&call.name));
-            self.reads.push(Read { lookup, command, server, started_at: stamp.time });
-            return Pending::Read(self.reads.len() - 1);
+        if !is_matched {
+            if access == Access::Read {
+                return self.add_read(&call.name, &uses[0], stamp);
+            }
+            if access == Access::Idempotent || !patterns.is_empty() {
+                let keeps_notes = words::lists_any(NOTE_WORDS, &words::split(&call.name));
+                return if keeps_notes { Pending::Ignored } else { Pending::Change };
+            }
         }
-        if !is_matched && (uses[0].access == Access::Idempotent || !patterns.is_empty()) {
-            let keeps_notes = words::split(&call.name).iter().any(|word| words::lists(NOTE_WORDS, word));
-            return if keeps_notes { Pending::Ignored } else { Pending::Change };
-        }
+
         self.last_messages.remove(&self.turn);
         let first = self.writes.len();
         // Each write of a command line takes as much memory as a call of its own.
@@ -241,10 +251,32 @@ impl Conversation {
         Pending::Writes(first..self.writes.len())
     }
 
+    fn add_read(&mut self, name: &str, tool: &ToolUse, stamp: Stamp) -> Pending {
+        self.usage.text_bytes += memory::name_bytes([tool.operation.as_str()]);
+
+        // A command may be a write that we do not recognise, unless the user has said that it only reads.
+        let may_hide_write = tool.step.is_some() && !tool.is_declared;
+        let command = match &tool.payload.arguments {
+            Some(arguments) if may_hide_write => arguments.payload.map(|payload| payload.stable),
+            _ => None,
+        };
+        if let Some(command) = command {
+            let had_timed_out = self.timed_out_commands.remove(&command);
+            self.rerun_commands += usize::from(had_timed_out);
+        }
+
+        let lookup =
+            Lookup { at: self.step, operation: tool.operation.as_str().into(), by_key: false, found: Found::Unknown };
+        let server = Fingerprint::of(access::server_name(name));
+        self.reads.push(Read { lookup, command, server, started_at: stamp.time });
+        Pending::Read(self.reads.len() - 1)
+    }
+
     fn add_write(&mut self, tool: ToolUse, stamp: Stamp, format: Format) {
         self.usage.text_bytes += memory::name_bytes([&tool.operation, tool.payload.key.text().unwrap_or_default()]);
         self.usage.text_bytes += tool.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let number = self.identities.len() - 1;
+
         let operation: Arc<str> = tool.operation.into();
         self.latest_calls.insert(Arc::clone(&operation), number);
         // A refund may undo a charge, but not an earlier refund.
@@ -287,6 +319,7 @@ impl Conversation {
         if !result.is_for_latest_call && self.is_orphan(&result.id) {
             return self.add_orphan(result, stamp);
         }
+
         let id = if result.is_for_latest_call { &self.latest_id } else { &result.id };
         match self.open.get_mut(id).and_then(Vec::pop) {
             Some(Pending::Writes(writes)) => {
@@ -302,7 +335,9 @@ impl Conversation {
             Some(Pending::Read(index)) if result.is_error => {
                 let has_timed_out = failure::of_tool_result(&result.text, true) == Outcome::TimedOut;
                 self.reads[index].lookup.found = if has_timed_out { Found::Lost } else { Found::Failed };
-                self.timed_out_commands.extend(self.reads[index].command.filter(|_| has_timed_out));
+                if has_timed_out && let Some(command) = self.reads[index].command {
+                    self.timed_out_commands.insert(command);
+                }
             }
             Some(Pending::Read(index)) => {
                 let Read { command, server, .. } = self.reads[index];
@@ -387,6 +422,7 @@ impl Conversation {
                     *self.undo_counts.entry(Arc::clone(&write.operation)).or_default() += 1;
                 }
             }
+
             write.ended_at = stamp.time;
             // A log that stamps a call and its result together does so when the result is in.
             if let Some(duration) = result.duration

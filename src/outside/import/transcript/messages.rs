@@ -30,12 +30,14 @@ pub(super) fn unwrap_progress(mut record: Value) -> Value {
 pub(super) fn parse(record: &Value) -> Option<Parsed> {
     let kind = record["type"].as_str().unwrap_or_default();
     if record["message"]["role"].is_string() {
-        // Reminders and command output are sent in the user's name.
-        let is_from_user = |entry: &Entry| !matches!(entry, Entry::User) || record["isMeta"] != true;
         let mut parsed = message(&record["message"])?;
-        parsed.entries.retain(is_from_user);
+        // Reminders and command output are sent in the user's name.
+        if record["isMeta"] == true {
+            parsed.entries.retain(|entry| !matches!(entry, Entry::User));
+        }
         return Some(Parsed { format: Some(Format::ClaudeCode), ..parsed });
     }
+
     let is_bookkeeping = CLAUDE_CODE_TYPES.contains(&kind) || record["parentUuid"].is_string();
     if is_bookkeeping {
         return Some(Parsed { format: Some(Format::ClaudeCode), entries: Vec::new() });
@@ -43,6 +45,7 @@ pub(super) fn parse(record: &Value) -> Option<Parsed> {
     if GEMINI_NOTICES.contains(&kind) && ["id", "timestamp", "content"].iter().all(|name| record[name].is_string()) {
         return Some(Parsed { format: Some(Format::Gemini), entries: Vec::new() });
     }
+
     // LangChain wraps a message in `data` or `kwargs`.
     let wrapped = [&record["data"], &record["kwargs"]].into_iter().find(|inner| inner["type"].is_string());
     message(wrapped.unwrap_or(record))
@@ -56,6 +59,7 @@ fn message(message: &Value) -> Option<Parsed> {
     if content.is_null() && !["role", "tool_calls", "toolCalls"].iter().any(|name| message.get(*name).is_some()) {
         return None;
     }
+
     let is_user = match role.as_str() {
         "user" | "human" => true,
         "assistant" | "ai" | "model" | "gemini" | "tool" | "function" => false,
@@ -64,6 +68,7 @@ fn message(message: &Value) -> Option<Parsed> {
         _ if message.get("role").is_some() => false,
         _ => return None,
     };
+
     for block in content.as_array().into_iter().flatten() {
         add_block(block, &mut parsed);
     }
@@ -123,6 +128,7 @@ fn add_gemini_cli_calls(message: &Value, parsed: &mut Parsed) {
             record: if message["id"].is_string() { CallRecord::Copy } else { CallRecord::Request },
         };
         parsed.entries.push(Entry::Call(logged));
+
         let mut parts = call["result"].as_array().into_iter().flatten();
         let response = parts.find_map(|part| part.get("functionResponse")).map(|part| &part["response"]);
         let has_failed = call["status"] == "error" || call["status"] == "cancelled";

@@ -2,8 +2,8 @@
 //!
 //! A result with no call before it in its conversation is an *orphan*. It is no reason for a warning in these cases:
 //!
-//! - Its call comes later, or lacks the same id, and gets no other result. That call already counts as one that may have
-//!   taken effect.
+//! - Its call comes later, or lacks the same id, and gets no other result. That call already counts as one that may
+//!   have taken effect.
 //! - Another conversation has its call, as after a resumed session. If the result leaves the outcome open, the two must
 //!   be one session with timestamps, because only then is a retry joined to that call.
 //! - It directly follows a summary that replaced the earlier messages, and it does not leave the outcome open.

@@ -1,4 +1,8 @@
 //! Langfuse observations and `LangSmith` runs. Each trace is one conversation, ordered by time.
+//!
+//! Both are called *runs* here: one step of an agent, with its input and output. A tool's run gives a call and a
+//! result. Some exports do not *mark* their tools with a type, and then the name and the arguments decide. A *patch* is
+//! a second record that completes a run.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -47,6 +51,28 @@ struct Run {
     output: JsonText,
 }
 
+impl RunKind {
+    /// `run_type` is in lower case in `LangSmith`, and in upper case in Langfuse.
+    fn of(run_type: &str, record: &Value, options: &TrackedOptions) -> Self {
+        match run_type {
+            "tool" | "TOOL" => return Self::Tool,
+            "llm" | "GENERATION" => return Self::Model,
+            _ => {}
+        }
+        // `--match` makes any other run a tool.
+        if let Some(name) = record["name"].as_str()
+            && options.names_call(|pattern| pattern.matches_tool(name, &Value::Null))
+        {
+            return Self::Tool;
+        }
+        match run_type {
+            "SPAN" if is_unmarked_tool(record) => Self::UnmarkedTool,
+            "SPAN" if !named_arguments(record["input"].clone()).contains_key("messages") => Self::Function,
+            _ => Self::Other,
+        }
+    }
+}
+
 /// A value that is kept until the end of the file. As text, it is many times smaller. Empty for null.
 #[derive(Debug, Default)]
 struct JsonText(Box<str>);
@@ -79,21 +105,14 @@ impl Runs {
     /// Adds a run and its children. Returns what they take, or `None` if it is not a run.
     pub(super) fn add(&mut self, mut record: Value, line: usize, options: &TrackedOptions) -> Option<Usage> {
         let langfuse_type = record["type"].as_str().map(|kind| keyword(kind).to_uppercase());
-        let (format, kind) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
+        let (format, run_type) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
             (Some(kind), _) => (Format::LangSmith, Some(kind)),
             (None, Some(kind)) if LANGFUSE_TYPES.contains(&kind) => (Format::Langfuse, Some(kind)),
             (None, Some(_)) => return None,
             (None, None) => (Format::LangSmith, None),
         };
-        let is_matched = |name| options.names_call(|pattern| pattern.matches_tool(name, &Value::Null));
-        let kind = kind.map(|kind| match kind {
-            "tool" | "TOOL" => RunKind::Tool,
-            "llm" | "GENERATION" => RunKind::Model,
-            _ if record["name"].as_str().is_some_and(is_matched) => RunKind::Tool,
-            "SPAN" if is_unmarked_tool(&record) => RunKind::UnmarkedTool,
-            "SPAN" if !named_arguments(record["input"].clone()).contains_key("messages") => RunKind::Function,
-            _ => RunKind::Other,
-        });
+        let kind = run_type.map(|run_type| RunKind::of(run_type, &record, options));
+
         let position = match record["id"].as_str() {
             Some(id) => *self.positions.entry(id.to_owned()).or_insert(self.all.len()),
             None => self.all.len(),
@@ -103,6 +122,7 @@ impl Runs {
         }
         let run = &mut self.all[position];
         run.kind = run.kind.or(kind);
+
         let output = take(&mut record, &["output", "outputs"]);
         match (run.kind, output) {
             (Some(RunKind::Model), Some(output)) => {
@@ -115,16 +135,19 @@ impl Runs {
             (_, Some(output)) => run.output = JsonText::of(&output),
         }
         run.update(&mut record);
+
         let names = [&record["id"], &run.name, &run.trace].into_iter().filter_map(Value::as_str);
         let error_bytes = run.error.to_string().len();
         let text_bytes = run.input.0.len() + run.output.0.len() + error_bytes + memory::name_bytes(names);
         let mut usage = Usage { records: RUN_WEIGHT, text_bytes };
+
         let trace = if run.trace.is_null() { record["id"].clone() } else { run.trace.clone() };
         if let Some(Value::Array(children)) = record.get_mut("child_runs").map(Value::take) {
             for mut child in children.into_iter().filter(Value::is_object) {
                 child["trace_id"] = trace.clone();
                 let more = self.add(child, line, options).unwrap_or_default();
-                usage = Usage { records: usage.records + more.records, text_bytes: usage.text_bytes + more.text_bytes };
+                usage.records += more.records;
+                usage.text_bytes += more.text_bytes;
             }
         }
         Some(usage)
@@ -158,6 +181,7 @@ impl Runs {
         let marked = self.all.iter().filter(|run| run.kind == Some(RunKind::Tool));
         let mut names: HashSet<&str> = marked.map(Run::name).collect();
         let marks_tools = !names.is_empty();
+
         let untraced = self.requested.keys().filter(|tool| !names.iter().any(|name| is_named_after(name, tool)));
         let untraced: Vec<&String> = untraced.collect();
         let is_requested = |run: &Run| untraced.iter().any(|tool| is_named_after(run.name(), tool));
@@ -176,23 +200,25 @@ impl Runs {
         let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
         self.all
             .retain(|run| matches!(run.kind, Some(RunKind::Tool | RunKind::Model)) || unmarked.contains(run.name()));
+
         let mut traces: BTreeMap<String, Vec<Step>> = BTreeMap::new();
         for (number, run) in self.all.iter().enumerate() {
             traces.entry(content::id(&run.trace)).or_default().extend(run.steps(number));
         }
-        let conversation = |(trace, mut steps): (String, Vec<Step>)| {
-            // Exports list the newest run first.
-            steps.sort_by_key(|step| step.order);
-            let mut conversation = Conversation::new(&trace, 0);
-            for step in steps {
-                let run = &self.all[step.run];
-                let time = if step.part == Part::Call { run.start } else { run.end };
-                let stamp = Stamp { line: run.line, time, ..Stamp::default() };
-                conversation.add(run.entry(&step), stamp, Some(run.format), options);
-            }
-            conversation
-        };
-        traces.into_iter().map(conversation).collect()
+        traces.into_iter().map(|(trace, steps)| self.conversation(&trace, steps, options)).collect()
+    }
+
+    fn conversation(&self, trace: &str, mut steps: Vec<Step>, options: &TrackedOptions) -> Conversation {
+        // Exports list the newest run first.
+        steps.sort_by_key(|step| step.order);
+        let mut conversation = Conversation::new(trace, 0);
+        for step in steps {
+            let run = &self.all[step.run];
+            let time = if step.part == Part::Call { run.start } else { run.end };
+            let stamp = Stamp { line: run.line, time, ..Stamp::default() };
+            conversation.add(run.entry(&step), stamp, Some(run.format), options);
+        }
+        conversation
     }
 }
 
@@ -208,9 +234,10 @@ fn is_named_after(run: &str, tool: &str) -> bool {
 fn is_unmarked_tool(span: &Value) -> bool {
     let full_name = span["name"].as_str().unwrap_or_default();
     let name = full_name.rsplit(['.', ':']).next().unwrap_or_default();
-    if full_name.contains(['<', '>']) || Access::of_name(name) < Some(Access::MayWrite) {
+    if full_name.contains(['<', '>']) || !Access::name_writes(name) {
         return false;
     }
+
     let mut words = words::split(name);
     words.retain(|word| word.starts_with(char::is_alphabetic));
     let arguments = named_arguments(span["input"].clone());
@@ -253,17 +280,24 @@ impl Run {
 
     /// Takes over the fields that a record has, except for the output.
     fn update(&mut self, record: &mut Value) {
-        let fields: [(&mut Value, &[&str]); 3] = [
-            (&mut self.name, &["name"]),
-            (&mut self.trace, &["traceId", "trace_id"]),
-            (&mut self.error, &["statusMessage", "status_message", "error"]),
-        ];
-        for (field, names) in fields {
-            *field = take(record, names).unwrap_or_else(|| field.take());
+        if let Some(name) = take(record, &["name"]) {
+            self.name = name;
         }
-        self.start = take(record, &["startTime", "start_time"]).map_or(self.start, |time| time::any_timestamp(&time));
-        self.end = take(record, &["endTime", "end_time"]).map_or(self.end, |time| time::any_timestamp(&time));
-        self.has_failed = take(record, &["level"]).map_or(self.has_failed, |level| level == "ERROR");
+        if let Some(trace) = take(record, &["traceId", "trace_id"]) {
+            self.trace = trace;
+        }
+        if let Some(error) = take(record, &["statusMessage", "status_message", "error"]) {
+            self.error = error;
+        }
+        if let Some(start) = take(record, &["startTime", "start_time"]) {
+            self.start = time::any_timestamp(&start);
+        }
+        if let Some(end) = take(record, &["endTime", "end_time"]) {
+            self.end = time::any_timestamp(&end);
+        }
+        if let Some(level) = take(record, &["level"]) {
+            self.has_failed = level == "ERROR";
+        }
         if !matches!(self.kind, Some(RunKind::Model | RunKind::Other))
             && let Some(input) = take(record, &["input", "inputs"])
         {
@@ -296,8 +330,8 @@ impl Run {
             Some(RunKind::Model) => vec![step(self.end, Part::Reply)],
             Some(RunKind::Tool | RunKind::UnmarkedTool | RunKind::Function) => {
                 let has_ended = self.end.is_some() || self.is_error() || !self.output.0.is_empty();
-                let result = has_ended.then(|| step(self.end, Part::Result));
-                [step(self.start, Part::Call)].into_iter().chain(result).collect()
+                let call = step(self.start, Part::Call);
+                if has_ended { vec![call, step(self.end, Part::Result)] } else { vec![call] }
             }
             Some(RunKind::Other) | None => Vec::new(),
         }

@@ -12,16 +12,19 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
     let mut by_time: Vec<usize> =
         (0..tasks.len()).filter(|index| tasks[*index].conversation.is_some() && tasks[*index].is_timed).collect();
     by_time.sort_by_key(|index| tasks[*index].calls[0].sent_at);
+
+    // A task that is joined to a later one leaves its slot empty.
     let mut tasks: Vec<Option<Task>> = tasks.into_iter().map(Some).collect();
     // The tasks whose last call ended ambiguously, by that call's identity.
     let mut unresolved: HashMap<Fingerprint, usize> = HashMap::new();
     for index in by_time {
         let Some(mut task) = tasks[index].take() else { continue };
-        let earlier = unresolved.remove(&identity(&task, &task.calls[0]));
-        let earlier = earlier.filter(|earlier| tasks[*earlier].as_ref().is_some_and(|it| may_precede(it, &task)));
-        if let Some(earlier) = earlier.and_then(|earlier| tasks[earlier].take()) {
+        if let Some(slot) = unresolved.remove(&identity(&task, &task.calls[0]))
+            && let Some(earlier) = tasks[slot].take_if(|earlier| may_precede(earlier, &task))
+        {
             task = join(earlier, task);
         }
+
         let last = &task.calls[task.calls.len() - 1];
         if last.outcome().is_none_or(Outcome::is_ambiguous) {
             unresolved.insert(identity(&task, last), index);

@@ -1,4 +1,7 @@
 //! Counts the tool calls that no reader understood, so that none is dropped silently.
+//!
+//! Each record is searched for objects that look like a tool call. If it has more than the readers found, the others
+//! are *unread*, unless a call with the same id is read from another record.
 
 use std::collections::HashSet;
 
@@ -57,6 +60,7 @@ impl UnreadCalls {
                     text.lines().filter(|line| CALL_TAGS.iter().any(|tag| line.starts_with(tag))).count();
             }
         }
+
         // A known format also describes its calls in other lines, and a result may hold any data.
         let is_known = parsed.is_some_and(|parsed| parsed.format.is_some())
             || entries.iter().any(|entry| matches!(entry, Entry::Result(_)));

@@ -1,7 +1,7 @@
 //! Steps through the top-level values of a file, and over the damaged lines of JSON Lines.
 //!
-//! A process that writes JSON Lines may be stopped in the middle of a line, and be started again. Such a line is skipped.
-//! In a file that is not JSON Lines, the same damage is an error.
+//! A process that writes JSON Lines may be stopped in the middle of a line, and be started again. Such a line is
+//! skipped. In a file that is not JSON Lines, the same damage is an error.
 
 use std::io::Read;
 
@@ -65,7 +65,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
         // If the values before it do not show that the file is JSON Lines, the line after it still can.
         let lines = start.line..self.finish_line(start)?;
-        if !(is_skippable || (lines.len() == 1 && self.stream.is_at_object_line()?)) {
+        let is_json_lines = is_skippable || (lines.len() == 1 && self.stream.is_at_object_line()?);
+        if !is_json_lines {
             return Err(error.into());
         }
 

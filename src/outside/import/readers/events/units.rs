@@ -56,38 +56,54 @@ impl Reading {
 
 /// Gives each event its final time. Returns a warning if the unit is in doubt.
 pub(super) fn settle(events: &mut [Event]) -> Option<String> {
-    let has = |is_wanted: fn(&Reading) -> bool| events.iter().any(|event| is_wanted(&event.reading));
-    let has_date = has(|reading| matches!(reading, Reading::Date(_)));
-    let has_elapsed = has(|reading| matches!(reading, Reading::Elapsed { .. }));
-    if !has(|reading| matches!(reading, Reading::Ambiguous { .. })) {
+    let has_date = events.iter().any(|event| matches!(event.reading, Reading::Date(_)));
+    let has_elapsed = events.iter().any(|event| matches!(event.reading, Reading::Elapsed { .. }));
+    let has_ambiguous = events.iter().any(|event| matches!(event.reading, Reading::Ambiguous { .. }));
+    if !has_ambiguous {
         return if has_elapsed { unusual_timeout(events) } else { None };
     }
-    let span = || {
-        let times = events.iter().map(|event| event.at);
-        Some(times.clone().max()? - times.min()?)
+
+    // A date beside the ambiguous numbers shows a wall clock.
+    if has_date {
+        read_as_seconds(events);
+        return None;
+    }
+
+    // A smaller number beside them shows a clock that started at zero.
+    let longest_call = longest_wait(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration(events));
+    let (unit, other) = if has_elapsed || longest_call > CALL_SECONDS_MAX * MILLISECOND_NS {
+        ("milliseconds", "seconds since 1970")
+    } else {
+        read_as_seconds(events);
+        ("seconds since 1970", "milliseconds")
     };
-    let longest_call = longest_wait(events, |kind| kind != EventKind::Sent).or_else(span).unwrap_or_default();
-    // A date beside them shows a wall clock, and a smaller number shows a clock that started at zero.
-    let is_seconds = has_date || (!has_elapsed && longest_call <= CALL_SECONDS_MAX * MILLISECOND_NS);
-    for event in events.iter_mut().filter(|_| is_seconds) {
+    Some(format!("The unit of `at` is ambiguous. It was read as {unit}, but may be {other}. {REMEDY}"))
+}
+
+fn read_as_seconds(events: &mut [Event]) {
+    for event in events {
         if let Reading::Ambiguous { as_seconds, .. } = event.reading {
             event.at = as_seconds;
         }
     }
-    let (unit, other) =
-        if is_seconds { ("seconds since 1970", "milliseconds") } else { ("milliseconds", "seconds since 1970") };
-    (!has_date).then(|| format!("The unit of `at` is ambiguous. It was read as {unit}, but may be {other}. {REMEDY}"))
+}
+
+fn total_duration(events: &[Event]) -> u64 {
+    let times = events.iter().map(|event| event.at);
+    times.clone().max().unwrap_or(0) - times.min().unwrap_or(0)
 }
 
 fn unusual_timeout(events: &[Event]) -> Option<String> {
     let timeout_ms = longest_wait(events, |kind| kind == EventKind::TimedOut)? / MILLISECOND_NS;
+    if USUAL_TIMEOUT_MS.contains(&timeout_ms) {
+        return None;
+    }
+
     let is_nanoseconds =
         events.iter().any(|event| matches!(event.reading, Reading::Elapsed { is_nanoseconds: true, .. }));
     let unit = if is_nanoseconds { "nanoseconds" } else { "milliseconds" };
-    (!USUAL_TIMEOUT_MS.contains(&timeout_ms)).then(|| {
-        let timeout = SimDuration::ms(timeout_ms).human();
-        format!("The unit of `at` is ambiguous. It was read as {unit}, which gives a timeout of {timeout}. {REMEDY}")
-    })
+    let timeout = SimDuration::ms(timeout_ms).human();
+    Some(format!("The unit of `at` is ambiguous. It was read as {unit}, which gives a timeout of {timeout}. {REMEDY}"))
 }
 
 /// The longest time from the sending of a call to one of its events of these kinds.

@@ -1,4 +1,8 @@
 //! Revises the outcome of a call by what the agent did next. A repeat of the same call shows that it saw no success.
+//!
+//! For example, "Error: something went wrong" usually counts as no effect. If the agent then sends the same call,
+//! having changed nothing, the error becomes ambiguous. A *receipt* says how far a result without an error confirms the
+//! work.
 
 use std::collections::HashMap;
 
@@ -13,6 +17,7 @@ use crate::import::task::{End, Outcome};
 impl Conversation {
     pub(super) fn revise_outcomes(&self, writes: &mut [Write]) {
         self.suspect_repeated_errors(writes);
+
         let mut next_success: HashMap<Fingerprint, usize> = HashMap::new();
         for index in (0..writes.len()).rev() {
             let write = &writes[index];

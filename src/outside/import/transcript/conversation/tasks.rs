@@ -1,4 +1,9 @@
 //! Groups the writes of a finished conversation into tasks.
+//!
+//! One write can be in the logs twice, and must be reported once:
+//!
+//! - A resumed session copies earlier calls. The longest conversation that has a call *owns* it.
+//! - A script's write is *guessed* from its source, and the harness may also log it as an *event*.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -19,7 +24,8 @@ use crate::import::transcript::copies::{ConversationId, Owners};
 const LOOKUPS_MAX: usize = 100;
 
 impl Conversation {
-    /// Passes each task to `emit`, unless it is a copy of another conversation's. Returns the number of its own tool calls.
+    /// Passes each task to `emit`, unless it is a copy of another conversation's. Returns the number of its own tool
+    /// calls.
     pub(in crate::import::transcript) fn analyze(
         mut self,
         id: ConversationId,
@@ -30,18 +36,23 @@ impl Conversation {
         self.revise_outcomes(&mut writes);
         let memberships = group(&writes);
 
-        let owner = |write: &Write| owners.other(self.identities[write.number], id);
-        let mut counted = HashSet::new();
-        let mut emitted = HashSet::new();
+        let other_owner = |write: &Write| owners.other(self.identities[write.number], id);
+        let mut counted_calls = HashSet::new();
+        let mut incidents = HashSet::new();
         let mut guessed_tasks = Vec::new();
         let mut scripts_with_finding = HashSet::new();
         for mut writes in split_into_tasks(writes, &memberships, |write| &mut write.call) {
-            if owner(&writes[0]).is_some() && writes.iter().all(|write| owner(write) == owner(&writes[0])) {
+            if let Some(owner) = other_owner(&writes[0])
+                && writes.iter().all(|write| other_owner(write) == Some(owner))
+            {
                 continue;
             }
+            // The summary counts a tool call once, however many writes it has.
             for write in &mut writes {
-                write.call.is_counted_elsewhere = owner(write).is_some() || !counted.insert(write.number);
+                let counts_here = other_owner(write).is_none() && counted_calls.insert(write.number);
+                write.call.is_counted_elsewhere = !counts_here;
             }
+
             let numbers: Vec<usize> = writes.iter().map(|write| write.number).collect();
             let scripts: Vec<usize> = writes.iter().filter_map(|write| write.script).collect();
             let has_events = writes.iter().all(|write| write.has_events);
@@ -52,7 +63,8 @@ impl Conversation {
                 scripts_with_finding.extend(scripts);
             }
             // A line with several writes that is repeated as a whole is one incident.
-            if !emitted.insert((numbers.clone(), has_finding)) {
+            let is_new_incident = incidents.insert((numbers.clone(), has_finding));
+            if !is_new_incident {
                 continue;
             }
             if !has_events {
@@ -82,12 +94,10 @@ impl Conversation {
             tool_kind: first.kind,
             ..Task::new(first.format, Arc::clone(&first.operation), Vec::new())
         };
-        let start =
-            self.reads.partition_point(|read| read.lookup.at < first.call.ended_at().unwrap_or(first.call.sent_at));
-        let between =
-            self.reads[start..].iter().take(LOOKUPS_MAX).take_while(|read| read.lookup.at < last.call.sent_at);
-        let reads: Vec<&Read> = between.collect();
 
+        let reads = self.reads_between(first, last);
+
+        // So far, all times are positions in the conversation. Timestamps replace them only if none is missing.
         task.is_timed = has_timestamps(&writes) && reads.iter().all(|read| read.started_at.is_some());
         let time = |timestamp: Option<u64>, step: u64| if task.is_timed { timestamp.unwrap_or(step) } else { step };
         let lookups =
@@ -97,9 +107,16 @@ impl Conversation {
             write.call.sent_at = time(write.started_at, write.call.sent_at);
             write.call.end = write.call.end.map(|end| End { at: time(write.ended_at, end.at), ..end });
         }
+
         task.calls = writes.into_iter().map(|write| write.call).collect();
         count::count_effects(&mut task, Coverage::default());
         task
+    }
+
+    fn reads_between(&self, first: &Write, last: &Write) -> Vec<&Read> {
+        let first_end = first.call.ended_at().unwrap_or(first.call.sent_at);
+        let start = self.reads.partition_point(|read| read.lookup.at < first_end);
+        self.reads[start..].iter().take(LOOKUPS_MAX).take_while(|read| read.lookup.at < last.call.sent_at).collect()
     }
 }
 
