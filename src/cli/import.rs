@@ -90,42 +90,61 @@ pub(super) struct ImportArgs {
     pub(super) read_tool: Vec<String>,
 }
 
-pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
-    let mut options = Options::default();
-    options.selection = args.selection.clone();
-    options.task_field.clone_from(&args.task_field);
-    options.write_tools.clone_from(&args.write_tool);
-    options.read_tools.clone_from(&args.read_tool);
-    options.show_secrets = args.show_secrets;
-    let (analysis, errors) = files::analyze(&args.files, options);
-    let problems = || errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
-    if analysis.summary.files == 0 {
-        return Err(problems().into());
-    }
-    if let Some(problem) = nothing_to_judge(args, &analysis.summary) {
-        return Err(format!("{}\n{problem}", problems()).trim_start().to_owned().into());
+impl ImportArgs {
+    fn options(&self) -> Options {
+        let mut options = Options::default();
+        options.selection = self.selection.clone();
+        options.task_field.clone_from(&self.task_field);
+        options.write_tools.clone_from(&self.write_tool);
+        options.read_tools.clone_from(&self.read_tool);
+        options.show_secrets = self.show_secrets;
+        options
     }
 
-    let index = args.finding.map_or(0, |number| number.get() - 1);
-    if args.finding.is_some() && index >= analysis.findings.len() {
-        return Err(
-            format!("--finding {}: the import has {}", index + 1, counted(analysis.findings.len(), "finding")).into()
-        );
+    /// Whether the output describes one run and its policy, after the findings.
+    fn describes_run(&self, analysis: &Analysis) -> bool {
+        if self.show_run {
+            return true;
+        }
+        if self.check {
+            return false;
+        }
+        // With many files, one run would bury the overview.
+        let has_finding_in_only_file = !analysis.findings.is_empty() && analysis.summary.files == 1;
+        has_finding_in_only_file || self.finding.is_some() || self.scenario_out.is_some()
     }
+}
+
+pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
+    let (analysis, errors) = files::analyze(&args.files, args.options());
+    let file_problems = errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
+    if analysis.summary.files == 0 {
+        return Err(file_problems.into());
+    }
+    if let Some(problem) = nothing_to_judge(args, &analysis.summary) {
+        return Err(format!("{file_problems}\n{problem}").trim_start().to_owned().into());
+    }
+
+    if let Some(number) = args.finding
+        && number.get() > analysis.findings.len()
+    {
+        let findings = counted(analysis.findings.len(), "finding");
+        return Err(format!("--finding {number}: the import has {findings}").into());
+    }
+    let requested_index = args.finding.map(|number| number.get() - 1);
+    let index = requested_index.unwrap_or(0);
     let kind = analysis.findings.get(index).map(|finding| finding.kind);
     let explanation = analysis.run(index).map(|run| Explanation::new(run, kind));
     save(args, explanation.as_ref())?;
-    let has_findings = !analysis.findings.is_empty();
-    // With many files, one run would bury the overview.
-    let is_wanted =
-        (has_findings && analysis.summary.files == 1) || args.finding.is_some() || args.scenario_out.is_some();
-    let shown = if args.show_run || (is_wanted && !args.check) { explanation.as_ref() } else { None };
+
+    let shown = if args.describes_run(&analysis) { explanation.as_ref() } else { None };
     let policy = shown.map(|shown| shown.policy(args.scenario_out.as_deref())).unwrap_or_default();
-    let mut status = 0;
+    let has_run_to_open = explanation.is_some() && (args.show_run || !analysis.findings.is_empty());
+    let mut screen_status = 0;
     match args.format {
         Some(Format::Json) => print(&json(&analysis, &errors, explanation.as_ref()))?,
-        None if on_a_terminal() && !args.check && explanation.is_some() && (has_findings || args.show_run) => {
-            status = screen::show(&analysis, args.finding.map(|_| index), errors.len(), &args.display)?;
+        None if on_a_terminal() && !args.check && has_run_to_open => {
+            screen_status = screen::show(&analysis, requested_index, errors.len(), &args.display)?;
             print(text(&analysis, &format!("\n{policy}")).trim_end_matches('\n'))?;
             print("\n")?;
         }
@@ -134,33 +153,48 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
             print(&text(&analysis, &run))?;
         }
     }
+
+    let fails_check = args.check && analysis.has_duplicates();
     if !errors.is_empty() {
-        status = Failure::from(problems()).tell();
-    } else if args.check && analysis.summary.is_incomplete() && !analysis.has_duplicates() {
+        // An unreadable file is always reported, but a duplicate in another file decides the status.
+        let error_status = Failure::from(file_problems).tell();
+        return Ok(if fails_check { 1 } else { error_status });
+    }
+    if fails_check {
+        return Ok(1);
+    }
+    if args.check && analysis.summary.is_incomplete() {
         let problem =
             "the check is incomplete, because the parts that are missing or were skipped could hide a duplicate";
-        status = Failure::from(problem.to_owned()).tell();
+        return Ok(Failure::from(problem.to_owned()).tell());
     }
-    Ok(if args.check && analysis.has_duplicates() { 1 } else { status })
+    Ok(screen_status)
 }
 
 /// The findings and the description of a run. They fit the terminal, or the width in `COLUMNS`.
 fn text(analysis: &Analysis, run: &str) -> String {
     const INDENT: &str = "    ";
-    let of_terminal = retryscope_platform::terminal::size().ok().filter(|_| stdout().is_terminal());
-    let columns = of_terminal.map(|(columns, _)| columns).or_else(|| env::var("COLUMNS").ok()?.parse().ok());
-    let Some(columns) = columns.map(usize::from).filter(|columns| *columns > INDENT.len()) else {
+    let Some(columns) = output_columns().map(usize::from).filter(|columns| *columns > INDENT.len()) else {
         return format!("{analysis}{run}");
     };
+
     let mut text = format!("{analysis:columns$}");
     for line in run.lines() {
         let words = line.trim_start();
-        text += &line[..line.len() - words.len()];
-        text += &wrap(words, if width(line) <= columns { columns } else { columns - INDENT.len() })
-            .join(&format!("\n{INDENT}"));
+        let own_indent = &line[..line.len() - words.len()];
+        let room = if width(line) <= columns { columns } else { columns - INDENT.len() };
+        text += own_indent;
+        text += &wrap(words, room).join(&format!("\n{INDENT}"));
         text.push('\n');
     }
     text
+}
+
+fn output_columns() -> Option<u16> {
+    match retryscope_platform::terminal::size() {
+        Ok((columns, _)) if stdout().is_terminal() => Some(columns),
+        _ => env::var("COLUMNS").ok()?.parse().ok(),
+    }
 }
 
 /// A transcript of reads is a normal result. Spans without a call, or a filter that matches nothing, are a mistake.
@@ -221,5 +255,8 @@ fn json(analysis: &Analysis, errors: &[FileError], explanation: Option<&Explanat
         ignored: &analysis.warnings,
         errors,
     };
-    run.map_or_else(|| report::json::pretty(&fields), |run| report::json::run_with(&run.trace, &fields))
+    match run {
+        Some(run) => report::json::run_with(&run.trace, &fields),
+        None => report::json::pretty(&fields),
+    }
 }

@@ -55,9 +55,11 @@ impl Explanation {
     pub(super) fn new(mut run: ImportedRun, finding: Option<FindingKind>) -> Self {
         let logged = LoggedEffects::of(&run.task_trace, finding);
         let simulated = RunSpec::of(run.proposal.scenario.clone()).simulate().ok();
-        run.proposal.scenario.expect = simulated
-            .as_ref()
-            .and_then(|simulated| Some(expectation(logged.missed_by(simulated)?, &run.task_trace, simulated)));
+        if let Some(simulated) = &simulated
+            && let Some(effects) = logged.missed_by(simulated)
+        {
+            run.proposal.scenario.expect = Some(expectation(effects, &run.task_trace, simulated));
+        }
         Self { run, logged, simulated }
     }
 
@@ -85,21 +87,17 @@ impl Explanation {
     fn comparison(&self, simulated: &Trace) -> String {
         let logged = &self.run.task_trace;
         let has_report = logged.tally().reports.iter().any(Option::is_some);
-        let effects = |trace: &Trace| trace.scenario().task.effect().counted(effect_count(trace));
-        let attempts = |trace: &Trace| {
-            trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. })).count()
-        };
-        let requests = |trace: &Trace| {
-            trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. })).count()
-        };
 
         // To the simulator, a redelivered job is one attempt with the same number of requests.
-        let is_reproduced = effect_count(logged) == effect_count(simulated)
-            && (attempts(logged) == attempts(simulated) || requests(logged) == requests(simulated))
-            && (!has_report || logged.worst() == simulated.worst());
+        let has_same_calls =
+            attempt_count(logged) == attempt_count(simulated) || request_count(logged) == request_count(simulated);
+        let has_same_outcome = !has_report || logged.worst() == simulated.worst();
+        let is_reproduced = effect_count(logged) == effect_count(simulated) && has_same_calls && has_same_outcome;
 
-        let counts = format!("{} in {}", effects(simulated), counted(attempts(simulated), "attempt"));
+        let effects = simulated.scenario().task.effect().counted(effect_count(simulated));
+        let counts = format!("{effects} in {}", counted(attempt_count(simulated), "attempt"));
         let result = if has_report { format!("{counts}, {}", simulated.worst()) } else { counts };
+
         let missed = self.logged.missed_by(simulated);
         let mut text = match self.logged {
             LoggedEffects::Counted(_) if is_reproduced => format!("A simulation reproduces the log: {result}.\n"),
@@ -122,6 +120,14 @@ impl Explanation {
         }
         text
     }
+}
+
+fn attempt_count(trace: &Trace) -> usize {
+    trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. })).count()
+}
+
+fn request_count(trace: &Trace) -> usize {
+    trace.messages().filter(|message| matches!(message.payload, Payload::Request { .. })).count()
 }
 
 /// The effects of the run itself, without any from before it.

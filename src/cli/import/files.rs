@@ -1,4 +1,7 @@
 //! Finds the files to import and reads them, with a progress bar. A bad file does not stop the others.
+//!
+//! A file that is named on the command line must be a log, or a *record*: a run that the lab or the simulator saved.
+//! A file that is only found in a directory may be anything, and is skipped if it is neither.
 
 use std::collections::HashMap;
 use std::io::{self, BufReader, Cursor, Read};
@@ -45,6 +48,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
     }
     let Listing { files, mut errors, skipped, results, .. } = listing;
     let mut other_files: Vec<&Path> = results.iter().map(PathBuf::as_path).collect();
+
     let size_limit = if options.selection.trace.is_some() { u64::MAX } else { FILE_BYTES_MAX };
     let mut analysis = progress::shown("import", |progress| {
         let mut meter = Meter { progress, done: 0, total: files.iter().map(|file| file.bytes).sum() };
@@ -65,6 +69,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
         }
         importer.finish()
     });
+
     if skipped > 0 {
         analysis.warnings.push(Text::new(&format!("Skipped {} of another type than JSON.", counted(skipped, "file"))));
     }
@@ -78,11 +83,14 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
 
 fn not_logs_warning(paths: &[&Path]) -> Option<Text> {
     const NAMED_MAX: usize = 3;
+    if paths.is_empty() {
+        return None;
+    }
+
     let names = paths.iter().take(NAMED_MAX).filter_map(|path| path.file_name()).map(|name| name.to_string_lossy());
     let names = names.collect::<Vec<_>>().join(", ");
     let more = if paths.len() > NAMED_MAX { ", ..." } else { "" };
-    (!paths.is_empty())
-        .then(|| Text::new(&format!("Skipped {} without a log: {names}{more}", counted(paths.len(), "file"))))
+    Some(Text::new(&format!("Skipped {} without a log: {names}{more}", counted(paths.len(), "file"))))
 }
 
 /// Returns false for a file in a directory that is empty or not a log.
@@ -98,10 +106,12 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
         }
         result => result.map_err(failed)?,
     };
+
     let mut head = Vec::new();
     text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(|error| failed(error.into()))?;
     // An event may have a field named `run` too.
     let is_record = input::kinds_of(head.as_slice()) == [input::Kind::Record] && starts_with_run(&head);
+
     let text = Cursor::new(head).chain(text);
     let name = input::shown(path);
     if is_record {
@@ -109,7 +119,8 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
         importer.add_record(&name, record);
         Ok(true)
     } else if listed.is_named {
-        importer.read(&name, text).map(|()| true).map_err(failed)
+        importer.read(&name, text).map_err(failed)?;
+        Ok(true)
     } else {
         importer.read_if_log(&name, text).map_err(failed)
     }
@@ -137,6 +148,7 @@ struct Listing {
     errors: Vec<FileError>,
     /// How many files have another extension.
     skipped: usize,
+    /// The files in which an agent saved long tool results. They are not read.
     results: Vec<PathBuf>,
 }
 
@@ -171,6 +183,7 @@ impl Listing {
             Err(error) => return self.errors.push(FileError::new(directory, ImportError::Io(error))),
         };
         entries.sort_by_key(fs::DirEntry::file_name);
+
         for entry in entries {
             let path = entry.path();
             let name = entry.file_name().to_string_lossy().to_lowercase();
@@ -179,12 +192,12 @@ impl Listing {
             }
             // Claude Code saves long results there. They may look like anything, even like a log.
             let is_result = directory.ends_with("tool-results");
-            let is_log = name.split('.').skip(1).any(|extension| EXTENSIONS.contains(&extension));
+            let has_log_name = name.split('.').skip(1).any(|extension| EXTENSIONS.contains(&extension));
             if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 self.add_directory(&path);
             } else if is_result {
                 self.results.push(path);
-            } else if is_log && (path.is_file() || !(path.exists() || path.is_symlink())) || starts_like_json(&path) {
+            } else if (has_log_name && is_file_or_inaccessible(&path)) || starts_like_json(&path) {
                 self.add_file(&path);
             } else {
                 self.skipped += 1;
@@ -193,18 +206,28 @@ impl Listing {
     }
 }
 
+/// An entry that cannot be inspected counts too, so that reading it reports the error. A broken link does not.
+fn is_file_or_inaccessible(path: &Path) -> bool {
+    path.is_file() || (!path.exists() && !path.is_symlink())
+}
+
 fn starts_like_json(path: &Path) -> bool {
     const START_BYTES: u64 = 64;
     // Opening a named pipe would wait for a writer.
-    let file = path.is_file().then(|| fs::File::open(path).ok()).flatten();
-    let Some(Ok(text)) = file.map(|file| import::decode(file.take(HEAD_BYTES))) else { return false };
+    if !path.is_file() {
+        return false;
+    }
+    let Ok(file) = fs::File::open(path) else { return false };
+    let Ok(text) = import::decode(file.take(HEAD_BYTES)) else { return false };
+
     let mut start = Vec::new();
     _ = text.take(START_BYTES).read_to_end(&mut start);
     start.retain(|byte| !byte.is_ascii_whitespace());
     start.starts_with(b"{\"") || start.starts_with(b"[{")
 }
 
-/// Files that describe another file: macOS's `._name`, and `agent-ID.meta.json` beside a Claude Code subagent's transcript.
+/// Files that describe another file: macOS's `._name`, and `agent-ID.meta.json` beside a Claude Code subagent's
+/// transcript.
 fn is_metadata(name: &str) -> bool {
     name.starts_with("._") || (name.starts_with("agent-") && name.ends_with(".meta.json"))
 }

@@ -129,6 +129,7 @@ pub(super) struct AnalysisBuilder {
     pub warnings: Vec<String>,
     pub limits: Vec<Reached>,
     flagged: Vec<(FindingKind, Task)>,
+    /// The task to show if there is no finding.
     most_notable: Option<Task>,
 }
 
@@ -140,16 +141,19 @@ impl AnalysisBuilder {
         {
             self.limits.push(Reached { limit: Limit::Comparisons, file: task.file, line: last.line });
         }
+
         let summary = &mut self.summary;
         summary.tasks += 1;
         summary.add_calls(&task.calls);
-        *match kind {
-            Some(FindingKind::Duplicate) => &mut summary.duplicates,
-            Some(FindingKind::PossibleDuplicate) => &mut summary.possible_duplicates,
-            _ if !task.evidence.gives_verdict() => &mut summary.unknown,
-            _ if task.effects() == 0 => &mut summary.missing,
-            _ => &mut summary.exactly_once,
-        } += 1;
+        match kind {
+            Some(FindingKind::Duplicate) => summary.duplicates += 1,
+            Some(FindingKind::PossibleDuplicate) => summary.possible_duplicates += 1,
+            Some(FindingKind::Missing) => summary.missing += 1,
+            None if !task.evidence.gives_verdict() => summary.unknown += 1,
+            None if task.effects() == 0 => summary.missing += 1,
+            None => summary.exactly_once += 1,
+        }
+
         let interest = |task: &Task| (task.is_tool, task.calls.len(), task.effects());
         match kind {
             Some(kind) => self.flagged.push((kind, task)),
@@ -182,6 +186,7 @@ impl AnalysisBuilder {
             tasks.extend(self.most_notable);
         }
         tasks.iter_mut().for_each(prepare::for_display);
+
         self.summary.limits_reached = self.limits.len();
         self.warnings.extend(limit::warnings(&self.limits, &files));
         if !options.show_secrets {

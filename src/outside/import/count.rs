@@ -1,4 +1,8 @@
 //! Counts a task's effects from its own evidence: the writes below its requests, or else the responses.
+//!
+//! A *delivery* is one arrival of a call at the service. An effect is *observed* if the log has the write itself,
+//! *inferred* if only a response implies it, and *uncertain* if the log merely allows it. A *replay* is a success with
+//! which the service repeats an earlier result, and has no effect.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -39,6 +43,7 @@ pub(super) fn count_effects(task: &mut Task, coverage: Coverage) -> bool {
     if only_reads && task.deliveries().next().is_some() && task.operation.ends_with("graphql") {
         return false;
     }
+
     if coverage.is_complete {
         task.effect_source = Some(Source::Observed);
         task.uncertain_effects = task.deliveries().map(|delivery| delivery.uncertain_effects).sum();
@@ -50,6 +55,7 @@ pub(super) fn count_effects(task: &mut Task, coverage: Coverage) -> bool {
         count_from_service(task, is_observed, coverage);
     }
     discount_other_parts(task);
+
     task.evidence = match (task.effect_source, task.effects(), task.uncertain_effects) {
         (None, ..) | (_, 0, 1..) => Evidence::Unobserved,
         (_, 1, 1..) => Evidence::Partial,
@@ -66,6 +72,7 @@ pub(super) fn suspect_repeated_errors(calls: &mut [Call]) {
     for call in &*calls {
         *uses.entry(request_of(call)).or_default() += 1;
     }
+
     let mut accepted_later = HashSet::new();
     for call in calls.iter_mut().rev() {
         let payload = call.stable_payload();
@@ -99,11 +106,14 @@ fn count_from_client(task: &mut Task) {
     if range.min < 2 || task.access == Access::Idempotent {
         return;
     }
+
     let mut distinct: Vec<&evidence::Response> = Vec::new();
     for (call, response) in task.calls.iter_mut().zip(&responses) {
         let is_new =
             distinct.iter().rev().take(COMPARED_MAX).all(|earlier| response.same_object(earlier) == Some(false));
-        if response.outcome == Outcome::Success && response.same_object(response).is_some() && is_new {
+        // Only a response that names an object can be compared, even with itself.
+        let names_object = response.same_object(response).is_some();
+        if response.outcome == Outcome::Success && names_object && is_new {
             distinct.push(response);
             let at = call.ended_at().unwrap_or(call.sent_at);
             let status = call.status();
@@ -117,6 +127,7 @@ fn count_from_client(task: &mut Task) {
             });
         }
     }
+
     task.uncertain_effects = task.uncertain_effects.saturating_sub(distinct.len());
     task.effect_source = Some(Source::Inferred);
     task.note(format!(
@@ -137,17 +148,21 @@ fn discount_bookkeeping(task: &mut Task) {
             delivery.writes = 0;
         }
     }
+
     let most_writes =
         task.deliveries().filter(|delivery| delivery.effects.len() == 1).map(|delivery| delivery.writes).max();
     let is_idempotent = task.access == Access::Idempotent;
     let mut has_effect = false;
     let mut doubtful = 0_usize;
     for delivery in task.deliveries_mut().filter(|delivery| !delivery.effects.is_empty()) {
-        let wrote_less = delivery.writes > 0 && Some(delivery.writes) < most_writes;
-        let kept = match strongest {
-            _ if wrote_less => 0,
-            Some(WriteKind::Overwrite) => usize::from(!has_effect),
-            _ => delivery.effects.len(),
+        let wrote_less = delivery.writes > 0 && most_writes.is_some_and(|most| delivery.writes < most);
+        let kept = if wrote_less {
+            0
+        } else if strongest == Some(WriteKind::Overwrite) {
+            // Only the first overwrite certainly changes something.
+            usize::from(!has_effect)
+        } else {
+            delivery.effects.len()
         };
         let dropped = delivery.effects.split_off(kept).len();
         has_effect |= kept > 0;
@@ -158,6 +173,7 @@ fn discount_bookkeeping(task: &mut Task) {
             doubtful += dropped;
         }
     }
+
     if doubtful > 0 {
         task.note(
             "A repeated request wrote less than another, or only overwrote rows, so it may have had no effect. Pass \
@@ -200,6 +216,7 @@ fn count_from_service(task: &mut Task, is_observed: bool, coverage: Coverage) {
             effective.add(&call.key);
         }
     }
+
     let mut presumed_replays = 0_usize;
     let mut undelivered = 0;
     for call in &mut task.calls {
@@ -207,29 +224,47 @@ fn count_from_service(task: &mut Task, is_observed: bool, coverage: Coverage) {
         let is_only_delivery = call.deliveries.len() == 1;
         for delivery in call.deliveries.iter_mut().filter(|delivery| !has_effects(delivery)) {
             delivery.is_replay |= delivery.is_replayed_downstream;
+            if delivery.is_replay {
+                continue;
+            }
+
             let status = delivery.status.or(if is_only_delivery { received } else { None });
+            if !status.is_some_and(is_success) {
+                let may_have_effect = match status {
+                    // The redirect may lead to the result, or to a login page.
+                    Some(301 | 302) => is_only_delivery,
+                    Some(status) => !failure::is_rejection(status),
+                    None => true,
+                };
+                delivery.uncertain_effects = usize::from(may_have_effect && !is_observed);
+                continue;
+            }
+
             let is_known_repeat = effective.contains(&call.key) || (effective.has_effect && is_idempotent);
-            // A message may be redelivered on purpose, and a service that only reads may have found the first result.
-            let may_deduplicate = effective.has_effect && (delivery.has_reads || delivery.consumer.is_some());
-            match status.map(|status| (is_success(status), status)) {
-                _ if delivery.is_replay => {}
-                Some((true, _)) if is_observed && !effective.has_effect => {}
-                Some((true, _)) if is_observed && (is_known_repeat || delivery.has_reads) => {
+            if is_observed {
+                // The log shows this task's writes, and this request succeeded without one.
+                if effective.has_effect && (is_known_repeat || delivery.has_reads) {
                     delivery.is_replay = true;
                     presumed_replays += 1;
+                } else if effective.has_effect {
+                    delivery.uncertain_effects = 1;
                 }
-                Some((true, _)) if is_known_repeat && is_idempotent => delivery.is_replay = true,
-                Some((true, _)) if is_observed || is_known_repeat || may_deduplicate => delivery.uncertain_effects = 1,
-                Some((true, _)) => {
-                    delivery.effects.push(delivery.responded_at.unwrap_or(delivery.arrived_at));
-                    effective.add(&call.key);
-                }
-                // The redirect may lead to the result, or to a login page.
-                Some((false, 301 | 302)) if is_only_delivery && !is_observed => delivery.uncertain_effects = 1,
-                Some((false, status)) if (301..=302).contains(&status) || failure::is_rejection(status) => {}
-                Some((false, _)) | None => delivery.uncertain_effects = usize::from(!is_observed),
+                continue;
+            }
+
+            // The log shows no writes, so a success is an effect unless the service may have deduplicated it. A message
+            // may be redelivered on purpose, and a service that only reads may have found the first result.
+            let may_deduplicate = effective.has_effect && (delivery.has_reads || delivery.consumer.is_some());
+            if is_known_repeat && is_idempotent {
+                delivery.is_replay = true;
+            } else if is_known_repeat || may_deduplicate {
+                delivery.uncertain_effects = 1;
+            } else {
+                delivery.effects.push(delivery.responded_at.unwrap_or(delivery.arrived_at));
+                effective.add(&call.key);
             }
         }
+
         if call.deliveries.is_empty() {
             let outcome = call.client_view().outcome;
             let may_have_arrived =
@@ -237,6 +272,7 @@ fn count_from_service(task: &mut Task, is_observed: bool, coverage: Coverage) {
             undelivered += usize::from(may_have_arrived);
         }
     }
+
     task.uncertain_effects = undelivered + task.deliveries().map(|delivery| delivery.uncertain_effects).sum::<usize>();
     if !effective.has_effect && task.deliveries().any(|delivery| delivery.is_replay) {
         // The replayed effect happened out of sight.
@@ -253,6 +289,7 @@ fn discount_other_parts(task: &mut Task) {
     if task.calls.iter().all(|call| call.part == task.calls[0].part) {
         return;
     }
+
     let mut effects_by_part: BTreeMap<usize, usize> = BTreeMap::new();
     for call in &task.calls {
         *effects_by_part.entry(call.part).or_default() += call.effects();

@@ -1,6 +1,9 @@
 //! Credits a service's own calls to the request that it was handling. A gateway writes nothing itself.
+//!
+//! For example, a shop handles `POST /orders` by calling a payment service. The charge there is the effect of that
+//! *delivery*: the arrival of the order at the shop.
 
-use super::task::{Call, Delivery, Task};
+use super::task::{Delivery, Task};
 use crate::evidence::{Outcome, Source};
 
 /// What one call adds to the delivery during which it was made.
@@ -20,17 +23,18 @@ pub(super) enum Contribution {
 pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
     let is_protected = task.is_protected();
     let mut has_effect = task.effects() > 0;
-    let mut contribution = |call: &Call| {
-        let mut deliveries = call.deliveries.iter();
-        if let Some(at) = deliveries.clone().flat_map(|delivery| &delivery.effects).max() {
-            return Contribution::Effect { at: *at, source: task.effect_source.unwrap_or(Source::Inferred) };
-        }
-        if deliveries.clone().any(|delivery| delivery.is_replay) {
-            return Contribution::Replay;
-        }
+    let mut contributions = Vec::with_capacity(task.calls.len());
+    for call in &task.calls {
+        let last_effect = call.deliveries.iter().flat_map(|delivery| &delivery.effects).max();
+        let is_uncertain = call.deliveries.iter().any(|delivery| delivery.uncertain_effects > 0);
+        // What the client saw counts only if the log lacks the service's side.
         let outcome = if call.deliveries.is_empty() { call.client_view().outcome } else { Outcome::Rejected };
-        let is_uncertain = deliveries.any(|delivery| delivery.uncertain_effects > 0);
-        if outcome == Outcome::Rejected && !is_uncertain {
+
+        let contribution = if let Some(&at) = last_effect {
+            Contribution::Effect { at, source: task.effect_source.unwrap_or(Source::Inferred) }
+        } else if call.deliveries.iter().any(|delivery| delivery.is_replay) {
+            Contribution::Replay
+        } else if outcome == Outcome::Rejected && !is_uncertain {
             Contribution::Nothing
         } else if is_protected && has_effect {
             Contribution::Replay
@@ -39,9 +43,10 @@ pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
             Contribution::Effect { at: call.ended_at().unwrap_or(call.sent_at), source: Source::Inferred }
         } else {
             Contribution::Uncertain
-        }
-    };
-    task.calls.iter().map(&mut contribution).collect()
+        };
+        contributions.push(contribution);
+    }
+    contributions
 }
 
 impl Contribution {

@@ -115,30 +115,46 @@ pub struct ChangedArgument {
 impl FindingKind {
     pub(super) fn of(task: &Task) -> Option<Self> {
         let effects = task.effects();
-        let claims_success = || task.calls.iter().any(Call::succeeded) || task.reported() == Some(Report::Completed);
-        // Clients repeat successful requests on purpose, for example to poll.
-        let is_suspicious = |call: &Call| {
-            !call.deliveries.is_empty()
-                || call.client_view().outcome == evidence::Outcome::Ambiguous
-                || (call.link.is_some_and(|link| link != Link::Repeat || call.status() == Some(201)))
-        };
         if effects > 1 {
-            Some(Self::Duplicate)
-        } else if effects + task.uncertain_effects > 1 && !task.is_protected() && task.calls.iter().any(is_suspicious) {
-            Some(Self::PossibleDuplicate)
-        } else {
-            (effects == 0 && task.evidence.gives_verdict() && claims_success()).then_some(Self::Missing)
+            return Some(Self::Duplicate);
         }
+
+        let allows_several_effects = effects + task.uncertain_effects > 1 && !task.is_protected();
+        if allows_several_effects && task.calls.iter().any(suggests_unintended_repeat) {
+            return Some(Self::PossibleDuplicate);
+        }
+
+        let claims_success = task.calls.iter().any(Call::succeeded) || task.reported() == Some(Report::Completed);
+        if effects == 0 && task.evidence.gives_verdict() && claims_success {
+            return Some(Self::Missing);
+        }
+        None
+    }
+}
+
+/// Clients repeat successful requests on purpose, for example to poll. So a repeat needs a further sign.
+fn suggests_unintended_repeat(call: &Call) -> bool {
+    if !call.deliveries.is_empty() || call.client_view().outcome == evidence::Outcome::Ambiguous {
+        return true;
+    }
+    match call.link {
+        Some(Link::Repeat) => call.status() == Some(201),
+        Some(_) => true,
+        None => false,
     }
 }
 
 impl KeyBehavior {
     fn of(calls: &[Call]) -> Self {
-        match &calls[0].key {
-            _ if calls.iter().any(|call| call.key == Key::Unknown) => Self::Unknown,
-            first if calls.iter().any(|call| call.key != *first) => Self::Changed,
-            Key::Known(_) => Self::Same,
-            Key::Absent | Key::Unknown => Self::None,
+        let first = &calls[0].key;
+        if calls.iter().any(|call| call.key == Key::Unknown) {
+            Self::Unknown
+        } else if calls.iter().any(|call| call.key != *first) {
+            Self::Changed
+        } else if *first == Key::Absent {
+            Self::None
+        } else {
+            Self::Same
         }
     }
 }
@@ -148,18 +164,13 @@ impl Finding {
         let weakest_link = task.calls.iter().filter_map(|call| call.link).max();
         let calls: Vec<FindingCall> =
             task.calls.iter().take(LISTED_MAX).map(|call| FindingCall::new(call, task)).collect();
-        let mut seen = HashSet::new();
-        let checks = task.lookups.iter().map(|lookup| {
-            let result = match lookup.found {
-                Found::Unknown => "",
-                Found::Something => " (found it)",
-                Found::Nothing => " (found nothing)",
-                Found::Failed | Found::Lost => " (failed)",
-            };
-            Text::new(&format!("{}{result}", lookup.operation))
-        });
         let key = KeyBehavior::of(&task.calls);
-        let status = || task.reported().map(|status| status.to_string());
+        let evidence = format!("{} {}", effect_evidence(kind, task), identity_evidence(weakest_link));
+        let reported = match &task.last_message {
+            Some(message) => Some(Text::new(message)),
+            None => task.reported().map(|status| Text::new(&status.to_string())),
+        };
+
         Self {
             kind,
             file: file.clone(),
@@ -173,17 +184,30 @@ impl Finding {
             effects_max: task.effects() + task.uncertain_effects,
             identity_source: weakest_link.map_or(Source::Observed, Link::source),
             effect_source: task.effect_source,
-            evidence: Text::new(
-                format!("{} {}", effect_evidence(kind, task), identity_evidence(weakest_link)).trim_end(),
-            ),
+            evidence: Text::new(evidence.trim_end()),
             remedy: advice::next_step(kind, task, weakest_link).as_deref().map(Text::new),
             fix: advice::fix(kind, task, key),
             changed_arguments: changes::between(&calls),
             calls,
-            checks: checks.filter(|check| seen.insert(check.clone())).take(LISTED_MAX).collect(),
-            reported: task.last_message.as_deref().map(str::to_owned).or_else(status).as_deref().map(Text::new),
+            checks: distinct_checks(task),
+            reported,
         }
     }
+}
+
+/// Each different read of a task with its result, such as `GET /orders (found nothing)`.
+fn distinct_checks(task: &Task) -> Vec<Text> {
+    let checks = task.lookups.iter().map(|lookup| {
+        let result = match lookup.found {
+            Found::Unknown => "",
+            Found::Something => " (found it)",
+            Found::Nothing => " (found nothing)",
+            Found::Failed | Found::Lost => " (failed)",
+        };
+        Text::new(&format!("{}{result}", lookup.operation))
+    });
+    let mut seen = HashSet::new();
+    checks.filter(|check| seen.insert(check.clone())).take(LISTED_MAX).collect()
 }
 
 impl FindingCall {

@@ -1,4 +1,6 @@
 //! Reads any number of files, and finds the tasks in all of them.
+//!
+//! An *orphan* is a tool's result or a server's span whose call is in none of the files. It makes the check incomplete.
 
 use std::collections::HashSet;
 use std::io::Read;

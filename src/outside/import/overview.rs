@@ -52,6 +52,7 @@ impl Finding {
     fn other_details(&self) -> Vec<Detail> {
         let mut details = Vec::new();
         let mut add = |label: &str, text: String| details.push(Detail { label: label.to_owned(), text });
+
         add("Evidence", self.evidence.to_string());
         if let Some(first) = self.calls.first().filter(|call| !call.arguments.is_null()) {
             add("Arguments", arguments(&first.arguments));
@@ -62,6 +63,7 @@ impl Finding {
         if self.attempts > CALLS_MAX {
             add("", format!("and {} more", self.attempts - CALLS_MAX));
         }
+
         if self.calls.len() > 1 {
             if self.changed_arguments.is_empty() && self.calls.iter().all(|call| call.arguments.is_object()) {
                 add("Changed", "no argument".to_owned());
@@ -74,10 +76,11 @@ impl Finding {
             }
             add("Checked", list(&self.checks, "no read in between"));
         }
-        add(
-            "Reported",
-            self.reported.as_ref().map_or_else(|| "not in the log".to_owned(), |text| format!("\"{text}\"")),
-        );
+
+        match &self.reported {
+            Some(text) => add("Reported", format!("\"{text}\"")),
+            None => add("Reported", "not in the log".to_owned()),
+        }
         if let Some(remedy) = &self.remedy {
             add("Next", remedy.to_string());
         }
@@ -139,6 +142,7 @@ impl Display for Summary {
         if self.files > 1 {
             write!(f, " from {}", counted(self.files, "file"))?;
         }
+
         let others = [(self.exactly_once, "exactly-once"), (self.missing, "missing"), (self.unknown, "unknown")];
         let others = others.iter().filter(|(count, _)| *count > 0);
         let others: Vec<String> =
@@ -177,10 +181,12 @@ impl Display for Analysis {
         for paragraph in self.introduction() {
             write_wrapped(f, "", &paragraph, f.width().unwrap_or(usize::MAX))?;
         }
+
         let columns = f.width().unwrap_or(DEFAULT_COLUMNS);
         for (index, finding) in self.findings.iter().enumerate() {
             let number = format!("{}. ", index + 1);
             let headline = format!("{}: {}", finding.kind, finding.headline());
+            // A blank line precedes each detailed finding, and the list of the others.
             if index <= DETAILED_MAX {
                 writeln!(f)?;
             }
@@ -200,6 +206,7 @@ impl Display for Analysis {
                 write_detail(f, &detail, columns)?;
             }
         }
+
         if self.is_masked && !self.findings.is_empty() {
             writeln!(f)?;
             write_wrapped(f, "", MASKING_NOTE, columns)?;
@@ -231,6 +238,7 @@ fn write_wrapped(f: &mut fmt::Formatter<'_>, label: &str, text: &str, columns: u
     const ROOM_MIN: usize = 10;
     let room = columns.saturating_sub(label.len()).max(ROOM_MIN);
     let lines = if width(text) <= room { vec![text.to_owned()] } else { wrap(text, room) };
+
     let mut start = label;
     for line in &lines {
         let mut rest = line.as_str();

@@ -1,4 +1,7 @@
 //! Prepares a counted task for display: merges redirects, aligns clocks, separates resends, and notes what is unknown.
+//!
+//! A *delivery* is one arrival of a call at the service, and is timed by the service's clock. A *resend* is a retry by
+//! an HTTP library or a proxy, which the caller does not see.
 
 use super::format::Format;
 use super::input::time::MILLISECOND_NS;
@@ -31,6 +34,8 @@ fn merge_redirects(task: &mut Task) {
         followed += call.deliveries.extract_if(.., |hop| is_redirect(hop.status) && hop.effects.is_empty()).count();
         call.deliveries.extend(last);
     }
+
+    // Otherwise each hop is a call, and the last takes the place of the first.
     task.calls.dedup_by(|next, call| {
         let is_immediate = |at| next.has_client && (at..at + REDIRECT_WINDOW_NS).contains(&next.sent_at);
         let is_followed =
@@ -48,21 +53,14 @@ fn merge_redirects(task: &mut Task) {
 
 /// Shifts the service's times if a request would otherwise arrive before it was sent.
 fn align_clocks(task: &mut Task) {
-    let difference = |later: u64, earlier: u64| i128::from(later) - i128::from(earlier);
-    let calls = || task.calls.iter().filter(|call| call.has_client);
-    let least_shift = calls()
-        .flat_map(|call| call.deliveries.iter().map(|delivery| difference(call.sent_at, delivery.arrived_at)))
-        .max();
-    let greatest_shift = calls()
-        .filter(|call| call.deliveries.len() == 1)
-        .filter_map(|call| {
-            let received = run::received_response(call)?;
-            Some(difference(received.at, call.deliveries[received.delivery?].responded_at?))
-        })
-        .min();
-    let Some(least_shift) = least_shift else { return };
+    let Some(least_shift) = least_clock_shift(task) else { return };
+    let greatest_shift = greatest_clock_shift(task);
+    let are_aligned = least_shift <= 0 && greatest_shift.is_none_or(|greatest| greatest >= 0);
+    if are_aligned {
+        return;
+    }
+
     let shift = match greatest_shift {
-        _ if least_shift <= 0 && greatest_shift.is_none_or(|greatest| greatest >= 0) => return,
         // Assume the same latency in both directions.
         Some(greatest) if greatest >= least_shift => i128::midpoint(least_shift, greatest),
         _ => least_shift,
@@ -73,19 +71,46 @@ fn align_clocks(task: &mut Task) {
         delivery.responded_at = delivery.responded_at.map(shifted);
         delivery.effects.iter_mut().for_each(|at| *at = shifted(*at));
     }
-    let readable = |ns: i128| {
-        SimDuration::ms(u64::try_from(ns.unsigned_abs().div_ceil(MILLISECOND_NS.into())).unwrap_or(u64::MAX)).human()
-    };
+
     let direction = if shift > 0 { "behind" } else { "ahead of" };
     task.note(format!(
         "The service's clock was {direction} the client's, so its times are shifted by {}. The order of events that \
          close together is unknown.",
-        readable(shift)
+        shift_text(shift)
     ));
-    if let Some(greatest) = greatest_shift.filter(|greatest| *greatest < least_shift) {
-        let remainder = readable(least_shift - greatest);
+    if let Some(greatest) = greatest_shift
+        && greatest < least_shift
+    {
+        let remainder = shift_text(least_shift - greatest);
         task.note(format!("No single shift aligns the clocks; {remainder} remain."));
     }
+}
+
+/// The fewest nanoseconds to add to the service's times, so that no request arrives before it was sent.
+fn least_clock_shift(task: &Task) -> Option<i128> {
+    let calls = task.calls.iter().filter(|call| call.has_client);
+    let shifts = calls.filter_map(|call| {
+        let arrived_at = call.deliveries.iter().map(|delivery| delivery.arrived_at).min()?;
+        Some(i128::from(call.sent_at) - i128::from(arrived_at))
+    });
+    shifts.max()
+}
+
+/// The most nanoseconds to add to the service's times, so that no response arrives before it was sent.
+fn greatest_clock_shift(task: &Task) -> Option<i128> {
+    let calls = task.calls.iter().filter(|call| call.has_client && call.deliveries.len() == 1);
+    let shifts = calls.filter_map(|call| {
+        let received = run::received_response(call)?;
+        let responded_at = call.deliveries[received.delivery?].responded_at?;
+        Some(i128::from(received.at) - i128::from(responded_at))
+    });
+    shifts.min()
+}
+
+/// The size of a shift, rounded up to milliseconds.
+fn shift_text(shift_ns: i128) -> String {
+    let ms = shift_ns.unsigned_abs().div_ceil(MILLISECOND_NS.into());
+    SimDuration::ms(u64::try_from(ms).unwrap_or(u64::MAX)).human()
 }
 
 /// If one HTTP client span reached the service several times, its library sent the request again.
@@ -105,6 +130,7 @@ fn requests_of(mut call: Call) -> Vec<Call> {
     if call.deliveries.len() < 2 || !call.deliveries.iter().all(|delivery| delivery.is_direct) {
         return vec![call];
     }
+
     let latency = call.deliveries[0].arrived_at.saturating_sub(call.sent_at);
     let mut requests: Vec<Call> = Vec::new();
     for delivery in std::mem::take(&mut call.deliveries) {
@@ -150,40 +176,42 @@ fn note_effects(task: &mut Task) {
 }
 
 fn note_gaps(task: &mut Task) {
-    let count = |task: &Task, is_counted: fn(&Call) -> bool| task.calls.iter().filter(|call| is_counted(call)).count();
     if !task.is_timed {
         task.note("The log has no usable timestamps. Events are shown in order, all at time 0.");
     }
-    let service_only = count(task, |call| !call.has_client && call.end.is_none());
+
+    let service_only = task.calls.iter().filter(|call| !call.has_client && call.end.is_none()).count();
     if service_only == task.calls.len() {
         task.note("The log has only the service's side. What the client saw is unknown.");
     } else if service_only > 0 {
         task.note(format!("The log lacks the client's side of {}.", counted(service_only, "request")));
     }
-    let has_service =
+
+    note_calls(task, "The log lacks the sending time of", |call| !call.has_client && call.end.is_some());
+    note_calls(task, "The log has no result for", |call| call.has_client && call.end.is_none());
+    note_calls(task, "No connection was made, and so no effect, for", |call| call.outcome() == Some(Outcome::NotSent));
+    note_calls(task, "The log hides or lacks the idempotency key of", |call| call.key == Key::Unknown);
+    let has_service_side =
         task.evidence != Evidence::Unobserved && task.deliveries().any(|delivery| !delivery.is_from_response);
-    let gaps = [
-        (count(task, |call| !call.has_client && call.end.is_some()), "The log lacks the sending time of"),
-        (count(task, |call| call.has_client && call.end.is_none()), "The log has no result for"),
-        (count(task, |call| call.outcome() == Some(Outcome::NotSent)), "No connection was made, and so no effect, for"),
-        (count(task, |call| call.key == Key::Unknown), "The log hides or lacks the idempotency key of"),
-        (
-            if has_service {
-                count(task, |call| call.deliveries.is_empty() && call.outcome() != Some(Outcome::NotSent))
-            } else {
-                0
-            },
-            "The service has no record of",
-        ),
-    ];
-    for (calls, gap) in gaps.into_iter().filter(|(calls, _)| *calls > 0) {
-        task.note(format!("{gap} {}.", counted(calls, "call")));
+    if has_service_side {
+        note_calls(task, "The service has no record of", |call| {
+            call.deliveries.is_empty() && call.outcome() != Some(Outcome::NotSent)
+        });
     }
-    if !task.has_logged_statuses() && task.calls.iter().any(|call| call.status() >= Some(400)) {
+
+    if !task.has_logged_statuses() && task.calls.iter().any(|call| matches!(call.status(), Some(400..))) {
         task.note("A tool's error is shown as the nearest HTTP status.");
     }
     let lookups = task.lookups.iter().filter(|lookup| lookup.found == Found::Unknown).count();
     if lookups > 0 {
         task.note(format!("The client made {} during the task, perhaps to check on a call.", counted(lookups, "read")));
+    }
+}
+
+/// If any calls are affected, adds a note that ends with their number: "The log has no result for 2 calls."
+fn note_calls(task: &mut Task, opening: &str, is_affected: fn(&Call) -> bool) {
+    let count = task.calls.iter().filter(|call| is_affected(call)).count();
+    if count > 0 {
+        task.note(format!("{opening} {}.", counted(count, "call")));
     }
 }

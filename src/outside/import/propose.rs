@@ -1,4 +1,13 @@
 //! Infers the scenario that explains a task, and says how certain each of its settings is.
+//!
+//! A *task* is the logged calls for one intended operation, and a *delivery* is one arrival of a call at the service.
+//! The *proposal* starts as a default scenario. Each `infer_` method sets one part of it, and adds a line such as:
+//!
+//! ```text
+//! network.latency = 20 ms (inferred: half the shortest round trip)
+//! ```
+//!
+//! The faults come last, because a fault is whatever the normal latency and processing time do not explain.
 
 mod contract;
 mod faults;
@@ -41,43 +50,60 @@ enum Certainty {
 pub(super) fn propose(task: &Task, recorded: Option<&Scenario>) -> Proposal {
     let call_count = task.calls.len();
     let task = &merge_redeliveries(task.clone());
+    let was_redelivered = task.calls.len() < call_count;
+
     let strategy = Strategy { name: Text::new(INFERRED_NAME), ..Strategy::presets()[0].clone() };
     let fault = Fault { name: Text::new(INFERRED_NAME), plan: FaultPlan::default() };
     let mut proposal = Proposal { scenario: Scenario::new(strategy, fault), parts: Vec::new() };
+
     proposal.name_task(task, recorded);
     proposal.infer_strategy(task);
-    if let Some(recorded) = recorded.filter(|recorded| is_fully_recorded(&recorded.contract)) {
+    if let Some(recorded) = recorded
+        && is_fully_recorded(&recorded.contract)
+    {
         proposal.copy_service(recorded);
     } else {
         proposal.infer_contract(task);
         proposal.infer_latency(task);
     }
-    proposal.infer_faults(task, task.calls.len() < call_count);
+    proposal.infer_faults(task, was_redelivered);
     proposal
 }
 
-/// A call that follows a success, or overlaps the one before, is no retry: a queue redelivered its job. The simulator
-/// models that as one request that arrives again.
+/// Turns each redelivered call into further deliveries of the call before it. The simulator models a redelivery as one
+/// request that arrives again.
 fn merge_redeliveries(mut task: Task) -> Task {
-    task.calls.dedup_by(|next, call| {
-        let is_redelivery = call.ended_at().is_some_and(|at| call.succeeded() || at > next.sent_at)
-            && !(next.is_resend || call.deliveries.is_empty() || next.deliveries.is_empty());
-        if is_redelivery {
+    for mut next in std::mem::take(&mut task.calls) {
+        if let Some(call) = task.calls.last_mut()
+            && is_redelivery(call, &next)
+        {
             // To the service, a new key for each run is as good as none.
             if call.key.text().is_some() && call.key != next.key {
                 call.key = Key::Absent;
             }
             call.deliveries.append(&mut next.deliveries);
+        } else {
+            task.calls.push(next);
         }
-        is_redelivery
-    });
+    }
     task
+}
+
+/// A call that follows a success, or overlaps the one before, is no retry: a queue redelivered its job.
+fn is_redelivery(call: &Call, next: &Call) -> bool {
+    if next.is_resend || call.deliveries.is_empty() || next.deliveries.is_empty() {
+        return false;
+    }
+    let Some(ended_at) = call.ended_at() else { return false };
+    call.succeeded() || next.sent_at < ended_at
 }
 
 /// For a service behind the lab's proxy, a record has only a name.
 fn is_fully_recorded(contract: &Contract) -> bool {
     let default = Contract::default();
-    *contract == default || *contract != Contract { name: contract.name.clone(), ..default }
+    let has_default_name = contract.name == default.name;
+    let has_own_settings = *contract != Contract { name: contract.name.clone(), ..default };
+    has_default_name || has_own_settings
 }
 
 /// Rounds nanoseconds to 1 ms, or to about two significant digits if they are longer.
@@ -93,6 +119,7 @@ fn rounded(ns: u64) -> SimDuration {
 }
 
 impl Proposal {
+    /// Adds the line that gives a setting's value and the reason for it.
     fn explain(&mut self, field: &str, value: impl Display, certainty: Certainty, reason: impl Display) {
         self.parts.push(Text::new(&format!("{field} = {value} ({certainty}: {reason})")));
     }
@@ -103,9 +130,15 @@ impl Proposal {
         let scenario = &mut self.scenario;
         let caveat = if task.is_timed { "" } else { " (order only, no timestamps)" };
         scenario.name = Text::new(&format!("as seen: {}{caveat}", task.operation));
+
         // An event log names the task. All other formats name the tool.
-        (scenario.task.id, scenario.task.tool) =
-            if task.format == Format::EventLog { (name, placeholder) } else { (placeholder, name) };
+        if task.format == Format::EventLog {
+            scenario.task.id = name;
+            scenario.task.tool = placeholder;
+        } else {
+            scenario.task.id = placeholder;
+            scenario.task.tool = name;
+        }
         scenario.task.args = scenario_args(task.calls[0].argument_map());
         if let Some(recorded) = recorded {
             scenario.task.id = recorded.task.id.clone();
@@ -122,19 +155,12 @@ impl Proposal {
     }
 
     fn infer_latency(&mut self, task: &Task) {
-        let calls = || task.calls.iter().filter(|call| call.has_client && task.is_timed);
-        // Faults only add time, so the shortest trip is the normal one. A request that outlived its timeout had a fault.
-        let one_way = calls().filter_map(|call| {
-            let first = call.deliveries.first().filter(|first| !first.is_from_response)?;
-            if call.timed_out_at().is_some_and(|at| first.arrived_at >= at) {
-                return None;
-            }
-            let back = call.status().and(call.ended_at()).and_then(|at| at.checked_sub(first.responded_at?));
-            Some(first.arrived_at.saturating_sub(call.sent_at).min(back.unwrap_or(u64::MAX)))
-        });
-        let successes = calls().filter(|call| call.succeeded());
-        let round_trips = successes.filter_map(|call| Some(call.ended_at()?.saturating_sub(call.sent_at)));
-        let (latency, certainty, reason) = match (one_way.min(), round_trips.min()) {
+        // Faults only add time, so the shortest trip is the normal one.
+        let timed_calls = task.calls.iter().filter(|call| task.is_timed && call.has_client);
+        let one_way = timed_calls.clone().filter_map(one_way_ns).min();
+        let round_trip = timed_calls.filter_map(round_trip_ns).min();
+
+        let (latency, certainty, reason) = match (one_way, round_trip) {
             (Some(shortest), _) => (rounded(shortest), Certainty::Observed, "the shortest one-way trip"),
             (None, Some(shortest)) => (rounded(shortest / 2), Certainty::Inferred, "half the shortest round trip"),
             (None, None) => (SimDuration::ms(50), Certainty::Default, "no trip was timed"),
@@ -153,16 +179,18 @@ impl Proposal {
         // A request that arrived very late must land in the simulation too.
         let last_arrival = task.deliveries().map(|delivery| delivery.arrived_at).max();
         let last_end = task.calls.iter().filter_map(Call::ended_at).max();
-        let lateness =
-            last_arrival.zip(last_end).map_or(SimDuration::ZERO, |(arrival, end)| rounded(arrival.saturating_sub(end)));
-        if lateness >= self.scenario.horizon && lateness > SimDuration::ZERO {
-            self.scenario.horizon = (lateness + SimDuration::hours(1)).min(SimDuration::MAX);
+        if let (Some(arrival), Some(end)) = (last_arrival, last_end) {
+            let lateness = rounded(arrival.saturating_sub(end));
+            if lateness >= self.scenario.horizon && lateness > SimDuration::ZERO {
+                self.scenario.horizon = (lateness + SimDuration::hours(1)).min(SimDuration::MAX);
+            }
         }
+
         self.scenario.fault.plan = FaultPlan { calls, lookups, ..FaultPlan::default() };
         faults::add_stale_lookups(task, &mut self.scenario);
 
         let FaultPlan { calls, lookups, .. } = &self.scenario.fault.plan;
-        let has_all_ends = task.calls.iter().rev().skip(1).all(|call| call.end.is_some());
+        let earlier_calls_ended = task.calls.iter().rev().skip(1).all(|call| call.end.is_some());
         let (certainty, reason) = if is_truncated {
             let reason =
                 format!("truncated: {} had a fault, and a plan holds {}", counted(fault_count, "call"), calls.len());
@@ -176,16 +204,42 @@ impl Proposal {
             )
         } else if lookups.iter().any(|lookup| matches!(lookup.service, LookupOutcome::Lag(_))) {
             (Certainty::Inferred, "the client retried after a read, so the read is assumed to be stale".into())
-        } else if has_all_ends && task.evidence == Evidence::Observed {
+        } else if earlier_calls_ended && task.evidence == Evidence::Observed {
             (Certainty::Observed, "from both sides of each call".into())
         } else {
             (Certainty::Inferred, "from the part of each call that was logged".into())
         };
         self.explain("fault", self.scenario.fault.plan.describe(), certainty, reason);
+
+        // An empty plan is the first preset, `none`.
         if self.scenario.fault.plan.is_empty() {
             self.scenario.fault = Fault::presets()[0].clone();
         }
     }
+}
+
+/// How long a call's request or its response travelled, whichever was faster. `None` without the service's log.
+fn one_way_ns(call: &Call) -> Option<u64> {
+    let delivery = call.deliveries.first()?;
+    // A request that outlived its timeout had a fault.
+    let arrived_late = call.timed_out_at().is_some_and(|at| delivery.arrived_at >= at);
+    if delivery.is_from_response || arrived_late {
+        return None;
+    }
+
+    let request_ns = delivery.arrived_at.saturating_sub(call.sent_at);
+    if call.status().is_some()
+        && let (Some(responded_at), Some(received_at)) = (delivery.responded_at, call.ended_at())
+        && responded_at <= received_at
+    {
+        return Some(request_ns.min(received_at - responded_at));
+    }
+    Some(request_ns)
+}
+
+/// How long a call took for its client. `None` unless it succeeded.
+fn round_trip_ns(call: &Call) -> Option<u64> {
+    if call.succeeded() { Some(call.ended_at()?.saturating_sub(call.sent_at)) } else { None }
 }
 
 fn timed_out_during_processing(call: &Call) -> bool {

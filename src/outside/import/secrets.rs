@@ -32,7 +32,9 @@ pub(super) fn mask_record(trace: &Trace) -> Option<Trace> {
 fn visit_record_line(pass: &mut Pass<'_>, line: &mut String) {
     let mut json: Value = serde_json::from_str(line).unwrap_or_default();
     for pointer in RECORD_POINTERS {
-        json.pointer_mut(pointer).into_iter().for_each(|part| pass.value(part));
+        if let Some(part) = json.pointer_mut(pointer) {
+            pass.value(part);
+        }
     }
     *line = json.to_string();
 }
@@ -52,13 +54,24 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
             pass.value(&mut fields);
             *arguments = Arc::new(arguments.shown_as(&fields));
         }
-        call.result.iter_mut().for_each(|result| visit_text(pass, result));
+        if let Some(result) = &mut call.result {
+            visit_text(pass, result);
+        }
     }
-    task.lookups.iter_mut().for_each(|lookup| visit_text(pass, &mut lookup.operation));
-    task.notes.iter_mut().for_each(|note| pass.text(note));
+
+    for lookup in &mut task.lookups {
+        visit_text(pass, &mut lookup.operation);
+    }
+    for note in &mut task.notes {
+        pass.text(note);
+    }
     visit_text(pass, &mut task.operation);
-    task.trace.iter_mut().for_each(|trace| visit_text(pass, trace));
-    task.last_message.iter_mut().for_each(|message| visit_text(pass, message));
+    if let Some(trace) = &mut task.trace {
+        visit_text(pass, trace);
+    }
+    if let Some(message) = &mut task.last_message {
+        visit_text(pass, message);
+    }
 }
 
 /// A task stores its texts as `Arc<str>` or `Box<str>`.

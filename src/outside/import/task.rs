@@ -1,4 +1,7 @@
 //! One task as a log shows it: its calls, and what the service did for each. Times are nanoseconds.
+//!
+//! A *task* is one intended operation, which should take effect once. A *call* is one request for it, and a *delivery*
+//! is one arrival of that request at the service.
 
 mod call;
 
@@ -138,13 +141,18 @@ impl Task {
         self.calls.iter().map(Call::effects).sum()
     }
 
-    /// Whether repeating it is safe by design: its method is idempotent, or all calls that may have had an effect share a key.
+    /// Whether repeating it is safe by design: its method is idempotent, or all calls that may have had an effect share
+    /// a key.
     pub(super) fn is_protected(&self) -> bool {
-        let may_have_effect =
-            |call: &&Call| call.effects() > 0 || call.client_view().outcome != evidence::Outcome::Rejected;
-        let mut keys = self.calls.iter().filter(may_have_effect).map(|call| call.key.text());
-        self.access == Access::Idempotent
-            || keys.next().flatten().is_some_and(|first| keys.all(|key| key == Some(first)))
+        if self.access == Access::Idempotent {
+            return true;
+        }
+        let mut effective = self
+            .calls
+            .iter()
+            .filter(|call| call.effects() > 0 || call.client_view().outcome != evidence::Outcome::Rejected);
+        let Some(key) = effective.next().and_then(|call| call.key.text()) else { return false };
+        effective.all(|call| call.key.text() == Some(key))
     }
 
     /// The calls of each attempt. A transport-level retry belongs to the attempt before it.

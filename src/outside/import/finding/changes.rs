@@ -31,12 +31,13 @@ fn compare(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &
         }
         return;
     }
-    let letters = |value: Option<&Value>| value.map(plain).unwrap_or_default().chars().collect::<Vec<_>>();
-    let excerpt = |own: Option<&Value>, other| own.map(|_| differing_part(&letters(own), &letters(other)));
+
+    let old_text: Vec<char> = before.map(plain).unwrap_or_default().chars().collect();
+    let new_text: Vec<char> = after.map(plain).unwrap_or_default().chars().collect();
     changes.push(ChangedArgument {
         path: Text::new(path),
-        before: excerpt(before, after),
-        after: excerpt(after, before),
+        before: before.is_some().then(|| differing_part(&old_text, &new_text)),
+        after: after.is_some().then(|| differing_part(&new_text, &old_text)),
     });
 }
 
@@ -45,6 +46,7 @@ fn differing_part(text: &[char], other: &[char]) -> Text {
     let common_start = text.iter().zip(other).take_while(|(own, other)| own == other).count();
     let ends = text[common_start..].iter().rev().zip(other[common_start..].iter().rev());
     let common_end = ends.take_while(|(own, other)| own == other).count();
+
     let context = if text.len().max(other.len()) <= VALUE_CHARS { VALUE_CHARS } else { CONTEXT_CHARS };
     let start = common_start.saturating_sub(context);
     let end = text.len() - common_end.saturating_sub(context);
@@ -57,6 +59,7 @@ fn differing_part(text: &[char], other: &[char]) -> Text {
             String::from_iter(&text[end - half..end])
         );
     }
+
     let ellipsis = |is_cut| if is_cut { "..." } else { "" };
     let part = part.replace('\n', r"\n").replace('\t', r"\t");
     Text::new(&format!("{}{part}{}", ellipsis(start > 0), ellipsis(end < text.len())))

@@ -1,4 +1,7 @@
 //! Infers the service's idempotency contract.
+//!
+//! The evidence is what the service did with each *delivery*, which is one arrival of a request. For example, a key
+//! that took effect twice within seconds was ignored, and one that took effect again after two days had expired.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +9,7 @@ use serde_json::json;
 
 use super::{Certainty, INFERRED_NAME, Proposal, rounded};
 use crate::import::format::Format;
-use crate::import::task::{Delivery, Key, Task};
+use crate::import::task::{Call, Delivery, Key, Task};
 use crate::model::contract::{InProgress, Keys, Repeat, Retention};
 use crate::model::json::plain;
 use crate::model::strategy::Verify;
@@ -24,6 +27,7 @@ impl Proposal {
             .filter_map(|delivery| Some(delivery.effects.first()?.saturating_sub(delivery.arrived_at)));
         let processing = durations.min().map_or(SimDuration::ZERO, rounded);
         self.scenario.contract.processing = processing;
+
         let by_key = deliveries_by_key(task);
         if let Some((keys, reason)) = key_requirement(task) {
             self.rename_contract();
@@ -38,7 +42,8 @@ impl Proposal {
         } else {
             self.explain("contract", "keyed", Certainty::Default, "no repeated key was seen at the service");
         }
-        if by_key.iter().any(|deliveries| deliveries.iter().any(conflicts_after(first_effect(deliveries)))) {
+
+        if by_key.iter().any(|deliveries| conflicts(deliveries).next().is_some()) {
             self.rename_contract();
             self.scenario.contract.repeat = Repeat::Conflict;
             self.explain(
@@ -55,6 +60,7 @@ impl Proposal {
         }
     }
 
+    /// A contract that differs from the default preset must not keep the preset's name.
     fn rename_contract(&mut self) {
         self.scenario.contract.name = Text::new(INFERRED_NAME);
     }
@@ -65,6 +71,7 @@ impl Proposal {
         // A service that offers lookups by key stores keys.
         let may_ignore_keys = self.scenario.strategy.verify != Verify::ByKey;
         let contract = &mut self.scenario.contract;
+
         if overlap > SimDuration::ZERO {
             contract.in_progress = InProgress::BothRun;
             if contract.processing == SimDuration::ZERO {
@@ -79,6 +86,7 @@ impl Proposal {
             let reason = "two concurrent requests with one key both took effect";
             return self.explain("contract.inProgress", "both-run", Certainty::Inferred, reason);
         }
+
         let fits_typical = recognised_for < TYPICAL_RETENTION && TYPICAL_RETENTION <= after;
         if may_ignore_keys && !fits_typical && recognised_for == SimDuration::ZERO {
             contract.keys = Keys::Ignored;
@@ -86,6 +94,7 @@ impl Proposal {
                 if after < SHORTEST_RETENTION && !follows_error { Certainty::Observed } else { Certainty::Inferred };
             return self.explain("contract.keys", "ignored", certainty, "one key took effect more than once");
         }
+
         let midpoint = SimDuration::ms(recognised_for.as_ms().midpoint(after.as_ms()));
         let retention = if fits_typical { TYPICAL_RETENTION } else { midpoint };
         contract.retention = Retention::For(retention);
@@ -100,17 +109,26 @@ impl Proposal {
 
 /// If every request without a key, or every request with one, got HTTP 400, that is taken to be the cause.
 fn key_requirement(task: &Task) -> Option<(Keys, &'static str)> {
-    let all_rejected = |has_key: fn(&Key) -> bool| {
-        let deliveries = task.calls.iter().filter(|call| has_key(&call.key)).flat_map(|call| &call.deliveries);
-        let statuses = deliveries.filter_map(|delivery| delivery.status);
-        let mut statuses = statuses.filter(|status| !matches!(status, 429 | 500..)).peekable();
-        statuses.peek().is_some() && statuses.all(|status| status == 400)
-    };
-    if all_rejected(|key| *key == Key::Absent) {
-        Some((Keys::Required, "every request without a key got HTTP 400"))
-    } else {
-        all_rejected(|key| key.text().is_some()).then_some((Keys::Refused, "every request with a key got HTTP 400"))
+    if all_got_400(task.calls.iter().filter(|call| call.key == Key::Absent)) {
+        return Some((Keys::Required, "every request without a key got HTTP 400"));
     }
+    if all_got_400(task.calls.iter().filter(|call| call.key.text().is_some())) {
+        return Some((Keys::Refused, "every request with a key got HTTP 400"));
+    }
+    None
+}
+
+/// Whether the service answered these calls with HTTP 400, and with nothing else but temporary errors.
+fn all_got_400<'a>(calls: impl Iterator<Item = &'a Call>) -> bool {
+    let mut has_400 = false;
+    for delivery in calls.flat_map(|call| &call.deliveries) {
+        match delivery.status {
+            Some(400) => has_400 = true,
+            None | Some(429 | 500..) => {}
+            Some(_) => return false,
+        }
+    }
+    has_400
 }
 
 /// The deliveries of each key, in order of arrival.
@@ -133,13 +151,12 @@ fn deliveries_by_key(task: &Task) -> Vec<Vec<Delivery>> {
     by_key.into_values().collect()
 }
 
-fn first_effect(deliveries: &[Delivery]) -> Option<u64> {
-    deliveries.iter().flat_map(|delivery| &delivery.effects).min().copied()
-}
-
-/// Tests whether a delivery got a conflict because its key had taken effect.
-fn conflicts_after(first_effect: Option<u64>) -> impl Fn(&Delivery) -> bool {
-    move |delivery| delivery.status == Some(409) && first_effect.is_some_and(|at| at <= delivery.arrived_at)
+/// The deliveries of one key that got HTTP 409 after that key had taken effect.
+fn conflicts(deliveries: &[Delivery]) -> impl Iterator<Item = &Delivery> {
+    let first_effect = deliveries.iter().flat_map(|delivery| &delivery.effects).min().copied();
+    deliveries.iter().filter(move |delivery| {
+        delivery.status == Some(409) && first_effect.is_some_and(|at| at <= delivery.arrived_at)
+    })
 }
 
 /// A key that took effect for a second request.
@@ -162,16 +179,19 @@ impl KeyReuse {
         let effect = first.effects[0];
         // A request that came after the first effect says more than one that raced with it.
         let second = effective.clone().find(|delivery| delivery.arrived_at > effect).or_else(|| effective.next())?;
-        let since_effect = |at: u64| rounded(at.saturating_sub(effect));
-        let is_conflict = conflicts_after(first_effect(deliveries));
-        let recognised = deliveries.iter().filter(|delivery| {
-            (delivery.is_replay || is_conflict(delivery)) && delivery.arrived_at < second.arrived_at
-        });
-        let recognised_for = recognised.map(|delivery| since_effect(delivery.arrived_at).max(SimDuration::ms(1))).max();
+
+        // A replay or a conflict shows that the service still knew the key.
+        let recognised = deliveries.iter().filter(|delivery| delivery.is_replay).chain(conflicts(deliveries));
+        let last_recognised = recognised.map(|delivery| delivery.arrived_at).filter(|at| *at < second.arrived_at).max();
+        let recognised_for = match last_recognised {
+            Some(at) => rounded(at.saturating_sub(effect)).max(SimDuration::ms(1)),
+            None => SimDuration::ZERO,
+        };
+
         Some(Self {
-            after: since_effect(second.arrived_at),
+            after: rounded(second.arrived_at.saturating_sub(effect)),
             overlap: rounded(effect.saturating_sub(second.arrived_at)),
-            recognised_for: recognised_for.unwrap_or_default(),
+            recognised_for,
             follows_error: first.status.is_some_and(|status| status >= 400),
         })
     }

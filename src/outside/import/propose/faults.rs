@@ -1,4 +1,8 @@
 //! Infers the fault of each call and lookup, so that a simulation reproduces the log.
+//!
+//! A call's fault has three parts: what happened to its request, at the service, and to its response. For example, a
+//! call that took effect in time and still timed out has lost its response. A *lookup* is a read that checks on a call.
+//! It is *stale* if it misses an effect that has already happened.
 
 use retryscope_core::internal::spec::RunSpec;
 
@@ -6,7 +10,7 @@ use super::rounded;
 use crate::import::finding::FindingKind;
 use crate::import::input::time::{MILLISECOND_NS, SECOND_NS};
 use crate::import::run::received_response;
-use crate::import::task::{Call, Delivery, Evidence, Found, Lookup, Outcome, Task, is_success};
+use crate::import::task::{Call, Delivery, Evidence, Found, Outcome, Task, is_success};
 use crate::model::contract::InProgress;
 use crate::model::fault::{
     self, CallFault, Copies, LookupFault, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome,
@@ -19,7 +23,8 @@ const JITTER: SimDuration = SimDuration::ms(50);
 
 /// `baseline` gives the normal latency and processing time.
 pub(super) fn of_calls(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
-    let may_be_duplicate = FindingKind::of(task) >= Some(FindingKind::PossibleDuplicate);
+    let may_be_duplicate =
+        matches!(FindingKind::of(task), Some(FindingKind::Duplicate | FindingKind::PossibleDuplicate));
     let faults = task.calls.iter().enumerate().filter_map(|(index, call)| {
         let no_fault = CallFault::none(fault::Call::try_from(index as u64 + 1).ok()?);
         let view = CallView {
@@ -42,26 +47,33 @@ pub(super) fn of_calls(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
 pub(super) fn of_lookups(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
     let first_effect = task.deliveries().flat_map(|delivery| &delivery.effects).min();
     let latency = baseline.network.latency.as_ms() * MILLISECOND_NS;
-    let missed_effect = |lookup: &Lookup| {
-        let carried_on = task.reported().is_some_and(|status| status != Report::Completed)
-            || task.calls.last().is_some_and(|call| call.sent_at >= lookup.at);
-        carried_on && first_effect.is_some_and(|at| *at <= lookup.at + latency)
-    };
-    let faults = task.lookups.iter().zip(1_u64..).filter_map(|(lookup, number)| {
-        let no_fault = LookupFault::none(fault::Call::try_from(number).ok()?);
+    let gave_up = task.reported().is_some_and(|status| status != Report::Completed);
+
+    let mut faults = Vec::new();
+    for (lookup, number) in task.lookups.iter().zip(1_u64..) {
+        let Ok(number) = fault::Call::try_from(number) else { continue };
+        let no_fault = LookupFault::none(number);
         match lookup.found {
-            Found::Failed => Some(LookupFault { service: LookupOutcome::Error, ..no_fault }),
-            Found::Lost => Some(LookupFault { request: MessageDelivery::Lost, ..no_fault }),
-            Found::Unknown | Found::Nothing if task.is_timed && missed_effect(lookup) => {
+            Found::Something => {}
+            Found::Failed => faults.push(LookupFault { service: LookupOutcome::Error, ..no_fault }),
+            Found::Lost => faults.push(LookupFault { request: MessageDelivery::Lost, ..no_fault }),
+            Found::Unknown | Found::Nothing => {
+                let carried_on = gave_up || task.calls.last().is_some_and(|call| call.sent_at >= lookup.at);
+                let missed_effect =
+                    task.is_timed && carried_on && first_effect.is_some_and(|at| *at <= lookup.at + latency);
+                if !missed_effect {
+                    continue;
+                }
                 // One more second, because the simulation's times differ.
                 let lag = rounded((lookup.at + latency + SECOND_NS).saturating_sub(task.calls[0].sent_at));
-                (lag > baseline.contract.reads.lag)
-                    .then_some(LookupFault { service: LookupOutcome::Lag(lag), ..no_fault })
+                if lag > baseline.contract.reads.lag {
+                    faults.push(LookupFault { service: LookupOutcome::Lag(lag), ..no_fault });
+                }
             }
-            Found::Unknown | Found::Something | Found::Nothing => None,
         }
-    });
-    faults.take(Fault::LONGEST_PLAN).collect()
+    }
+    faults.truncate(Fault::LONGEST_PLAN);
+    faults
 }
 
 /// Makes each simulated lookup stale that would otherwise end the task before the log's last attempt.
@@ -100,6 +112,7 @@ fn premature_lookup(scenario: &Scenario, logged_attempts: usize) -> Option<Looku
     })
 }
 
+/// One call, with the facts about its task that its fault depends on.
 struct CallView<'a> {
     task: &'a Task,
     call: &'a Call,
@@ -157,6 +170,7 @@ impl CallView<'_> {
             (_, Some(Outcome::TimedOut) | None) => return RequestDelivery::Once(MessageDelivery::Lost),
             (_, Some(_)) => return RequestDelivery::Once(MessageDelivery::Delivered),
         };
+
         if let [_, between @ .., last] = call.deliveries.as_slice() {
             let apart = rounded(last.arrived_at.saturating_sub(first.arrived_at) / (between.len() as u64 + 1));
             return RequestDelivery::Copied { copies: Copies::nearest(call.deliveries.len()), apart };
@@ -174,6 +188,7 @@ impl CallView<'_> {
         let processing = self.baseline.contract.processing;
         let strategy = &self.baseline.strategy;
         let delay = rounded(effect_at.saturating_sub(self.call.sent_at + processing.as_ms() * MILLISECOND_NS));
+
         // Simulated requests all take equally long, so two only race if the first arrives in the middle of the next.
         let middle_of_next =
             strategy.timeout + strategy.backoff.first + latency + SimDuration::ms(processing.as_ms() / 2);
@@ -191,6 +206,7 @@ impl CallView<'_> {
             let delay = self.unusual_latency(received.at.saturating_sub(sent_at));
             return delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed);
         }
+
         let is_lost = match (self.call.end, self.first) {
             (Some(end), _) if end.outcome == Outcome::Reset && may_have_arrived && !self.had_no_effect() => {
                 return MessageDelivery::Reset;

@@ -1,4 +1,7 @@
 //! Infers the client's retry policy.
+//!
+//! An *attempt* is a call together with any resends by its HTTP library, so it is a slice of calls. Each method sets
+//! one field of the strategy, and explains how certain that value is.
 
 use serde_json::json;
 
@@ -40,6 +43,7 @@ impl Proposal {
             [_, _, ..] => (1, Certainty::Inferred, "the last attempt succeeded, so the limit may be higher"),
             _ => (default, Certainty::Default, "the first attempt succeeded"),
         };
+
         let count = least.max(attempts.len());
         let limit = Attempts::nearest(count);
         self.scenario.strategy.max_attempts = limit;
@@ -52,22 +56,18 @@ impl Proposal {
     }
 
     fn infer_timeout(&mut self, attempts: &[&[Call]]) {
-        let durations = |end: fn(&Call) -> Option<u64>| -> Vec<u64> {
-            let timed = attempts.iter().filter(|attempt| attempt[0].has_client);
-            timed.filter_map(|attempt| Some(end(attempt.last()?)?.saturating_sub(attempt[0].sent_at))).collect()
-        };
-        let waits = durations(Call::timed_out_at);
+        let waits = durations(attempts, Call::timed_out_at);
         let (timeout, certainty, reason) = if let Some(median) = median(&waits) {
             let close = waits.iter().filter(|wait| wait.abs_diff(median) <= median / 5).count();
             let certainty = if close == waits.len() { Certainty::Observed } else { Certainty::Inferred };
             let reason = format!("{close} of {} took about this long", counted(waits.len(), "timeout"));
             (rounded(median).max(SimDuration::ms(1)), certainty, reason)
         } else {
-            let longest = durations(Call::ended_at).into_iter().max().map(rounded);
-            let reason = longest.map_or_else(
-                || "no attempt has both a start and an end".to_owned(),
-                |longest| format!("no attempt timed out; the longest took {}", longest.human()),
-            );
+            let longest = durations(attempts, Call::ended_at).into_iter().max().map(rounded);
+            let reason = match longest {
+                Some(longest) => format!("no attempt timed out; the longest took {}", longest.human()),
+                None => "no attempt has both a start and an end".to_owned(),
+            };
             (longest.unwrap_or_default().max(self.scenario.strategy.timeout), Certainty::Default, reason)
         };
         self.scenario.strategy.timeout = timeout;
@@ -75,33 +75,28 @@ impl Proposal {
     }
 
     fn infer_backoff(&mut self, task: &Task, attempts: &[&[Call]]) {
-        let next_starts = attempts.iter().skip(1).map(|next| Some(next[0].sent_at)).chain([None]);
-        let delays =
-            attempts.iter().zip(next_starts).filter_map(|(attempt, next)| task.backoff_after(attempt.last()?, next));
-        let delays: Vec<u64> = delays.collect();
+        let mut delays = Vec::new();
+        for (index, attempt) in attempts.iter().enumerate() {
+            let Some(last_call) = attempt.last() else { continue };
+            let next_start = attempts.get(index + 1).map(|next| next[0].sent_at);
+            delays.extend(task.backoff_after(last_call, next_start));
+        }
         let Some(median) = median(&delays) else {
-            return self.explain(
-                "strategy.backoff",
-                self.scenario.strategy.backoff,
-                Certainty::Default,
-                "no delay was logged",
-            );
+            self.explain("strategy.backoff", self.scenario.strategy.backoff, Certainty::Default, "no delay was logged");
+            return;
         };
-        let doubles = |pair: &[u64]| {
-            let about_twice = pair[0].saturating_mul(17)..=pair[0].saturating_mul(25);
-            rounded(pair[0]) > SimDuration::ZERO && about_twice.contains(&pair[1].saturating_mul(10))
-        };
-        let mut backoff = Backoff::fixed(rounded(median));
-        let (certainty, reason) = if delays.len() == 1 {
-            (Certainty::Inferred, "from a single delay".to_owned())
-        } else if delays.windows(2).all(doubles) {
-            backoff = Backoff { factor: Factor::new(2), ..Backoff::fixed(rounded(delays[0])) };
-            (Certainty::Observed, format!("{} delays, each about twice the one before", delays.len()))
+
+        let fixed = Backoff::fixed(rounded(median));
+        let (backoff, certainty, reason) = if delays.len() == 1 {
+            (fixed, Certainty::Inferred, "from a single delay".to_owned())
+        } else if delays.windows(2).all(|pair| roughly_doubles(pair[0], pair[1])) {
+            let doubling = Backoff { factor: Factor::new(2), ..Backoff::fixed(rounded(delays[0])) };
+            (doubling, Certainty::Observed, format!("{} delays, each about twice the one before", delays.len()))
         } else if delays.iter().all(|delay| delay.abs_diff(median) <= median / 4) {
-            (Certainty::Observed, format!("{} delays are about equal", delays.len()))
+            (fixed, Certainty::Observed, format!("{} delays are about equal", delays.len()))
         } else {
             let listed: Vec<String> = delays.iter().take(6).map(|delay| rounded(*delay).human()).collect();
-            (Certainty::Inferred, format!("the median of delays such as {}", listed.join(", ")))
+            (fixed, Certainty::Inferred, format!("the median of delays such as {}", listed.join(", ")))
         };
         self.scenario.strategy.backoff = backoff;
         self.explain("strategy.backoff", backoff, certainty, reason);
@@ -123,6 +118,7 @@ impl Proposal {
             waits.extend(call.timed_out_at().map(|at| at.saturating_sub(call.sent_at)));
             repeats_key &= resend.key.text() == call.key.text();
         }
+
         let retries = WholeNumber::nearest(most_resends);
         let timeout = median(&waits).map_or(SimDuration::secs(30), rounded).max(SimDuration::ms(1));
         let backoff = Backoff::fixed(median(&delays).map_or(SimDuration::ZERO, rounded));
@@ -138,27 +134,7 @@ impl Proposal {
     }
 
     fn infer_key(&mut self, task: &Task) {
-        let keys: Vec<&Key> = task.calls.iter().map(|call| &call.key).collect();
-        let all_are = |keys: &[&Key], wanted: &Key| keys.iter().all(|key| *key == wanted);
-        let (policy, certainty, reason) = match keys.as_slice() {
-            _ if keys.contains(&&Key::Unknown) => {
-                (KeyPolicy::PerIntent, Certainty::Default, "the log does not show the keys")
-            }
-            _ if all_are(&keys, &Key::Absent) && task.format == Format::Record => {
-                (KeyPolicy::None, Certainty::Observed, "no call has a key")
-            }
-            _ if all_are(&keys, &Key::Absent) => {
-                (KeyPolicy::None, Certainty::Inferred, "no key was logged; --key-attribute names another field")
-            }
-            [_] => (KeyPolicy::PerIntent, Certainty::Inferred, "the only call has a key"),
-            [first, ..] if all_are(&keys, first) => {
-                (KeyPolicy::PerIntent, Certainty::Inferred, "all calls share a key, but a new run may use another")
-            }
-            [Key::Absent, later @ ..] if all_are(later, later[0]) => {
-                (KeyPolicy::AfterFirst, Certainty::Observed, "only the retries have a key")
-            }
-            _ => (KeyPolicy::PerAttempt, Certainty::Observed, "the calls have different keys"),
-        };
+        let (policy, certainty, reason) = key_policy(task);
         self.scenario.strategy.key = policy;
         self.explain("strategy.key", plain(&json!(policy)), certainty, reason);
     }
@@ -211,6 +187,43 @@ impl Proposal {
         self.scenario.strategy.on_exhausted = exhausted;
         self.explain("strategy.onExhausted", plain(&json!(exhausted)), certainty, reason);
     }
+}
+
+/// The policy that explains a task's idempotency keys, how certain it is, and why.
+fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
+    if task.calls.iter().any(|call| call.key == Key::Unknown) {
+        return (KeyPolicy::PerIntent, Certainty::Default, "the log does not show the keys");
+    }
+    if task.calls.iter().all(|call| call.key == Key::Absent) {
+        return match task.format {
+            Format::Record => (KeyPolicy::None, Certainty::Observed, "no call has a key"),
+            _ => (KeyPolicy::None, Certainty::Inferred, "no key was logged; --key-attribute names another field"),
+        };
+    }
+    let [first, retry, later @ ..] = task.calls.as_slice() else {
+        return (KeyPolicy::PerIntent, Certainty::Inferred, "the only call has a key");
+    };
+
+    let retries_share_key = later.iter().all(|call| call.key == retry.key);
+    if retries_share_key && first.key == retry.key {
+        (KeyPolicy::PerIntent, Certainty::Inferred, "all calls share a key, but a new run may use another")
+    } else if retries_share_key && first.key == Key::Absent {
+        (KeyPolicy::AfterFirst, Certainty::Observed, "only the retries have a key")
+    } else {
+        (KeyPolicy::PerAttempt, Certainty::Observed, "the calls have different keys")
+    }
+}
+
+/// The nanoseconds from the start of each attempt to the `end` of its last call, if the log has both.
+fn durations(attempts: &[&[Call]], end: fn(&Call) -> Option<u64>) -> Vec<u64> {
+    let timed = attempts.iter().filter(|attempt| attempt[0].has_client);
+    timed.filter_map(|attempt| Some(end(attempt.last()?)?.saturating_sub(attempt[0].sent_at))).collect()
+}
+
+/// Whether the next delay is 1.7 to 2.5 times as long.
+fn roughly_doubles(delay_ns: u64, next_ns: u64) -> bool {
+    let allowed_tenths = delay_ns.saturating_mul(17)..=delay_ns.saturating_mul(25);
+    rounded(delay_ns) > SimDuration::ZERO && allowed_tenths.contains(&next_ns.saturating_mul(10))
 }
 
 /// The setting of a strategy that applies to one kind of refusal.

@@ -1,4 +1,7 @@
 //! Builds the events of a trace from a task's calls.
+//!
+//! Each *delivery* of a call, which is one arrival at the service, becomes a request with its commits and its response.
+//! Times are the log's nanoseconds until the events are recorded. Adding 1 or 2 ns keeps an arrival after its sending.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -94,10 +97,13 @@ impl<'a> TraceBuilder<'a> {
         let mut known_args = BTreeMap::from([(key::canonical(&scenario.task.args.to_value()), ArgsId::default())]);
         let mut known_keys = BTreeMap::new();
         let mut trace = Trace::new(Arc::new(scenario));
+
         let mut contents = Vec::new();
         let mut attempt = 0;
         for call in &task.calls {
-            attempt += u32::from(attempt == 0 || !call.is_resend);
+            if attempt == 0 || !call.is_resend {
+                attempt += 1;
+            }
             let mut learn = |key: &str| Key::Given(trace.learn_key(Text::new(key)));
             let key = match &call.key {
                 task::Key::Absent => None,
@@ -113,6 +119,7 @@ impl<'a> TraceBuilder<'a> {
             };
             contents.push(CallContent { attempt, key, args });
         }
+
         let start = task.calls.iter().map(|call| call.sent_at).min().unwrap_or_default();
         Self {
             task,
@@ -138,19 +145,22 @@ impl<'a> TraceBuilder<'a> {
     fn add_requests(&mut self, index: usize) -> Vec<PendingResponse> {
         let call = &self.task.calls[index];
         let received = received_response(call);
+        // The first request. Every further delivery is a copy of it.
         let mut original = None;
         let mut responses = Vec::new();
         for (position, delivery) in call.deliveries.iter().enumerate() {
             let received = received.filter(|received| received.delivery == Some(position));
             let arrives_at = received.map(|received| received.at);
+
             // Whatever the clocks say, the service worked after the request left and before its response arrived.
             let clamp = |at: u64| at.min(arrives_at.unwrap_or(at)).max(call.sent_at + 1);
             let reached_at = clamp(delivery.arrived_at);
             let request = self.add_request(index, original, Some(reached_at));
             original = original.or(Some(request));
+
             let sent_at = delivery.responded_at.or(arrives_at).map(|at| clamp(at).max(reached_at));
             let outcome = delivery.status.map(Outcome::Status).or(received.map(|received| received.outcome));
-            if let Some((sent_at, outcome)) = sent_at.zip(outcome) {
+            if let (Some(sent_at), Some(outcome)) = (sent_at, outcome) {
                 let is_replay = delivery.is_replay;
                 responses.push(PendingResponse {
                     call: index,
@@ -162,6 +172,7 @@ impl<'a> TraceBuilder<'a> {
                     arrives_at,
                 });
             }
+
             for &at in &delivery.effects {
                 // A service may respond first and act later.
                 let is_deferred = delivery.responded_at.is_some_and(|responded_at| at > responded_at);
@@ -169,6 +180,8 @@ impl<'a> TraceBuilder<'a> {
                 self.commits.push(Commit { at: at.max(reached_at), request, key: self.contents[index].key });
             }
         }
+
+        // The service's log may lack the request, and a gateway may have sent the response.
         let request = original.unwrap_or_else(|| self.add_request(index, None, None));
         if let Some(ReceivedResponse { at, outcome, delivery: None }) = received {
             let arrives_at = Some(at);
@@ -229,7 +242,8 @@ impl<'a> TraceBuilder<'a> {
                 if is_late { EventKind::ArrivedToNobody(id) } else { EventKind::Arrived(id) },
             );
         }
-        if outcome.status().is_some() && !(is_from_service && arrives_at.is_some()) {
+        let has_both_ends = is_from_service && arrives_at.is_some();
+        if outcome.status().is_some() && !has_both_ends {
             self.half_logged.push(id);
         }
     }
@@ -275,6 +289,7 @@ impl<'a> TraceBuilder<'a> {
                     EventKind::AttemptStarted { attempt, key, times_out_at: None },
                 );
             }
+
             let Some(end) = call.end else { continue };
             let at = end.at.max(call.sent_at + 2);
             let next = task.calls.get(index + 1);
@@ -294,6 +309,7 @@ impl<'a> TraceBuilder<'a> {
                 self.add(at, Phase::Backoff, EventKind::Paused { until: self.time(next.sent_at) });
             }
         }
+
         if let Some(report) = task.report {
             let last_end = task.calls.iter().filter_map(Call::ended_at).max().unwrap_or_default();
             self.add(report.at.max(last_end), Phase::Report, EventKind::Reported(report.status));
@@ -306,16 +322,21 @@ impl<'a> TraceBuilder<'a> {
         let end = events.last().map_or(0, |last| last.at);
         events.push(PendingEvent { at: end, phase: Phase::Report, kind: EventKind::Ended { never_landed: 0 } });
 
+        // A trace numbers its messages in sending order.
         let mut final_ids = vec![MessageId::from_index(0); self.message_count as usize];
-        let sent = events
-            .iter()
-            .filter_map(|event| if let EventKind::Sent(message) = event.kind { Some(message.id) } else { None });
-        for (id, number) in sent.zip(0..) {
-            final_ids[id.index()] = MessageId::from_index(number);
+        let mut sent_count = 0;
+        for event in &events {
+            if let EventKind::Sent(message) = event.kind {
+                final_ids[message.id.index()] = MessageId::from_index(sent_count);
+                sent_count += 1;
+            }
         }
+
         let renumber = |id: &mut MessageId| *id = final_ids[id.index()];
         for PendingEvent { at, mut kind, .. } in events {
-            kind.message_mut().map(renumber);
+            if let Some(id) = kind.message_mut() {
+                renumber(id);
+            }
             if let EventKind::Sent(Message { payload, .. }) = &mut kind
                 && let Payload::Request { copy_of: Some(id), .. } | Payload::Response { to: id, .. } = payload
             {
@@ -325,6 +346,7 @@ impl<'a> TraceBuilder<'a> {
         }
         self.half_logged.iter_mut().for_each(renumber);
         self.half_logged.sort_unstable();
+
         self.trace.observe(Observed {
             ledger_known: self.task.evidence.gives_verdict(),
             report_known: self.task.report.is_some(),

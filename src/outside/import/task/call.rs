@@ -256,6 +256,9 @@ pub(in crate::import) fn excerpt(text: &str) -> Option<Box<str>> {
     const CHARS_MAX: usize = 240;
     let words = text.split_whitespace().flat_map(|word| word.chars().chain([' ']));
     let start: String = words.take(CHARS_MAX + 1).collect();
-    let is_cut = start.chars().count() > CHARS_MAX;
-    (!start.is_empty()).then(|| format!("{}{}", start.trim_end(), if is_cut { "..." } else { "" }).into())
+    if start.is_empty() {
+        return None;
+    }
+    let ellipsis = if start.chars().count() > CHARS_MAX { "..." } else { "" };
+    Some(format!("{}{ellipsis}", start.trim_end()).into())
 }
