@@ -159,6 +159,10 @@ pub(super) fn text(app: &App) -> Element {
 
 /// What the user and the model say on the stage. A narrow stage shortens it, and a screen reader does not see it.
 pub(super) fn speech(app: &App) -> Option<Element> {
+    if app.slide().is_some() {
+        return None;
+    }
+
     let staging = app.lesson_state().staging();
     if let Some(Chat { user, agent, .. }) = &staging.chat {
         return Some(element("p").class("unseen").text(format!("User: {user} Agent: {agent}")));

@@ -101,8 +101,7 @@ impl<'a> Listing<'a> {
     fn draw_boxed(&self, frame: &mut Frame<'_>, area: Rect, spacing: Spacing) -> u16 {
         let mut lines = self.lines(area.width.saturating_sub(4));
         if spacing.between_lines > 0 {
-            lines.retain(is_code);
-            lines = lines.into_iter().flat_map(|line| [Line::default(), line]).skip(1).collect();
+            lines = double_spaced(lines);
         }
         let height = extent(lines.len()) + 2 + 2 * spacing.padding;
         let title = code::caption(self.code, self.code.lines.len());
@@ -194,6 +193,18 @@ fn explanations(appearance: Appearance, steps: &[Step], columns: u16) -> Vec<Vec
         lines
     };
     steps.iter().enumerate().map(explanation).collect()
+}
+
+/// Puts a blank row before each line of code but the first. A blank line stays, so that it still separates two parts.
+fn double_spaced(lines: Vec<Line<'static>>) -> Vec<Line<'static>> {
+    let mut spaced = Vec::new();
+    for line in lines {
+        if !spaced.is_empty() && is_code(&line) {
+            spaced.push(Line::default());
+        }
+        spaced.push(line);
+    }
+    spaced
 }
 
 fn is_code(line: &Line<'_>) -> bool {

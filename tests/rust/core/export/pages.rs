@@ -247,6 +247,13 @@ fn the_recipe_has_its_steps_and_their_numbers_on_the_code() {
 }
 
 #[test]
+fn a_slide_says_nothing_about_the_run_that_it_does_not_show() {
+    let run = json!({ "strategy": "pinned-key", "fault": "redelivery" });
+    let page = Page::of_beats(&json!([{ "run": run, "screen": "code", "code": { "lines": ["send()"] } }]));
+    assert!(!page.sections()[0].contains("marks a copy"));
+}
+
+#[test]
 fn a_diff_keeps_its_markers_and_code_stays_text() {
     let code = json!({ "language": "diff", "lines": ["+send<Order>(key)", "-</pre>", " done"], "highlight": [3] });
     let page = Page::of_beats(&json!([{ "screen": "code", "code": code }]));
