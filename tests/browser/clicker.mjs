@@ -4,7 +4,7 @@ import { DESKTOP, PHONE, check, isPlaying, openWithFakeClock, same, shownId, sta
 /** Longer than the half second in which another press skims. */
 const PAUSE_MS = 550;
 /** Longer than any page plays. */
-const WHOLE_PAGE_MS = 10_000;
+const WHOLE_PAGE_MS = 15_000;
 
 /** @type {(address: string) => Promise<void>} */
 export async function clicker(address) {
