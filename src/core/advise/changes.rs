@@ -17,13 +17,16 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     let mut answers = Vec::new();
     let mut has_key_change = false;
     for question in &all {
-        let Some(given) = question.given(&fixed).filter(|given| question.given(scenario) != Some(*given)) else {
+        let Some(given) = question.given(&fixed) else { continue };
+        if question.given(scenario) == Some(given) {
             continue;
-        };
+        }
         changes.push(instruction(question, scenario, &fixed));
         answers.push(&question.answers[given]);
         has_key_change |= question.id.as_str() == CLIENT_KEY;
     }
+
+    // `explained` is the strategy that the instructions so far would give. The rest describes what it still lacks.
     // Apply the answers together, because some are invalid on their own.
     let mut explained = answered(scenario, &answers).unwrap_or_else(|_| scenario.clone()).strategy;
     if explained.drift.is_some() && fix.strategy.drift.is_none() && fix.strategy.key == KeyPolicy::PerIntent {
@@ -33,12 +36,14 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
             changes.insert(0, pin_the_key());
         }
     }
-    let transport_change = match &fix.strategy.transport {
-        fixed if *fixed == explained.transport => None,
-        Some(_) => Some("Make SDK and proxy retries send the same key"),
-        None => Some("Turn off SDK and proxy retries"),
-    };
-    changes.extend(transport_change.map(str::to_owned));
+    if fix.strategy.transport != explained.transport {
+        let change = match fix.strategy.transport {
+            Some(_) => "Make SDK and proxy retries send the same key",
+            None => "Turn off SDK and proxy retries",
+        };
+        changes.push(change.to_owned());
+    }
+
     let known = Strategy { transport: fix.strategy.transport.clone(), ..explained };
     changes.extend(other_changes(scenario, &known, &fix.strategy));
     changes

@@ -81,11 +81,10 @@ impl CiSearch {
         if let Delays::Listed(delays) = &self.bounds.delays {
             left_out.extend(delays.last().map(|margin| format!("delays beyond the margin of {}", margin.human())));
         }
-        (!left_out.is_empty()).then(|| {
-            format!(
-                "The search leaves out {}, because only the service can make them harmless.",
-                left_out.join(" and ")
-            )
-        })
+        if left_out.is_empty() {
+            return None;
+        }
+        let left_out = left_out.join(" and ");
+        Some(format!("The search leaves out {left_out}, because only the service can make them harmless."))
     }
 }

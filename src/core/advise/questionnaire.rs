@@ -1,7 +1,7 @@
 //! The questions, which are data (`assets/advise.json`).
 //!
-//! Each answer is a JSON merge patch (RFC 7386) of a scenario file. The current answers are read back from the scenario,
-//! so a preset or a file prefills them.
+//! Each answer is a JSON merge patch (RFC 7386) of a scenario file. The current answers are read back from the
+//! scenario, so a preset or a file prefills them.
 
 mod spec;
 
@@ -93,7 +93,7 @@ pub fn usual_task(contract: &Contract) -> Task {
     let mut tasks: BTreeMap<String, Task> =
         serde_json::from_str(include_str!("../assets/presets/tasks.json")).expect("the tasks are read in a test");
     let is_preset = Contract::named(&contract.name).as_ref() == Some(contract);
-    tasks.remove(contract.name.as_str()).filter(|_| is_preset).unwrap_or_default()
+    if is_preset { tasks.remove(contract.name.as_str()).unwrap_or_default() } else { Task::default() }
 }
 
 impl Question {

@@ -117,8 +117,8 @@ impl SpecAdvice {
 
     /// The run to save and to check in CI: the recipe, or else the policy that is safe already.
     ///
-    /// If the service has a weakness, CI cannot run the whole search. The file then has a lost response, so that `check`
-    /// notices a client that retries unsafely.
+    /// If the service has a weakness, CI cannot run the whole search. The file then has a lost response, so that
+    /// `check` notices a client that retries unsafely.
     pub fn recommended(&self) -> RunSpec {
         let policy = if self.needs_fix() { recipe::for_today(&self.spec) } else { searched(&self.spec) };
         if self.results.is_recommendation_safe() {
@@ -164,15 +164,21 @@ pub(super) fn searched(spec: &RunSpec) -> RunSpec {
 /// A file's own fault may lie outside the bounds. A policy that `check` shows to be wrong must not be called safe.
 fn add_own_fault(results: &mut SweepResult, own: &RunSpec) {
     let plan = &own.plain().fault.plan;
-    let is_clients_mistake = |(found, _): &(_, _)| !needs_service(own.settings(), found);
-    if plan.is_empty() || results.wrong.as_ref().is_some_and(is_clients_mistake) {
+    let has_found_client_mistake =
+        results.wrong.as_ref().is_some_and(|(found, _)| !needs_service(own.settings(), found));
+    if plan.is_empty() || has_found_client_mistake {
         return;
     }
-    let Some(kind) = own.simulate().ok().map(|run| run.worst()).filter(|kind| is_wrong(*kind)) else { return };
+    let Ok(run) = own.simulate() else { return };
+    let kind = run.worst();
+    if !is_wrong(kind) {
+        return;
+    }
 
-    // Of several weaknesses of the service, the user is asking about the one in the file's own fault.
-    if results.wrong.replace((plan.clone(), kind)).is_none() {
+    if results.wrong.is_none() {
         results.plans += 1;
         results.wrongs += 1;
     }
+    // Of several weaknesses of the service, the user is asking about the one in the file's own fault.
+    results.wrong = Some((plan.clone(), kind));
 }

@@ -1,4 +1,7 @@
 //! Validates a lesson and resolves the run and clock position of each beat, in one pass.
+//!
+//! A *beat* is one step of a lesson. Resolving it means simulating its run, which it may inherit from the beat before,
+//! and turning a position such as `{"event": "committed"}` into a time. Errors are collected, so that all are reported.
 
 mod marks;
 mod question;
@@ -172,17 +175,23 @@ impl Resolver {
         self.check_text(path, &paragraph(sentences), limit);
     }
 
+    fn check_sentences(&mut self, path: &str, beat: &Beat, page: &super::Staging) {
+        // The paragraphs of a text page are checked with its slide.
+        if beat.screen == ScreenName::Text {
+            return;
+        }
+        let has_other_words = beat.screen.is_slide() || beat.headline.is_some() || beat.question.is_some();
+        if let Some(say) = &beat.say {
+            let limit = if beat.question.is_some() && hides_picture(page) { limits::SAY_ALONE } else { limits::SAY };
+            self.check_narration(path, say, limit);
+        } else if !has_other_words {
+            self.error(format!("{path}.say"), "missing field; a page needs a headline or a sentence");
+        }
+    }
+
     fn beat(&mut self, path: &str, chapter: usize, outline: &ChapterOutline, beat: Beat) {
         let mut staging = self.staging(path, outline, &beat);
-        match &beat.say {
-            _ if beat.screen == ScreenName::Text => {}
-            Some(say) if beat.question.is_some() && hides_picture(&staging.page) => {
-                self.check_narration(path, say, limits::SAY_ALONE);
-            }
-            Some(say) => self.check_narration(path, say, limits::SAY),
-            None if beat.screen.is_slide() || beat.headline.is_some() || beat.question.is_some() => {}
-            None => self.error(format!("{path}.say"), "missing field; a page needs a headline or a sentence"),
-        }
+        self.check_sentences(path, &beat, &staging.page);
         if let Some(note) = &beat.note {
             self.check_text(format!("{path}.note"), note, limits::NOTE);
         }
@@ -193,17 +202,20 @@ impl Resolver {
                 self.error(format!("{path}.future"), message);
             }
         }
+
         let Some(run) = self.current_run(path, beat.run.as_ref(), beat.screen) else { return };
         self.check_marks(path, &beat.mark, beat.screen, run);
         self.check_versus_run(path, beat.versus.as_ref(), run);
         let at = self.instant(format!("{path}.at"), beat.at, run);
-        let question = beat.question.map(|question| self.reveal(path, question, run, at, &mut staging));
+        let has_question = beat.question.is_some();
+        let question = beat.question.and_then(|question| self.reveal(path, question, run, at, &mut staging));
         let Some(at) = at else { return };
         let page = StoppingPage { screen: beat.screen, staging: &staging.page, run, end: at };
         staging.page.stop = self.stop(path, beat.stop.as_ref(), page);
-        if question == Some(None) {
+        if has_question && question.is_none() {
             return;
         }
+
         staging.run = Some(self.runs[run].0.clone());
         self.staging.push(staging);
         self.beats.push(ResolvedBeat {
@@ -215,7 +227,7 @@ impl Resolver {
             hidden: beat.future == Future::Hidden,
             say: beat.say.unwrap_or_default(),
             note: beat.note,
-            question: question.flatten(),
+            question,
             mark: beat.mark,
         });
     }
@@ -234,14 +246,16 @@ impl Resolver {
         {
             self.errors.extend(errors.under(&format!("{path}.run")));
         }
-        known.unwrap_or_else(|| {
-            let trace = spec.simulate();
-            if let Err(error) = &trace {
-                self.error(format!("{path}.run"), error.to_string());
-            }
-            self.runs.push((spec, trace.ok()));
-            self.runs.len() - 1
-        })
+        if let Some(index) = known {
+            return index;
+        }
+
+        let trace = spec.simulate();
+        if let Err(error) = &trace {
+            self.error(format!("{path}.run"), error.to_string());
+        }
+        self.runs.push((spec, trace.ok()));
+        self.runs.len() - 1
     }
 
     fn check_versus_run(&mut self, path: &str, versus: Option<&Versus>, own: usize) {

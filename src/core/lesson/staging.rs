@@ -1,4 +1,5 @@
-//! How a page is presented: its headline, the columns that it emphasises, the code that it shows, or a slide instead of a run.
+//! How a page is presented: its headline, the columns that it emphasises, the code that it shows, or a slide instead of
+//! a run.
 
 use serde::{Deserialize, Deserializer};
 

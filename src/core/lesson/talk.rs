@@ -47,11 +47,12 @@ impl Talk {
     #[must_use]
     pub fn short(self) -> Self {
         let chapters = &self.lesson.chapters;
-        let is_kept = |beat: &ResolvedBeat| !chapters[beat.chapter].extra;
-        let beats = self.lesson.beats.iter().zip(self.staging);
-        let shortened =
-            |staging: BeatStaging| BeatStaging { chapter_duration: staging.short_chapter_duration, ..staging };
-        let staging = beats.filter(|(beat, _)| is_kept(beat)).map(|(_, staging)| shortened(staging)).collect();
+        let mut staging = Vec::new();
+        for (beat, full) in self.lesson.beats.iter().zip(self.staging) {
+            if !chapters[beat.chapter].extra {
+                staging.push(BeatStaging { chapter_duration: full.short_chapter_duration, ..full });
+            }
+        }
         let main_chapters = chapters.iter().take(self.main_chapters).filter(|chapter| !chapter.extra).count();
         Self { lesson: self.lesson.short(), staging, main_chapters }
     }

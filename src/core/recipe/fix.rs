@@ -1,7 +1,8 @@
 //! The fix for one run: the file's [`Changes`], sorted by whether this run needs them, and the run with those changes.
 //!
 //! The circumstances stay in force, and every claim is simulated. For example, take a client that has a pinned key, but
-//! reports a timeout as "completed". Its fix is the one change `After a timeout, retry instead of reporting "completed".`
+//! reports a timeout as "completed". Its fix is the one change `After a timeout, retry instead of reporting
+//! "completed".`
 
 mod changes;
 pub(crate) mod client;

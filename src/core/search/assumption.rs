@@ -1,12 +1,13 @@
 //! The argument behind "safe": what a policy assumes, and the runs that test each assumption.
 //!
 //! No list of runs covers everything. So every value of a strategy and a contract is classified as harmless, or as
-//! needing an [`Assumption`]. Each assumption has *witnesses*: runs, computed from the policy's own numbers, in which it
-//! does not hold. If an *ordinary* witness breaks the policy, the check fails. Otherwise the verdict names the assumption.
+//! needing an [`Assumption`]. Each assumption has *witnesses*: runs, computed from the policy's own numbers, in which
+//! it does not hold. If an *ordinary* witness breaks the policy, the check fails. Otherwise the verdict names the
+//! assumption.
 //!
 //! For example, a service locks a key for 1 min. That needs the assumption "the service's work never outlasts its 60 s
-//! lock". Its witness has 61 s of work, and a copy of the request after 60 s. If the contract states a processing time of
-//! 70 s, that witness is ordinary, and the check fails. If it states 5 s, the verdict is "Safe, if …".
+//! lock". Its witness has 61 s of work, and a copy of the request after 60 s. If the contract states a processing time
+//! of 70 s, that witness is ordinary, and the check fails. If it states 5 s, the verdict is "Safe, if …".
 //!
 //! | Module | Job |
 //! |---|---|

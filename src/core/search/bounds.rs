@@ -206,30 +206,37 @@ impl Bounds {
             Delays::Critical => instants,
             Delays::Listed(delays) => delays.len() as u64,
         };
-        let ways = |of_lookup: bool| -> u64 {
-            let kinds = self.kinds.iter().filter(|kind| kind.is_of_lookup() == of_lookup);
-            kinds.map(|kind| if kind.is_late() { delays } else { 1 }).sum()
-        };
-        let of_call = ways(false);
-        let of_lookup = ways(true);
-        let with = |faults: u32| -> u64 {
-            let among = (0..=faults).map(|among_calls| {
-                let among_lookups = faults - among_calls;
-                choose(calls, among_calls)
-                    .saturating_mul(choose(lookups, among_lookups))
-                    .saturating_mul(of_call.saturating_pow(among_calls))
-                    .saturating_mul(of_lookup.saturating_pow(among_lookups))
-            });
-            among.fold(0, u64::saturating_add)
-        };
+        let mut ways_per_call: u64 = 0;
+        let mut ways_per_lookup: u64 = 0;
+        for kind in &self.kinds {
+            let ways = if kind.is_late() { delays } else { 1 };
+            if kind.is_of_lookup() {
+                ways_per_lookup += ways;
+            } else {
+                ways_per_call += ways;
+            }
+        }
+
         // Each message, and a copy of it, may begin an outage, and end it.
         let arrivals = 2 * u64::from(calls.saturating_add(lookups));
         let outages = (arrivals * (arrivals + 1) / 2).saturating_mul(self.outages.len() as u64);
-        let plans = (0..=self.faults).map(|faults| {
-            let beside = faults.checked_sub(1).map_or(0, |others| outages.saturating_mul(with(others)));
-            with(faults).saturating_add(beside)
-        });
-        plans.fold(0, u64::saturating_add)
+
+        let mut total: u64 = 0;
+        for faults in 0..=self.faults {
+            for on_calls in 0..=faults {
+                let on_lookups = faults - on_calls;
+                let plans = choose(calls, on_calls)
+                    .saturating_mul(choose(lookups, on_lookups))
+                    .saturating_mul(ways_per_call.saturating_pow(on_calls))
+                    .saturating_mul(ways_per_lookup.saturating_pow(on_lookups));
+                total = total.saturating_add(plans);
+                // An outage counts as one more fault.
+                if faults < self.faults {
+                    total = total.saturating_add(plans.saturating_mul(outages));
+                }
+            }
+        }
+        total
     }
 
     /// The command-line names of the fault and outage kinds.
@@ -271,12 +278,14 @@ impl Bounds {
     /// A short form, such as `at most 4 calls and 3 faults`. With jitter it also says how many backoff delays were
     /// searched, because the others could hide a counterexample.
     pub fn brief(&self, scenario: &Scenario) -> String {
-        let pauses = match self.pauses {
-            _ if !scenario.has_jitter() => String::new(),
-            0 => format!(", jitter from seed {} only", scenario.seed),
-            pauses => format!(", {} of any length", counted(pauses, "backoff delay")),
-        };
-        format!("at most {} and {}{pauses}", counted(self.calls, "call"), counted(self.faults, "fault"))
+        let limits = format!("at most {} and {}", counted(self.calls, "call"), counted(self.faults, "fault"));
+        if !scenario.has_jitter() {
+            return limits;
+        }
+        match self.pauses {
+            0 => format!("{limits}, jitter from seed {} only", scenario.seed),
+            pauses => format!("{limits}, {} of any length", counted(pauses, "backoff delay")),
+        }
     }
 }
 

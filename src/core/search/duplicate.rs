@@ -1,7 +1,7 @@
 //! Where each duplicate of a run came from, read from its ledger.
 //!
-//! For example, two workers each retry once, and all four requests take effect. The second worker's first effect has the
-//! origin [`Origin::Workers`], and each worker's second effect has the origin [`Origin::Retry`].
+//! For example, two workers each retry once, and all four requests take effect. The second worker's first effect has
+//! the origin [`Origin::Workers`], and each worker's second effect has the origin [`Origin::Retry`].
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,7 @@
 //! Finds the smallest change that makes a retry policy safe under every plan within bounds.
 //!
-//! These are the bounded searches alone: [`safety`](super::safety) adds the runs beyond them. They take a `stop` flag for cancellation. If it is set, discard their result.
+//! These are the bounded searches alone: [`safety`](super::safety) adds the runs beyond them. They take a `stop` flag
+//! for cancellation. If it is set, discard their result.
 
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -105,8 +106,8 @@ pub(crate) fn run_plans(
     run_ranked_plans(spec, bounds, is_wrong, fail_fast, || stop.load(Ordering::Relaxed), |_, _| ())
 }
 
-/// Like [`run_plans`]. It keeps the smallest of the wrong plans with the lowest `rank`, and calls `should_stop` once for
-/// each plan.
+/// Like [`run_plans`]. It keeps the smallest of the wrong plans with the lowest `rank`, and calls `should_stop` once
+/// for each plan.
 pub(super) fn run_ranked_plans<R: Ord>(
     spec: &RunSpec,
     bounds: &Bounds,
@@ -122,34 +123,48 @@ pub(super) fn run_ranked_plans<R: Ord>(
         if should_stop() {
             return ControlFlow::Break(());
         }
+
         swept.plans += 1;
         let calls = events.iter().filter_map(Target::sent).filter(|target| !target.of_lookup);
         swept.calls = swept.calls.max(u32::try_from(calls.count()).unwrap_or(u32::MAX));
-        let kinds = || tally.kinds(&participants);
-        swept.escalations += u64::from(kinds().any(|kind| kind == OutcomeKind::HonestUnknown));
-        swept.false_failures += u64::from(kinds().any(|kind| kind == OutcomeKind::FalseFailure));
+        if tally.kinds(&participants).any(|kind| kind == OutcomeKind::HonestUnknown) {
+            swept.escalations += 1;
+        }
+        if tally.kinds(&participants).any(|kind| kind == OutcomeKind::FalseFailure) {
+            swept.false_failures += 1;
+        }
+
+        // With jitter there are several plans without a fault. The policy works if it completes under any of them.
         if plan.is_empty() {
-            let idle = |kind: &OutcomeKind| {
-                matches!(kind, OutcomeKind::HonestFailure | OutcomeKind::HonestUnknown | OutcomeKind::FalseFailure)
-            };
-            swept.never_works = kinds().find(idle);
+            swept.never_works = tally.kinds(&participants).find(|kind| gives_up(*kind));
             swept.does_nothing |= participants.agents().any(|spec| tally.verdict_of(spec.task) == Verdict::Missing);
             works |= swept.never_works.is_none();
         }
-        let wrong = kinds().filter(|kind| is_wrong(*kind)).min_by_key(|kind| rank(plan, *kind));
+
+        let wrong = tally.kinds(&participants).filter(|kind| is_wrong(*kind)).min_by_key(|kind| rank(plan, *kind));
         let Some(outcome) = wrong else { return ControlFlow::Continue(()) };
         swept.wrongs += 1;
         let size = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
-        if swept.wrong.as_ref().is_none_or(|(smallest, kind)| size(plan, outcome) < size(smallest, *kind)) {
+        let is_smallest = match &swept.wrong {
+            Some((smallest, kind)) => size(plan, outcome) < size(smallest, *kind),
+            None => true,
+        };
+        if is_smallest {
             swept.wrong = Some((plan.clone(), outcome));
         }
         if fail_fast { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
+
     if works {
         swept.never_works = None;
     }
     // A run without one of its agents proves nothing either.
     SweepResult { too_long: too_long + spec.left_out().len() as u64, ..swept }
+}
+
+/// Whether the agent reports "failed" or unknown, without having caused a duplicate.
+const fn gives_up(kind: OutcomeKind) -> bool {
+    matches!(kind, OutcomeKind::HonestFailure | OutcomeKind::HonestUnknown | OutcomeKind::FalseFailure)
 }
 
 /// The safe policy that is smallest by [`Fix::size`], if any.
@@ -187,11 +202,12 @@ pub fn all_right(
     let tried = |strategy: Strategy| {
         let candidate = RunSpec::of(Scenario { strategy: strategy.clone(), ..scenario.clone() });
         // One fault breaks most policies, so try that before the full search.
-        let swept = [&few, bounds].into_iter().try_fold(SweepResult::default(), |_, bounds| {
-            let swept = run_plans(&candidate, bounds, is_wrong, true, stop);
-            swept.is_right().then_some(swept)
-        });
-        swept.map(|swept| Fix { strategy, swept })
+        let fail_fast = true;
+        if !run_plans(&candidate, &few, is_wrong, fail_fast, stop).is_right() {
+            return None;
+        }
+        let swept = run_plans(&candidate, bounds, is_wrong, fail_fast, stop);
+        swept.is_right().then_some(Fix { strategy, swept })
     };
     candidates(scenario).into_par_iter().filter_map(tried).collect()
 }
@@ -204,25 +220,27 @@ pub fn least_wrong(
     is_wrong: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Option<Fix> {
-    let with = |strategy: &Strategy| Scenario { strategy: strategy.clone(), ..scenario.clone() };
-    let few = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
-    let under_few = |strategy: Strategy| (harm(&sweep(&with(&strategy), &few, is_wrong, stop)), strategy);
-    let mut candidates: Vec<(u64, Strategy)> = candidates(scenario).into_par_iter().map(under_few).collect();
-    let least = candidates.iter().map(|(harm, _)| *harm).min()?;
-    candidates.retain(|(harm, _)| *harm == least);
-    let tried = candidates.into_par_iter().map(|(_, strategy)| {
-        let swept = sweep(&with(&strategy), bounds, is_wrong, stop);
-        Fix { strategy, swept }
-    });
-    tried.min_by_key(|Fix { strategy, swept }| {
+    let try_policy = |strategy: Strategy, bounds: &Bounds| {
+        let candidate = Scenario { strategy: strategy.clone(), ..scenario.clone() };
+        Fix { strategy, swept: sweep(&candidate, bounds, is_wrong, stop) }
+    };
+
+    let one_fault = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
+    let mut best: Vec<Fix> =
+        candidates(scenario).into_par_iter().map(|policy| try_policy(policy, &one_fault)).collect();
+    let least_harm = best.iter().map(|fix| harm(&fix.swept)).min()?;
+    best.retain(|fix| harm(&fix.swept) == least_harm);
+
+    let fully_searched = best.into_par_iter().map(|fix| try_policy(fix.strategy, bounds));
+    fully_searched.min_by_key(|Fix { strategy, swept }| {
         let differences = differences(strategy, &scenario.strategy);
         (harm(swept), swept.escalations, swept.calls, differences, key_rank(strategy))
     })
 }
 
 /// A sort key: behaviour without faults, then the number of wrong plans.
-fn harm(swept: &SweepResult) -> u64 {
-    u64::from(baseline_rank(swept)) << 56 | swept.wrongs
+fn harm(swept: &SweepResult) -> (u8, u64) {
+    (baseline_rank(swept), swept.wrongs)
 }
 
 /// Ranks behaviour without faults: 0 works, 1 escalates, 2 does harm or nothing.
@@ -287,6 +305,8 @@ pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
         let others = [Some(repeats), None].map(|transport| Strategy { transport, ..own.clone() });
         all.extend(others.into_iter().filter(|other| other != own));
     }
+
+    // Each step multiplies the list. The first has no values to choose from, and adds one variant of each policy.
     vary(&mut all, &[()], |policy, ()| *policy = honest(policy));
     vary(&mut all, &[KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent], |policy, key| policy.key = key);
     vary(&mut all, &[Verify::None, Verify::LookAlike, Verify::ByKey], |policy, verify| {
@@ -297,19 +317,24 @@ pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
     });
     vary(&mut all, &[1, 2, 3].map(Attempts::new), |policy, attempts| policy.max_attempts = attempts);
     vary(&mut all, &[OnExhausted::Failed, OnExhausted::Escalate], |policy, end| policy.on_exhausted = end);
+
     // A lookup by key needs a key and a service that supports it.
-    let by_key = scenario.contract.reads.by_key;
-    all.retain(|policy| policy.verify != Verify::ByKey || (policy.key != KeyPolicy::None && by_key) || policy == own);
+    all.retain(|policy| {
+        let can_look_up_key = policy.key != KeyPolicy::None && scenario.contract.reads.by_key;
+        policy.verify != Verify::ByKey || can_look_up_key || policy == own
+    });
     all
 }
 
 /// Extends `all` with every variation of one setting.
 fn vary<T: Copy>(all: &mut Vec<Strategy>, values: &[T], set: fn(&mut Strategy, T)) {
-    for (policy, value) in all.clone().iter().flat_map(|policy| values.iter().map(move |value| (policy, *value))) {
-        let mut other = policy.clone();
-        set(&mut other, value);
-        if !all.contains(&other) {
-            all.push(other);
+    for policy in all.clone() {
+        for value in values {
+            let mut other = policy.clone();
+            set(&mut other, *value);
+            if !all.contains(&other) {
+                all.push(other);
+            }
         }
     }
 }

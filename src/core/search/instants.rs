@@ -42,12 +42,14 @@ impl TimeRange {
 /// Finds critical delays. Reuse one value to avoid allocations.
 #[derive(Debug, Default)]
 pub struct Sweep {
+    /// The runs for the current arrival time, for 1 ms later, and for the previous range.
     here: Vec<Event>,
     next: Vec<Event>,
     before: Vec<Event>,
-    stay: Vec<u64>,
+    /// The times of `here`, those of `next`, and those that are the same in both.
     instants: Vec<u64>,
     later: Vec<u64>,
+    stay: Vec<u64>,
 }
 
 impl Sweep {
@@ -82,9 +84,10 @@ impl Sweep {
                 run(at + SimDuration::ms(1), &mut self.next);
                 is_known = !same_shape(&self.here, &self.next);
                 if !is_known {
-                    last = self
-                        .next_crossing(participants, plan)
-                        .map_or(until, |ahead| until.min(at + SimDuration::ms(ahead - 1)));
+                    last = match self.next_crossing(participants, plan) {
+                        Some(ahead) => until.min(at + SimDuration::ms(ahead - 1)),
+                        None => until,
+                    };
                 }
             }
             match found.last_mut() {
@@ -138,8 +141,10 @@ fn without_times(mut event: Event) -> Event {
     event
 }
 
-/// Collects every time that the simulator compares with another. Runs of the same shape give lists that correspond
-/// by index.
+/// Collects every time that the simulator compares with another, in milliseconds.
+///
+/// That includes deadlines that never become events: a lookup sent at 2 s with a timeout of 5 s adds 2 s and 7 s, even
+/// if it is answered in time. Runs of the same shape give lists that correspond by index.
 fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Event], instants: &mut Vec<u64>) {
     let scenario = participants.scenario;
     let contract = &scenario.contract;
@@ -156,7 +161,9 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
         let (attempts, resent) = &mut each[event.agent.index()];
         let mut note = |instant: Time| instants.push(instant.as_ms());
         note(at);
-        event.what.until().map(&mut note);
+        if let Some(until) = event.what.until() {
+            note(until);
+        }
         if matches!(event.what, any_event!(AttemptStarted | HarnessResumed)) {
             record_deadlines(participants, event.agent, at).for_each(&mut note);
         }
@@ -193,7 +200,9 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
             // The backoff alone, in case `verify_after` extends the wait.
             EventKind::Paused { .. } => note(at + strategy.backoff.pause(u32::saturating_sub(*attempts, 1), least)),
             EventKind::Resending { .. } => {
-                strategy.transport.iter().for_each(|transport| note(at + transport.backoff.pause(*resent, least)));
+                if let Some(transport) = &strategy.transport {
+                    note(at + transport.backoff.pause(*resent, least));
+                }
                 *resent += 1;
             }
             EventKind::HarnessResumed { progress_kept: false, .. } => *attempts = 0,
@@ -204,6 +213,8 @@ fn collect_times(participants: &Participants<'_>, plan: &FaultPlan, events: &[Ev
             | any_event!(TimedOut | LookupTimedOut | Ended) => {}
         }
     }
+
+    // These times are known before the run.
     instants.extend(participants.rules().and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
     for (spec, agent) in participants.agents().zip((0..).map(AgentId)) {
         instants.push(spec.starts_at.as_ms());

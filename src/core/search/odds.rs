@@ -22,7 +22,8 @@ use crate::trace::{Event, OutcomeKind, Report, Tally};
 /// Outcome probabilities and mean costs.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Odds<T = f64> {
-    /// The probability of each outcome, indexed like [`OutcomeKind::ALL`]. With several agents, the worst outcome counts.
+    /// The probability of each outcome, indexed like [`OutcomeKind::ALL`]. With several agents, the worst outcome
+    /// counts.
     pub kinds: [T; OutcomeKind::ALL.len()],
     /// The probability of each verdict on the first agent's task.
     pub verdicts: [T; 3],
@@ -112,8 +113,13 @@ fn odds_until(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool) ->
     };
     tree.follow(&mut FaultPlan::default(), [0; 2], None, Weight { probability: 1.0, exact: true });
     // A cancelled enumeration has incomplete sums.
-    let whole = !stop.load(Ordering::Relaxed);
-    whole.then(|| tree.problem.map_or_else(|| Ok(tree.sums.odds()), Err))
+    if stop.load(Ordering::Relaxed) {
+        return None;
+    }
+    match tree.problem {
+        Some(problem) => Some(Err(problem)),
+        None => Some(Ok(tree.sums.odds())),
+    }
 }
 
 /// A random delay, narrowed to a range.
@@ -244,7 +250,7 @@ impl Tree<'_> {
     fn branch(
         &mut self,
         plan: &mut FaultPlan,
-        mut decided: [u32; 2],
+        decided: [u32; 2],
         random: Option<RandomDelay>,
         Weight { probability: weight, exact }: Weight,
     ) {
@@ -257,26 +263,42 @@ impl Tree<'_> {
         let all = weight * self.within(random);
         let next = next(&self.events, decided, self.chances);
         let drawn = self.simulator.drawn();
-        if let ([pause, ..], None, []) = (drawn, random, &*plan.pauses)
+
+        // The first jittered backoff is the next random choice, unless an undecided message is sent before it.
+        if let Some(pause) = drawn.first()
+            && random.is_none()
+            && plan.pauses.is_empty()
             && all >= self.cut
             && next.is_none_or(|(event, _)| pause.event as usize <= event)
         {
             let of = DelaySource::Pause(*pause, self.events[pause.event as usize].at);
             let within = TimeRange { first: Time::ZERO + pause.shortest, last: Time::ZERO + pause.longest };
             self.follow(plan, decided, Some(RandomDelay { of, within }), Weight { probability: weight, exact });
-            return plan.pauses.clear();
+            plan.pauses.clear();
+            return;
         }
-        let (Some((_, target)), true) = (next, all >= self.cut) else {
-            // Further jittered delays came from the seed, so they make the result approximate.
-            let tally = Tally::of(&self.events);
-            let exact = exact && next.is_none() && drawn.len() <= plan.pauses.len();
-            return self.sums.add(
-                &tally,
-                &self.events,
-                tally.worst(self.participants),
-                Weight { probability: all, exact },
-            );
-        };
+        if let Some((_, target)) = next
+            && all >= self.cut
+        {
+            self.branch_on_fault(target, plan, decided, random, Weight { probability: weight, exact });
+            return;
+        }
+
+        // The branch ends here. Its result is approximate if it was pruned, or took a jittered delay from the seed.
+        let tally = Tally::of(&self.events);
+        let exact = exact && next.is_none() && drawn.len() <= plan.pauses.len();
+        self.sums.add(&tally, &self.events, tally.worst(self.participants), Weight { probability: all, exact });
+    }
+
+    /// Follows the branch in which `target` has no fault, and one for each fault that it can have.
+    fn branch_on_fault(
+        &mut self,
+        target: Target,
+        plan: &mut FaultPlan,
+        mut decided: [u32; 2],
+        random: Option<RandomDelay>,
+        Weight { probability: weight, exact }: Weight,
+    ) {
         let of_lookup = target.of_lookup;
         decided[usize::from(of_lookup)] = target.number;
         let no_fault = (1.0 - self.chances.sum(of_lookup)).max(0.0);
@@ -285,6 +307,7 @@ impl Tree<'_> {
         if no_fault > 0.0 {
             self.follow(plan, decided, random, Weight { probability: weight * no_fault, exact });
         }
+
         let chances = self.chances;
         for (kind, probability) in chances.likely(of_lookup) {
             let weight = weight * probability;

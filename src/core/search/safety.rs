@@ -6,8 +6,8 @@
 //! |---|---|---|
 //! | every policy | The agent crashes after its commit, and restarts. | a key that is not stored |
 //! | every policy | Every attempt fails. | a false report after the last one |
-//! | every policy | The ordinary events, such as a reset, a 500, a slow service or a second operation | a guessed outcome |
-//! | each assumption of the policy | Its witnesses, such as a reworded retry for a hashed key | that the assumption is false |
+//! | every policy | The ordinary events, such as a 500, a slow service or a second operation | a guessed outcome |
+//! | each assumption | Its witnesses, such as a reworded retry for a hashed key | that the assumption is false |
 //!
 //! An *assumption* is a condition on which a setting's safety depends, such as "no other operation has the same
 //! arguments". A *witness* is a run in which it does not hold.
@@ -27,7 +27,7 @@ use super::extra::ordinary::{self, OrdinaryCoverage};
 use super::extra::{crash, exhaustion, priority};
 use super::fix::is_wrong;
 use crate::model::spec::{HasSpec, RunSpec};
-use crate::model::{FaultPlan, Scenario, Time};
+use crate::model::{Scenario, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{OutcomeKind, Trace, Verdict};
 
@@ -76,18 +76,20 @@ impl Failure {
     /// The plan's faults, after the scenario's own settings, crash and circumstances, which can be the whole cause.
     fn describe_faults(&self) -> String {
         let Counterexample { plan, at, .. } = &self.counterexample;
-        let crash = self.spec.plain().strategy.crash.as_ref().filter(|crash| Time::ZERO + crash.at <= *at);
-        let crash = crash.map(|crash| {
-            format!("the agent crashes after {} and restarts {} later", crash.at.human(), crash.resume_after.human())
-        });
-        let circumstances = self.spec.setup().circumstances;
-        let is_exhausting = matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests | Trigger::Witness)
-            && exhaustion::is_abridged(plan);
-        let describe = if is_exhausting { exhaustion::describe } else { FaultPlan::describe };
-        let faults = (!plan.is_empty() || !plan.pauses.is_empty()).then(|| describe(plan));
+        let mut causes = Vec::from_iter(self.describe_culprit());
+        if let Some(crash) = &self.spec.plain().strategy.crash
+            && Time::ZERO + crash.at <= *at
+        {
+            let down = crash.resume_after.human();
+            causes.push(format!("the agent crashes after {} and restarts {down} later", crash.at.human()));
+        }
+        causes.extend(self.spec.setup().circumstances);
+        if !plan.is_empty() || !plan.pauses.is_empty() {
+            let is_exhausting = matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests | Trigger::Witness)
+                && exhaustion::is_abridged(plan);
+            causes.push(if is_exhausting { exhaustion::describe(plan) } else { plan.describe() });
+        }
 
-        let causes: Vec<String> =
-            self.describe_culprit().into_iter().chain(crash).chain(circumstances).chain(faults).collect();
         if causes.is_empty() {
             "every message arrives in time, and nothing crashes".to_owned()
         } else {
@@ -118,8 +120,8 @@ impl Failure {
 }
 
 impl Bounds {
-    /// Whether the check includes the [`ExtraRuns`]. A search that leaves out one of the usual fault kinds asks a narrower
-    /// question, and gets none.
+    /// Whether the check includes the [`ExtraRuns`]. A search that leaves out one of the usual fault kinds asks a
+    /// narrower question, and gets none.
     pub(super) fn has_extra_runs(&self) -> bool {
         self.kinds.contains(&FaultKind::Copied) && self.has_extra_runs_without_copies()
     }

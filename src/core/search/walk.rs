@@ -101,6 +101,18 @@ impl Node {
         self.paused.map_or(Time::ZERO, |(_, at)| at + SimDuration::ms(1))
     }
 
+    /// The earliest time at which the late message of `target` may arrive without changing an earlier decision.
+    fn earliest_arrival(&self, target: Target, events: &[Event]) -> Time {
+        let after_last_decision = match self.last {
+            PlanDecision::Nothing => Time::ZERO,
+            PlanDecision::Sent(sent) => sent_at(events, sent),
+            // Simultaneous arrivals are decided in the order of their targets, so that each plan is visited once.
+            PlanDecision::Landed(other, at) if other < target => at,
+            PlanDecision::Landed(_, at) | PlanDecision::Outage(at) => at + SimDuration::ms(1),
+        };
+        after_last_decision.max(self.undecided_from())
+    }
+
     /// Whether an outage has started and its end is undecided.
     fn is_down(&self) -> bool {
         self.plan.outages.iter().any(|outage| outage.until == UNDECIDED)
@@ -155,6 +167,8 @@ impl<'a> Walk<'a> {
         if self.simulator.run_under(self.participants, &node.plan, seed, &mut self.events).is_err() {
             return Step::TooLong;
         }
+
+        // The next undecided backoff moves every later event, so the children decide only what happens before it.
         let decided = node.plan.pauses.len();
         let pause =
             if decided < self.bounds.pauses as usize { self.simulator.drawn().get(decided).copied() } else { None };
@@ -166,6 +180,7 @@ impl<'a> Walk<'a> {
         } else {
             Step::Redundant
         };
+
         if node.plan.len() < self.bounds.faults as usize {
             self.inject(node, until, children);
             self.start_outage(node, until, children);
@@ -232,18 +247,24 @@ impl<'a> Walk<'a> {
     }
 
     fn add_fault(&self, node: &Node, target: Target, kind: FaultKind, children: &mut Vec<Node>) {
-        let mut add = |delay: SimDuration, late: bool| {
+        let child_with = |delay: SimDuration| {
             let mut child = node.clone();
             set(&mut child.plan, target, kind, delay);
-            child.late.extend(late.then_some((target, kind)));
             child.last = PlanDecision::Sent(target);
             child.sent_anyway.clear();
-            children.push(child);
+            child
         };
+        if !kind.is_late() {
+            children.push(child_with(SimDuration::ZERO));
+            return;
+        }
         match &self.bounds.delays {
-            _ if !kind.is_late() => add(SimDuration::ZERO, false),
-            Delays::Listed(delays) => delays.iter().for_each(|delay| add(*delay, false)),
-            Delays::Critical => add(UNDECIDED, true),
+            Delays::Listed(delays) => children.extend(delays.iter().copied().map(child_with)),
+            Delays::Critical => {
+                let mut child = child_with(UNDECIDED);
+                child.late.push((target, kind));
+                children.push(child);
+            }
         }
     }
 
@@ -257,20 +278,26 @@ impl<'a> Walk<'a> {
         };
         let from = from.max(node.undecided_from());
         let until = self.events.get(until).or(self.events.last()).map_or(Time::ZERO, |event| event.at);
-        let mut targets = Vec::new();
-        let arrives = |event: &Event| {
-            let (message, at) = match event.what {
+
+        let mut target_of_message = Vec::new();
+        let mut all = Vec::new();
+        for event in &self.events {
+            let (message, arrival) = match event.what {
                 EventKind::Sent(message) => {
-                    targets.push(Target::of(&message));
-                    (message.id, message.arrives_at()?)
+                    target_of_message.push(Target::of(&message));
+                    (message.id, message.arrives_at())
                 }
-                EventKind::Held { request, until } => (request, until?),
-                _ => return None,
+                EventKind::Held { request, until } => (request, until),
+                _ => continue,
             };
-            let counts = targets[message.index()]?.number <= self.bounds.calls;
-            Some(at).filter(|at| counts && (from..=until).contains(at))
-        };
-        let mut all: Vec<Time> = self.events.iter().filter_map(arrives).collect();
+            if let Some(at) = arrival
+                && let Some(target) = target_of_message[message.index()]
+                && target.number <= self.bounds.calls
+                && (from..=until).contains(&at)
+            {
+                all.push(at);
+            }
+        }
         all.sort_unstable();
         all.dedup();
         all
@@ -338,23 +365,21 @@ impl<'a> Walk<'a> {
         let stopped = self.stopped;
         let events = &self.events;
         let scenario = participants.scenario;
-        let reported = events.iter().rev().find(|event| matches!(event.what, EventKind::Reported(_)));
-        let Some(horizon) = reported.map(|event| event.at + scenario.horizon) else { return true };
-        let horizon = events.get(until).map_or(horizon, |event| event.at);
+        let latency = scenario.network.latency;
+        let Some(last_report) = events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_))) else {
+            return true;
+        };
+        let end = events.get(until).map_or(last_report.at + scenario.horizon, |event| event.at);
+
         let mut is_complete = true;
         for (n, &(target, kind)) in node.late.iter().enumerate() {
-            let Some(base) = base_of(events, target, kind, scenario.network.latency) else { continue };
-            let on_time =
-                if kind == FaultKind::Copied { base } else { base + scenario.network.latency + SimDuration::ms(1) };
-            let from = match node.last {
-                PlanDecision::Nothing => on_time,
-                PlanDecision::Sent(sent) => on_time.max(sent_at(events, sent)),
-                PlanDecision::Landed(other, at) if other < target => on_time.max(at),
-                PlanDecision::Landed(_, at) | PlanDecision::Outage(at) => on_time.max(at + SimDuration::ms(1)),
-            };
-            let from = from.max(node.undecided_from());
+            let Some(base) = base_of(events, target, kind, latency) else { continue };
+            // A copy may arrive with its original. Any other message is late only if it exceeds the latency.
+            let late_from = if kind == FaultKind::Copied { base } else { base + latency + SimDuration::ms(1) };
+            let from = late_from.max(node.earliest_arrival(target, events));
             // A person's wait postpones the last report, so the horizon then limits the delay itself.
-            let horizon = if participants.has_person() { horizon.min(base + scenario.horizon) } else { horizon };
+            let horizon = if participants.has_person() { end.min(base + scenario.horizon) } else { end };
+
             let mut plan = node.plan.clone();
             let run = |at: Time, events: &mut Vec<Event>| {
                 set(&mut plan, target, kind, at - base);
@@ -365,6 +390,7 @@ impl<'a> Walk<'a> {
             };
             let (stretches, all) = self.sweep.stretches(participants, &node.plan, (from, horizon), run);
             is_complete &= all;
+
             for at in stretches.iter().flat_map(TimeRange::ends) {
                 let mut child = node.after(PlanDecision::Landed(target, at), at, events);
                 set(&mut child.plan, target, kind, at - base);
@@ -425,9 +451,14 @@ pub(super) fn every_plan_while(
     let mut too_long = 0;
     while let Some((node, step)) = walk.next(&mut stack) {
         match step {
-            Step::Distinct(tally) if visit(&node.plan, &tally, &walk.events).is_break() => break,
+            Step::Distinct(tally) => {
+                let flow = visit(&node.plan, &tally, &walk.events);
+                if flow.is_break() {
+                    break;
+                }
+            }
             Step::TooLong => too_long += 1,
-            Step::Open | Step::Redundant | Step::Distinct(_) => {}
+            Step::Open | Step::Redundant => {}
         }
     }
     too_long

@@ -54,7 +54,10 @@ impl Resolver {
         self.check_versus_run(&path, question.reveal.versus.as_ref(), own.unwrap_or(run));
         let reveal_at = self.instant(format!("{path}.at"), question.reveal.at, own.unwrap_or(run))?;
         // A reveal with its own run restarts the clock.
-        if let Some(asked_at) = asked_at.filter(|asked_at| own.is_none() && reveal_at < *asked_at) {
+        if own.is_none()
+            && let Some(asked_at) = asked_at
+            && reveal_at < asked_at
+        {
             let message = format!("found {reveal_at}, allowed: not before the question, which is at {asked_at}");
             self.error(format!("{path}.at"), message);
         }

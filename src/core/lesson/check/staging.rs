@@ -1,4 +1,8 @@
 //! Validates the fields of a beat that say how it is presented.
+//!
+//! A *beat* is one step of a lesson. It has one page, or two if it asks a question: the file calls the answer page its
+//! `reveal`. A page's *staging* is its headline, code, hidden columns and the like. Every `path` here is the position
+//! in the file that an error names, such as `chapters[0].beats[2]`.
 
 use super::Resolver;
 use crate::lesson::folding::{FOLDED_LINES_MAX, fold_statement};
@@ -17,6 +21,19 @@ const DECISIONS_MAX: usize = 4;
 
 impl Resolver {
     pub(super) fn staging(&mut self, path: &str, chapter: &ChapterOutline, beat: &Beat) -> BeatStaging {
+        self.check_page(path, beat);
+        BeatStaging {
+            page: self.page_staging(path, beat),
+            answer: self.answer_staging(path, beat),
+            run: None,
+            answer_run: None,
+            answer_note: beat.question.as_ref().and_then(|question| question.reveal.note.clone()),
+            chapter_duration: chapter.duration,
+            short_chapter_duration: chapter.short_duration.or(chapter.duration),
+        }
+    }
+
+    fn check_page(&mut self, path: &str, beat: &Beat) {
         self.check_fields_of_screen(path, beat);
         self.check_code(path, beat.code.as_ref(), beat.screen);
         if let Some(chat) = &beat.chat {
@@ -27,6 +44,7 @@ impl Resolver {
                 self.error(format!("{path}.code"), "found both code and chat, allowed: one of them on a page");
             }
         }
+
         self.check_heading(path, beat.headline.as_ref(), beat.versus.as_ref());
         if beat.headline.is_some() && beat.question.is_some() {
             let message =
@@ -36,6 +54,7 @@ impl Resolver {
         if let Some(index) = beat.hide.iter().position(|pane| *pane == Pane::Ladder) {
             self.error(format!("{path}.hide[{index}]"), "found \"timeline\", allowed: agent, in-flight or ledger");
         }
+
         for (n, words) in beat.model.iter().enumerate() {
             self.check_length(format!("{path}.model[{n}]"), words);
         }
@@ -45,11 +64,16 @@ impl Resolver {
         if let Some(setup) = &beat.setup {
             self.check_text(format!("{path}.setup"), setup, limits::HEADLINE);
         }
-        let source = beat.link.clone().filter(|_| beat.screen == ScreenName::Run);
+    }
+
+    fn page_staging(&mut self, path: &str, beat: &Beat) -> Staging {
+        // On a text page, the link belongs to the slide.
+        let source = if beat.screen == ScreenName::Run { beat.link.clone() } else { None };
         if let Some(source) = &source {
             self.check_length(format!("{path}.link"), source);
         }
-        let page = Staging {
+
+        Staging {
             headline: beat.headline.clone(),
             focus: beat.focus.clone(),
             hide: beat.hide.clone(),
@@ -65,37 +89,32 @@ impl Resolver {
             setup: beat.setup.clone(),
             stop: None,
             lanes: beat.lanes,
+        }
+    }
+
+    fn answer_staging(&mut self, path: &str, beat: &Beat) -> Staging {
+        let Some(question) = &beat.question else { return Staging::default() };
+        let reveal = &question.reveal;
+        let path = format!("{path}.question.reveal");
+        self.check_code(&path, reveal.code.as_ref(), ScreenName::Run);
+        self.check_heading(&path, reveal.headline.as_ref(), reveal.versus.as_ref());
+        if let Some(note) = &reveal.note {
+            self.check_text(format!("{path}.note"), note, limits::NOTE);
+        }
+
+        let own = Staging {
+            headline: reveal.headline.clone(),
+            focus: reveal.focus.clone(),
+            versus: reveal.versus.clone(),
+            code: reveal.code.clone(),
+            lanes: reveal.lanes,
+            ..Staging::default()
         };
-        let answer = beat.question.as_ref().map_or_else(Staging::default, |question| {
-            let reveal = &question.reveal;
-            let path = format!("{path}.question.reveal");
-            self.check_code(&path, reveal.code.as_ref(), ScreenName::Run);
-            self.check_heading(&path, reveal.headline.as_ref(), reveal.versus.as_ref());
-            Staging {
-                headline: reveal.headline.clone(),
-                focus: reveal.focus.clone(),
-                model: if reveal.run.is_none() { beat.model.clone() } else { Vec::new() },
-                versus: reveal.versus.clone(),
-                code: reveal.code.clone(),
-                compare: beat.compare.filter(|_| reveal.run.is_none()),
-                fix: beat.fix.clone().filter(|_| reveal.run.is_none()),
-                lanes: reveal.lanes,
-                ..Staging::default()
-            }
-        });
-        let answer_note = beat.question.as_ref().and_then(|question| question.reveal.note.clone());
-        if let Some(note) = &answer_note {
-            self.check_text(format!("{path}.question.reveal.note"), note, limits::NOTE);
+        if reveal.run.is_some() {
+            return own;
         }
-        BeatStaging {
-            page,
-            answer,
-            run: None,
-            answer_run: None,
-            answer_note,
-            chapter_duration: chapter.duration,
-            short_chapter_duration: chapter.short_duration.or(chapter.duration),
-        }
+        // The answer continues the question's run, so it keeps the fields that describe that run.
+        Staging { model: beat.model.clone(), compare: beat.compare, fix: beat.fix.clone(), ..own }
     }
 
     fn check_heading(&mut self, path: &str, headline: Option<&Text>, versus: Option<&Versus>) {
@@ -249,6 +268,7 @@ impl Resolver {
                 self.check_text(format!("{path}.{field}"), text, limits::TITLE);
             }
         }
+
         let count = lines.len();
         if lines.iter().all(|line| line.is_empty()) {
             return self.error(format!("{path}.lines"), "found no code, allowed: at least one line");
@@ -260,27 +280,45 @@ impl Resolver {
         for line in lines.iter().filter(|line| !line.is_empty()) {
             self.check_length(format!("{path}.lines"), line);
         }
-        for (n, line) in highlight.iter().enumerate().filter(|(_, line)| !(1..=count).contains(&usize::from(**line))) {
-            self.error(format!("{path}.highlight[{n}]"), format!("found {line}, allowed: a line from 1 to {count}"));
+        for (n, line) in highlight.iter().enumerate() {
+            if !(1..=count).contains(&usize::from(*line)) {
+                let message = format!("found {line}, allowed: a line from 1 to {count}");
+                self.error(format!("{path}.highlight[{n}]"), message);
+            }
         }
+
         if !steps.is_empty() && screen != ScreenName::Code {
             let message = format!("found steps on the screen {screen}, allowed: if screen is code");
             return self.error(format!("{path}.steps"), message);
         }
         self.check_steps(&path, steps, count);
         self.check_decisions(&path, decisions, steps);
-        let mut limit = if screen == ScreenName::Code { limits::CODE_PAGE } else { limits::CODE_PANE };
-        limit.rows = limit.rows.saturating_sub(steps.len());
-        let may_fold = screen != ScreenName::Code && count <= FOLDED_LINES_MAX;
-        let folded_width = |line: &str| fold_statement(line).iter().map(|part| width(part)).max().unwrap_or(0);
-        let width_of = |line: &str| if may_fold { width(line).min(folded_width(line)) } else { width(line) };
-        let columns = lines.iter().map(|line| width_of(line)).max().unwrap_or(0);
-        if count > limit.rows || columns > limit.columns {
-            let message = format!(
-                "{count} lines of up to {columns} columns, but only {} of {} fit; it may be truncated",
-                limit.rows, limit.columns
-            );
+
+        if let Some(message) = code_overflow(lines, steps, screen) {
             self.warnings.push(Finding::at_path(format!("{path}.lines"), message));
         }
     }
+}
+
+/// The warning for a listing that does not fit on its screen, where each step takes one of the rows.
+fn code_overflow(lines: &[Text], steps: &[Step], screen: ScreenName) -> Option<String> {
+    let limit = if screen == ScreenName::Code { limits::CODE_PAGE } else { limits::CODE_PANE };
+    let rows = limit.rows.saturating_sub(steps.len());
+
+    let count = lines.len();
+    let may_fold = screen != ScreenName::Code && count <= FOLDED_LINES_MAX;
+    let columns = lines.iter().map(|line| if may_fold { folded_width(line) } else { width(line) }).max().unwrap_or(0);
+    if count <= rows && columns <= limit.columns {
+        return None;
+    }
+    Some(format!(
+        "{count} lines of up to {columns} columns, but only {rows} of {} fit; it may be truncated",
+        limit.columns
+    ))
+}
+
+/// The columns that a line needs if it may be broken in two.
+fn folded_width(line: &str) -> usize {
+    let widest_part = fold_statement(line).iter().map(|part| width(part)).max().unwrap_or(0);
+    widest_part.min(width(line))
 }

@@ -1,4 +1,6 @@
 //! Validates a page's stop, and finds it in the page's run.
+//!
+//! A *stop* is the point at which a playing page waits for the speaker, such as just before a late request commits.
 
 use super::Resolver;
 use crate::lesson::form::{ScreenName, StopForm};

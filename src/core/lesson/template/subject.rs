@@ -34,7 +34,8 @@ impl<'a> Subject<'a> {
         self.operation.args == self.second_operation.args
     }
 
-    /// The talk's charge is a row in the service's database. Any other effect may be beyond a transaction, as an SMS is.
+    /// The talk's charge is a row in the service's database. Any other effect may be beyond a transaction, as an SMS
+    /// is.
     pub(super) fn can_roll_back(&self) -> bool {
         self.task.effect().is_charge()
     }

@@ -126,7 +126,8 @@ impl Changes {
         self.lines(heading, self.of_client())
     }
 
-    /// A heading, what the service has to change, and what has to wait for that. Empty if the service can stay as it is.
+    /// A heading, what the service has to change, and what has to wait for that. Empty if the service can stay as it
+    /// is.
     pub fn service_lines(&self) -> Vec<FixLine> {
         if self.service.is_empty() {
             return Vec::new();
@@ -162,12 +163,16 @@ impl Changes {
     /// The changes to the service, and then the one that has to wait for them.
     pub(super) fn beyond_client(&self) -> impl Iterator<Item = FixChange> {
         let service = self.service.iter().copied().map(FixChange::Service);
-        let resend = self.reason_to_send_once().and_then(|_| {
-            let changed = applied(&self.run, &self.of_client().chain(service.clone()).collect::<Vec<_>>());
-            let lifetime = lifetime::longest(&changed).unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
-            (!lifetime.is_zero()).then_some(FixChange::Client(ClientChange::Resend(lifetime)))
-        });
-        service.chain(resend)
+        service.chain(self.resend_after_service_changes())
+    }
+
+    /// The change that lets a client resend, if it has to send once only until the service has changed.
+    fn resend_after_service_changes(&self) -> Option<FixChange> {
+        self.reason_to_send_once()?;
+        let service = self.service.iter().copied().map(FixChange::Service);
+        let changed = applied(&self.run, &self.of_client().chain(service).collect::<Vec<_>>());
+        let lifetime = lifetime::longest(&changed).unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
+        if lifetime.is_zero() { None } else { Some(FixChange::Client(ClientChange::Resend(lifetime))) }
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = FixChange> {

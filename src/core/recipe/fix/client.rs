@@ -1,4 +1,7 @@
 //! The changes that bring a retry policy in line with the recipe. Each has one sentence and one effect.
+//!
+//! A pinned key is saved in a *record*, with the first arguments. Its *lifetime* is how long the harness resends it. A
+//! *material* argument, such as the amount, makes a retry another operation if it changes.
 
 use serde_json::Value;
 
@@ -48,7 +51,7 @@ pub(crate) enum ClientChange {
 pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     let patience = needed_timeout(run).map(ClientChange::RaiseTimeout);
     // The margin is at least one timeout, so it depends on the raised one.
-    let patient = run.with(|parts| patience.iter().for_each(|change| change.apply(parts)));
+    let patient = with_changes(run, patience.as_slice());
 
     let mut changes = match lifetime::longest(&patient) {
         Some(SimDuration::ZERO) => sending_once(run),
@@ -56,7 +59,7 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     };
     changes.extend(patience);
     if run.person_waits().is_some() {
-        let so_far = run.with(|parts| changes.iter().for_each(|change| change.apply(parts)));
+        let so_far = with_changes(run, &changes);
         changes.extend(person::needed_wait(&so_far).map(ClientChange::LetPersonWait));
     }
     changes
@@ -66,7 +69,7 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
 pub(super) fn recipe_for_check(run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe(run);
     changes.extend(lacking(run, vec![ClientChange::KeepArguments]));
-    let so_far = run.with(|parts| changes.iter().for_each(|change| change.apply(parts)));
+    let so_far = with_changes(run, &changes);
     if let Some(wait) = person::wait_for_check(&so_far) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
         changes.push(ClientChange::LetPersonWait(wait));
@@ -94,7 +97,7 @@ fn with_keys(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> 
     changes.extend(lifetime.map(StateLifetime));
     changes.extend([StateMaterial, RepeatKeyInSdk]);
 
-    let pinned = run.with(|parts| changes.iter().for_each(|change| change.apply(parts)));
+    let pinned = with_changes(run, &changes);
     changes.extend(honest_reports(&pinned));
     // Resending a refused request does no harm, so a client that has its key already may go on doing that.
     if !has_keys(run) {
@@ -132,7 +135,9 @@ fn lacking(run: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
     let mut so_far = run.clone();
     changes.retain(|change| {
         let next = so_far.with(|parts| change.apply(parts));
-        std::mem::replace(&mut so_far, next) != so_far
+        let alters_run = next != so_far;
+        so_far = next;
+        alters_run
     });
     changes
 }
@@ -154,19 +159,18 @@ pub(crate) fn has_keys(run: &RunSpec) -> bool {
 impl ClientChange {
     /// Leaves an agent as it is if it does not have the fault that this change corrects.
     pub(crate) fn apply(self, parts: &mut Parts) {
-        if let Self::LetPersonWait(wait) = self {
-            return person::lengthen_wait(parts, wait);
+        match self {
+            Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
+            Self::KeepArguments => keep_arguments(parts),
+            _ => self.change_each_agent(parts),
         }
-        if self == Self::KeepArguments {
-            return keep_arguments(parts);
-        }
+    }
+
+    fn change_each_agent(self, parts: &mut Parts) {
         let recipe = Pin::for_run(parts);
-        let reworded = parts.rewording().into_iter().flat_map(|words| words.retry().keys());
-        // After an SDK's resend is refused, a record takes any new words for another write, and pins a new key.
-        let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
-        let usual = has_sdk.then(|| Rewording::of(&parts.plain.task));
-        let reworded = reworded.chain(usual.iter().flat_map(|words| words.retry().keys()));
-        let wording: Vec<String> = reworded.filter(|name| !recipe.is_material(name)).cloned().collect();
+        let mut wording = reworded_arguments(parts);
+        wording.retain(|name| !recipe.is_material(name));
+
         parts.change_policies(|strategy, key| {
             if matches!(self, Self::PinKey | Self::SendOnce) && key.pin().is_none() {
                 pin_key(strategy);
@@ -261,6 +265,28 @@ impl ClientChange {
         }
         .to_owned()
     }
+}
+
+/// The names of the arguments that a retry may reword.
+fn reworded_arguments(parts: &Parts) -> Vec<String> {
+    let mut names = Vec::new();
+    if let Some(own) = parts.rewording() {
+        names.extend(own.retry().keys().cloned());
+    }
+    // After an SDK's resend is refused, a record takes any new words for another write, and pins a new key.
+    if parts.policies().any(|(strategy, _)| strategy.transport.is_some()) {
+        names.extend(Rewording::of(&parts.plain.task).retry().keys().cloned());
+    }
+    names
+}
+
+/// A copy of the run with these changes, made in order.
+fn with_changes(run: &RunSpec, changes: &[ClientChange]) -> RunSpec {
+    run.with(|parts| {
+        for change in changes {
+            change.apply(parts);
+        }
+    })
 }
 
 /// Prepares a strategy for a record. The model may still change the arguments, but the key no longer follows them.

@@ -1,7 +1,7 @@
 //! What a client does instead of guessing the outcome of an unsettled attempt.
 //!
-//! It retries if a retry can succeed, and otherwise reports unknown. For example, a service may answer every repeat of a
-//! finished request with a conflict. A retry after that conflict would only get the same one.
+//! It retries if a retry can succeed, and otherwise reports unknown. For example, a service may answer every repeat of
+//! a finished request with a conflict. A retry after that conflict would only get the same one.
 
 use crate::model::contract::{InProgress, ReadPath, Repeat, StoredOutcomes};
 use crate::model::spec::RunSpec;

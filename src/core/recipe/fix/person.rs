@@ -1,4 +1,7 @@
 //! How long a person must wait before they read the ledger.
+//!
+//! After a report of unknown, a person looks for the effect, and has the operation run again if there is none. A
+//! request that is still in flight then causes a duplicate, so the wait has to outlast the slowest request.
 
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;

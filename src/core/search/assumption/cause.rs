@@ -3,8 +3,8 @@
 //! A duplicate with a new key, or without one, is explained by its origin. For example, a second worker's effect shows
 //! that the operation is not started only once.
 //!
-//! Any other harm shows that an assumption fails if the run ends better once that assumption is made to hold. For example,
-//! a duplicate shows that keys expire too soon if the same run with keys that never expire has none.
+//! Any other harm shows that an assumption fails if the run ends better once that assumption is made to hold. For
+//! example, a duplicate shows that keys expire too soon if the same run with keys that never expire has none.
 
 use super::witness::JudgedRun;
 use super::{Assumption, AssumptionKind};

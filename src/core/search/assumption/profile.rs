@@ -265,8 +265,12 @@ impl Client {
             (Setback::ConnectionError, *on_reset),
             (Setback::Unavailable, *on_unavailable),
         ];
-        reactions.extend((key != KeyScope::Keyless).then_some((Setback::Conflict, *on_conflict)));
-        reactions.extend(looks_up.then_some((Setback::InconclusiveLookup, *on_unverified)));
+        if key != KeyScope::Keyless {
+            reactions.push((Setback::Conflict, *on_conflict));
+        }
+        if looks_up {
+            reactions.push((Setback::InconclusiveLookup, *on_unverified));
+        }
 
         let attempts = max_attempts.get();
         let is_reached = |drift: &Drift| {

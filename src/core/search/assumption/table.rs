@@ -1,4 +1,8 @@
 //! Which values of a strategy and a contract need which assumption. `docs/reference/explore.md` has the same table.
+//!
+//! Each rule reads the profile of one agent, and returns a row if that agent is safe only under a condition. For
+//! example, an agent without keys needs "the network never delivers a request twice". Key scopes are ordered from
+//! narrow to wide, so `agent.key < KeyScope::Run` means that one key does not cover all attempts of a run.
 
 use super::AssumptionKind;
 use super::profile::{KeyScope, Locking, Profile};
@@ -171,7 +175,10 @@ fn person_waits(agent: &Profile) -> Option<Row> {
 }
 
 fn key_retention(agent: &Profile) -> Option<Row> {
-    let retention = agent.service.retention.filter(|_| agent.key != KeyScope::Keyless)?;
+    if agent.key == KeyScope::Keyless {
+        return None;
+    }
+    let retention = agent.service.retention?;
     let kept = retention.human();
     let Some(margin) = margin(agent, retention) else {
         let clause = format!("every retry arrives within the {kept} for which keys are kept");

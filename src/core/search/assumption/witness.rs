@@ -1,4 +1,7 @@
-//! One run in which an assumption does not hold.
+//! Builds and simulates a *witness*: one run in which an assumption does not hold.
+//!
+//! For example, `Witness::of(agent).on(1, LostResponse)` loses the response to call 1. An *ordinary* witness fails the
+//! check if it breaks the policy. An *unusual* one only shows why the verdict has to name the assumption.
 
 use super::profile::Profile;
 use crate::judgement::caveat;

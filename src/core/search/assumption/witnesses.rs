@@ -1,4 +1,4 @@
-//! The witnesses of each assumption, from the simplest.
+//! The *witnesses* of each assumption, from the simplest: runs in which that assumption does not hold.
 //!
 //! A witness can miss, for example if the timeout is shorter than a round trip. So most assumptions have several.
 

@@ -106,8 +106,8 @@ pub(in crate::search) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> 
         KeyPolicy::PerRun => "saves its key and each attempt before sending",
         _ => "saves each attempt before sending",
     };
-    // With saved progress, a crash after the report leaves the file's other runs as they are. An earlier one would use up an
-    // attempt in each of them.
+    // With saved progress, a crash after the report leaves the file's other runs as they are. An earlier one would use
+    // up an attempt in each of them.
     let earliest = if progress == Survival::Kept { SimDuration::hours(1) } else { crash.at };
     // Other agents may share the strategy, and a crash before an agent's start is invalid.
     let at = run.all_agent_settings().map(|(_, _, starts_at)| starts_at).fold(earliest, SimDuration::max);

@@ -1,8 +1,8 @@
 //! The fault plans that exhaust a policy's attempts.
 //!
 //! Two faults never reach the report that follows a third failed attempt, and an exhaustive search with one fault per
-//! attempt grows exponentially. These plans cover the gap for any number of attempts: the first call gets one fault, and
-//! all later calls get another.
+//! attempt grows exponentially. These plans cover the gap for any number of attempts: the first call gets one fault,
+//! and all later calls get another.
 
 use super::under;
 use crate::model::fault::{Call, MessageDelivery};

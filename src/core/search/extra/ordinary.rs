@@ -37,8 +37,8 @@ pub(in crate::search) struct OrdinaryCoverage {
     pub(in crate::search) is_partial: bool,
 }
 
-/// Runs the ordinary events within `bounds`. A trace costs far more than a count, so only the first run with each result
-/// is returned.
+/// Runs the ordinary events within `bounds`. A trace costs far more than a count, so only the first run with each
+/// result is returned.
 pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, OrdinaryCoverage) {
     let plans = plans(spec, bounds);
     let mut simulator = Simulator::default();

@@ -1,4 +1,7 @@
 //! What a check has found out about each assumption.
+//!
+//! An assumption has *failed* if it explains the check's counterexample or the file's own run, or if the policy breaks
+//! in one of its *witnesses*, the runs in which it does not hold. The verdict names all others as conditions.
 
 use std::collections::BTreeSet;
 
