@@ -90,9 +90,10 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
         Some(file) => input::spec(file)?.with(|parts| parts.plain.expect = None),
         None => RunSpec::of(default_scenario(options.contract.clone().unwrap_or_default())),
     };
-    let assumed = file.is_none() && options.answers.is_empty();
     let spec = answered(&start, &options.answers)?;
-    if options.format.is_none() && options.scenario_out.is_none() && !options.details && on_a_terminal() {
+
+    let asks_for_report = options.format.is_some() || options.scenario_out.is_some() || options.details;
+    if !asks_for_report && on_a_terminal() {
         let run = spec.simulate().map_err(|error| error.to_string())?;
         let mut app = App::showing(run, LessonState::built_in(), appearance(&options.display));
         app.update(Some(Action::Advise));
@@ -105,23 +106,37 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     let out = options.scenario_out.as_deref().map(|file| Out::open(file, options.force)).transpose()?;
     progress::share(None)?;
     let advice = progress::shown("advise", |_| SpecAdvice::advise(&spec, &NEVER));
-    let file = options.scenario_out.as_deref().map_or_else(|| FILE.to_owned(), |file| input::shown(file).to_string());
-    let with_note = |report: String, separator: &str| match report.split_once(separator) {
-        Some((verdict, rest)) if assumed => [verdict, ASSUMED, rest].join(separator),
-        _ => report,
-    };
-    let text = match options.format.unwrap_or(SummaryFormat::Text) {
-        SummaryFormat::Text => {
-            let length = Length::new(options.details, usize::from(assumed));
-            with_note(advice_report::text(&advice, &file, length), "\n")
-        }
-        SummaryFormat::Json => advice_report::json(&advice, &file, assumed),
-        SummaryFormat::Markdown => with_note(advice_report::markdown(&advice, &file), "\n\n"),
-    };
+
+    let is_default_client = file.is_none() && options.answers.is_empty();
+    let text = render(&advice, options, is_default_client);
     if let Some(out) = out {
         out.write(&report::json::pretty(&advice.recommended()))?;
     }
-    print(&text).map(|()| u8::from(!advice.results().is_safe() && !assumed))
+    print(&text)?;
+
+    let passes = advice.results().is_safe() || is_default_client;
+    Ok(u8::from(!passes))
+}
+
+/// The advice in the chosen format. If it is about the default client, a note follows the verdict.
+fn render(advice: &SpecAdvice, options: &AdviseArgs, is_default_client: bool) -> String {
+    let file = match &options.scenario_out {
+        Some(file) => input::shown(file).to_string(),
+        None => FILE.to_owned(),
+    };
+    let (report, separator) = match options.format.unwrap_or(SummaryFormat::Text) {
+        SummaryFormat::Json => return advice_report::json(advice, &file, is_default_client),
+        SummaryFormat::Markdown => (advice_report::markdown(advice, &file), "\n\n"),
+        SummaryFormat::Text => {
+            let note_lines = usize::from(is_default_client);
+            (advice_report::text(advice, &file, Length::new(options.details, note_lines)), "\n")
+        }
+    };
+
+    if is_default_client && let Some((verdict, rest)) = report.split_once(separator) {
+        return [verdict, ASSUMED, rest].join(separator);
+    }
+    report
 }
 
 /// Applies the values of `--answer`.
@@ -129,15 +144,20 @@ fn answered(start: &RunSpec, arguments: &[String]) -> Result<RunSpec, String> {
     let all = all_questions();
     let answers = arguments.iter().map(|argument| names::parse(&all, argument)).collect::<Result<Vec<_>, _>>()?;
     let answers: Vec<&Answer> = answers.iter().collect();
-    answered_spec(start, &answers).map_err(|error| {
-        // Suggest one more answer that resolves the conflict. The safest answers are listed last.
-        let mut more =
-            all.iter().flat_map(|question| question.answers.iter().rev().map(move |answer| (question, answer)));
-        let resolves =
-            |(_, answer): &(_, &Answer)| answered_spec(start, &[answers.as_slice(), &[*answer]].concat()).is_ok();
-        let hint = more.find(resolves).map_or_else(String::new, |(question, answer)| {
-            format!("; try adding --answer {}={}", question_name(question), answer_name(question, answer))
-        });
-        format!("--answer: {error}{hint}")
-    })
+    let error = match answered_spec(start, &answers) {
+        Ok(spec) => return Ok(spec),
+        Err(error) => error,
+    };
+
+    // Suggest one more answer that resolves the conflict. The safest answers are listed last.
+    for question in &all {
+        for answer in question.answers.iter().rev() {
+            let with_answer = [answers.as_slice(), &[answer]].concat();
+            if answered_spec(start, &with_answer).is_ok() {
+                let suggestion = format!("{}={}", question_name(question), answer_name(question, answer));
+                return Err(format!("--answer: {error}; try adding --answer {suggestion}"));
+            }
+        }
+    }
+    Err(format!("--answer: {error}"))
 }

@@ -1,4 +1,7 @@
 //! `retryscope challenge`: play challenges, check challenge files, and manage saved progress.
+//!
+//! A *level* is a challenge that is played as a game. A *trick* is a move that a healthy system would not make, such as
+//! losing a message, and a level's *par* is the fewest tricks that win.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -70,6 +73,7 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
         Some(ChallengeSubcommand::Check { files }) => return check(files),
         None => {}
     }
+
     let own = read_all(&options.files)?;
     if options.room.is_some() && !on_a_terminal() {
         return Err("--room needs a terminal to show its address in".to_owned().into());
@@ -81,12 +85,14 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
             return print("Challenge progress has been reset.\n").map(|()| 0);
         }
     }
+
     let progress = path.as_deref().map_or(Ok(Progress::default()), challenge_progress::load)?;
     let mut challenges = retryscope_screen::internal::challenges(own, progress);
     challenges.is_kept = !options.no_save;
     if !on_a_terminal() {
         return print(&list(&challenges, !options.files.is_empty())).map(|()| 0);
     }
+
     let first = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut app = around(&first, appearance(&options.display))?;
     app.show_challenges(challenges);
@@ -116,14 +122,16 @@ pub(super) fn around(scenario: &Scenario, look: Appearance) -> Result<App, Failu
 
 fn read_all(files: &[PathBuf]) -> Result<Vec<ChallengeSpec>, Failure> {
     let all = input::all(files, input::challenge_spec)?;
-    let name_of = |n: usize| &all[n].challenge().name;
-    let is_again = |n: &usize| (0..*n).any(|earlier| name_of(earlier) == name_of(*n));
+
     // Progress is saved by name, so names must be unique.
-    (0..all.len()).find(is_again).map_or(Ok(()), |n| {
-        let file = input::shown(&files[n]);
-        let name = name_of(n);
-        Err(format!("{file}: name: found \"{name}\" again, allowed: a unique name for each challenge"))
-    })?;
+    for (index, spec) in all.iter().enumerate() {
+        let name = &spec.challenge().name;
+        if all[..index].iter().any(|earlier| earlier.challenge().name == *name) {
+            let file = input::shown(&files[index]);
+            let problem = format!("{file}: name: found \"{name}\" again, allowed: a unique name for each challenge");
+            return Err(problem.into());
+        }
+    }
     Ok(all)
 }
 

@@ -33,15 +33,16 @@ pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Resul
     summary_around(sets, &RunSpec::of(own), format)
 }
 
-/// The runs of a summary, row by row.
-fn summary_runs(sets: &SetOptions, own: &RunSpec) -> Result<Vec<Trace>, String> {
+/// One run for each column of a summary: `own` with each selected strategy, and with its own if that is another.
+fn summary_columns(sets: &SetOptions, own: &RunSpec) -> Vec<RunSpec> {
     // The file's name, description and expectations only apply to its own run.
     let base = own.with(|parts| {
         parts.plain.name = Text::new("");
         parts.plain.about = None;
         parts.plain.expect = None;
     });
-    // Beside a plain scenario, `pinned-intent-key` has no record.
+
+    // Beside a pinned key, a hashed key or a circumstance, the preset `pinned-intent-key` means `pinned-key`.
     let column = |strategy: &Strategy| {
         if base.is_plain() { base.with_preset(strategy) } else { base.with_column(strategy) }
     };
@@ -49,6 +50,12 @@ fn summary_runs(sets: &SetOptions, own: &RunSpec) -> Result<Vec<Trace>, String> 
     if !columns.iter().any(|column| column.policy() == base.policy()) {
         columns.push(base);
     }
+    columns
+}
+
+/// The runs of a summary, row by row.
+fn summary_runs(sets: &SetOptions, own: &RunSpec) -> Result<Vec<Trace>, String> {
+    let columns = summary_columns(sets, own);
     let mut faults = sets.faults();
     if !faults.contains(&own.plain().fault) {
         faults.push(own.plain().fault.clone());
@@ -159,16 +166,13 @@ fn warnings_of(checked: &CheckResult, is_short: bool) -> Vec<String> {
 }
 
 pub fn fields(name: Option<&str>) -> Result<String, Failure> {
-    match report::fields::text(name) {
-        none if none.is_empty() => {
-            let found = quote(name.unwrap_or_default());
-            Err(format!(
-                "found {found}, allowed: a field such as strategy.key or timeout; `retryscope fields` lists them all"
-            )
-            .into())
-        }
-        lines => Ok(lines),
+    let text = report::fields::text(name);
+    if text.is_empty() {
+        let found = quote(name.unwrap_or_default());
+        let allowed = "a field such as strategy.key or timeout; `retryscope fields` lists them all";
+        return Err(format!("found {found}, allowed: {allowed}").into());
     }
+    Ok(text)
 }
 
 pub fn scenario_new(email: bool) -> String {

@@ -1,8 +1,9 @@
-//! `explore`: tests a retry policy against every fault plan within bounds. An interrupted search prints its partial result.
+//! `explore`: tests a retry policy against every fault plan within bounds. An interrupted search prints its partial
+//! result.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::Args;
 use retryscope_core::internal::coverage::without_copies;
@@ -111,11 +112,15 @@ impl FromStr for FaultSelector {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
-        let outage = || OUTAGES.into_iter().find(|sees| outage_name(*sees) == name).map(Self::Outage);
-        match (name, name.parse()) {
-            ("all", _) => Ok(Self::All),
-            (_, Ok(kind)) => Ok(Self::One(kind)),
-            (_, Err(error)) => outage().ok_or_else(|| format!("{error}, {}, all", OUTAGES.map(outage_name).join(", "))),
+        if name == "all" {
+            return Ok(Self::All);
+        }
+        if let Some(outage) = OUTAGES.into_iter().find(|outage| outage_name(*outage) == name) {
+            return Ok(Self::Outage(outage));
+        }
+        match name.parse::<FaultKind>() {
+            Ok(kind) => Ok(Self::One(kind)),
+            Err(allowed) => Err(format!("{allowed}, {}, all", OUTAGES.map(outage_name).join(", "))),
         }
     }
 }
@@ -133,17 +138,22 @@ pub(super) fn outcomes_help() -> String {
 }
 
 impl ExploreArgs {
-    /// The policies to search, each with its file.
+    /// The policies to search, each with its file. Their horizons are long enough for `--delays`.
     fn policies(&self) -> Result<Vec<(Option<&Path>, RunSpec)>, String> {
         if self.out.is_some() && self.files.len() > 1 {
             return Err(format!("--out needs a single scenario file, but {} were given", self.files.len()));
         }
-        let files = self.files.iter().chain(&self.scenario);
-        let read: Vec<_> = files.map(|file| Ok((Some(&**file), input::spec(file)?))).collect::<Result<_, String>>()?;
-        if !read.is_empty() {
-            return Ok(read);
+
+        let longest_delay = self.delays.iter().max().copied().unwrap_or_default();
+        let mut policies = Vec::new();
+        for file in self.files.iter().chain(&self.scenario) {
+            policies.push((Some(file.as_path()), input::spec(file)?.with_horizon_for(longest_delay)));
         }
-        Ok(vec![(None, policy(self.strategy.clone(), Fault::preset("none"), self.contract.as_ref())?)])
+        if policies.is_empty() {
+            let preset = policy(self.strategy.clone(), Fault::preset("none"), self.contract.as_ref())?;
+            policies.push((None, preset.with_horizon_for(longest_delay)));
+        }
+        Ok(policies)
     }
 
     fn bounds(&self) -> Bounds {
@@ -203,48 +213,56 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     if args.bounds().names().is_empty() {
         return Err("--no-copies leaves out every kind in --outcomes; add another kind".to_owned().into());
     }
+
     // Validate all inputs and the output path before the search starts.
-    let latest = args.delays.iter().max().copied().unwrap_or_default();
-    let policies = args.policies()?.into_iter().map(|(file, spec)| (file, spec.with_horizon_for(latest)));
-    let policies: Vec<_> = policies.collect();
+    let policies = args.policies()?;
     let mut all_bounds = Vec::new();
     for (file, spec) in &policies {
         all_bounds.push(bounds_to_search(spec, args).map_err(|error| input::of(*file, &error))?);
     }
     let out = args.out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
     for (file, spec) in &policies {
-        spec.warnings().iter().for_each(|warning| warn(&input::of(*file, warning)));
+        for warning in spec.warnings() {
+            warn(&input::of(*file, &warning));
+        }
     }
+
     let stop = interrupt::flag()?;
-    let stopped = || stop.load(Ordering::Relaxed);
-    let mut all = Vec::new();
+    let mut searches = Vec::new();
     for ((file, spec), bounds) in policies.iter().zip(all_bounds) {
         let file = file.map(input::shown);
-        let search = progress::shown(file.as_deref().unwrap_or("explore"), |progress| {
-            let mut search = args.exploration(spec, bounds);
-            while !stopped() && search.advance(CHUNKS, stopped) {
-                progress.say(search.progress());
-            }
-            search
-        });
-        let is_done = search.is_done();
-        all.push((file, search));
-        if !is_done {
+        let mut search = args.exploration(spec, bounds);
+        run_with_progress(&mut search, file.as_deref().unwrap_or("explore"), &stop);
+        let was_interrupted = !search.is_done();
+        searches.push((file, search));
+        if was_interrupted {
             break;
         }
     }
-    let mut text = render(&all, args, policies.len() > 1);
-    let smallest = all.iter().find_map(|(_, search)| search.failure());
-    if let Some(((out, file), smallest)) = out.zip(args.out.as_deref()).zip(smallest) {
-        out.write(&report::json::pretty(smallest.spec()))?;
+
+    let json_lines = policies.len() > 1;
+    let mut text = render(&searches, args, json_lines);
+    if let Some(counterexample) = searches.iter().find_map(|(_, search)| search.failure())
+        && let (Some(out), Some(file)) = (out, &args.out)
+    {
+        out.write(&report::json::pretty(counterexample.spec()))?;
         if args.format == CiFormat::Text {
             let shown = input::shown(file);
             text = format!("{text}Written to {shown}. Open it with: retryscope {shown}\n");
         }
     }
-    let status =
-        [INTERRUPTED, 1, 2].into_iter().find(|status| all.iter().any(|(_, search)| status_of(search) == *status));
-    print(&text).map(|()| status.unwrap_or(0))
+    print(&text)?;
+    Ok(exit_status(&searches))
+}
+
+/// Searches until it is done, or `stop` is set.
+fn run_with_progress(search: &mut Exploration<'_>, label: &str, stop: &AtomicBool) {
+    let stopped = || stop.load(Ordering::Relaxed);
+    progress::shown(label, |progress| {
+        while !stopped() && search.advance(CHUNKS, stopped) {
+            progress.say(search.progress());
+        }
+    });
 }
 
 /// Formats searches, each with its file name. With `json_lines`, JSON has one line per search.
@@ -266,13 +284,16 @@ fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs, json
 }
 
 /// An incomplete search must not pass in CI.
-fn status_of(search: &Exploration<'_>) -> u8 {
-    match search.findings() {
-        _ if !search.is_done() => INTERRUPTED,
-        _ if search.failure().is_some() => 1,
-        findings if findings.too_long > 0 || !search.spec().left_out().is_empty() => 2,
-        _ => 0,
+fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
+    if searches.iter().any(|(_, search)| !search.is_done()) {
+        return INTERRUPTED;
     }
+    if searches.iter().any(|(_, search)| search.failure().is_some()) {
+        return 1;
+    }
+    let is_incomplete =
+        searches.iter().any(|(_, search)| search.findings().too_long > 0 || !search.spec().left_out().is_empty());
+    if is_incomplete { 2 } else { 0 }
 }
 
 fn print_table(format: CiFormat) -> Result<u8, Failure> {
@@ -280,8 +301,9 @@ fn print_table(format: CiFormat) -> Result<u8, Failure> {
         return Err("--table does not support --format junit; use text or json".to_owned().into());
     }
     let rows = progress::shown("explore --table", |_| table::table());
-    print(&if format == CiFormat::Json { report::table::json(&rows) } else { report::table::markdown(&rows) })
-        .map(|()| 0)
+    let text = if format == CiFormat::Json { report::table::json(&rows) } else { report::table::markdown(&rows) };
+    print(&text)?;
+    Ok(0)
 }
 
 /// The bounds that the user asked for, or smaller ones that are enough to break the policy.
@@ -296,18 +318,21 @@ fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String
     }
 
     // The search is too large, but one fault may be enough.
-    let small = (0..bounds.faults.min(2)).map(|faults| Bounds { faults, ..bounds.clone() });
-    if let Some(small) =
-        small.take_while(|small| spec.is_affordable(small)).find(|small| args.fails_within(spec, small))
-    {
-        return Ok(small);
+    for faults in 0..bounds.faults.min(2) {
+        let small = Bounds { faults, ..bounds.clone() };
+        if !spec.is_affordable(&small) {
+            break;
+        }
+        if args.fails_within(spec, &small) {
+            return Ok(small);
+        }
     }
 
     let mut fewer = (0..bounds.faults).rev();
     let fewer = fewer.find(|faults| spec.is_affordable(&Bounds { faults: *faults, ..bounds.clone() }));
-    let lower = fewer.map_or_else(String::new, |faults| format!("--faults {faults}, "));
+    let option = fewer.map_or_else(String::new, |faults| format!("--faults {faults}, "));
     Err(format!(
-        "this search may need more than {} plans. Narrow it with {lower}--delays 90s, or fewer --calls, --outcomes, \
+        "this search may need more than {} plans. Narrow it with {option}--delays 90s, or fewer --calls, --outcomes, \
          --pauses or attempts. Pass --force to run it anyway",
         report::thousands(Bounds::PLANS_MAX),
     ))

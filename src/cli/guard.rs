@@ -131,9 +131,12 @@ fn describe(call: &UnresolvedCall) -> String {
 fn resolve(journal: &Path, ids: &[i64], finding: &Finding) -> Result<String, guard::Error> {
     let resolution = if finding.applied { Resolution::Applied } else { Resolution::NotApplied };
     let running = guard::resolve_all(journal, ids, resolution)?;
-    for id in running.iter().filter(|_| finding.not_applied) {
-        warn(&format!("the server has not responded to call {id}, so it may still take effect"));
+    if finding.not_applied {
+        for id in running {
+            warn(&format!("the server has not responded to call {id}, so it may still take effect"));
+        }
     }
+
     let consequence = if finding.applied {
         "applied. The next retry will be told that it is done"
     } else {

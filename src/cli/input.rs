@@ -1,6 +1,5 @@
 //! Reads input files up to a size limit, detects their kind, and formats their errors.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::File;
@@ -52,8 +51,11 @@ pub fn kind(file: &Path) -> Kind {
 
 /// The possible kinds of a file. A pipe is not inspected, because it can only be read once.
 fn kinds(file: &Path) -> Vec<Kind> {
-    let from = if file.is_file() { open_text(file).ok() } else { None };
-    from.map_or_else(Vec::new, |from| kinds_of(from.take(BYTES_MAX as u64)))
+    if !file.is_file() {
+        return Vec::new();
+    }
+    let Ok(text) = open_text(file) else { return Vec::new() };
+    kinds_of(text.take(BYTES_MAX as u64))
 }
 
 /// The possible kinds, judged by the top-level field names.
@@ -61,23 +63,27 @@ pub(super) fn kinds_of(from: impl Read) -> Vec<Kind> {
     let mut names = Names::default();
     // A long file is truncated here, but its first fields are enough.
     _ = serde_json::Deserializer::from_reader(from).deserialize_any(&mut names);
-    if ["scenario", "verdict"].iter().all(|field| names.0.iter().any(|name| name == field)) {
+    let has_field = |field: &str| names.0.iter().any(|name| name == field);
+    if has_field("scenario") && has_field("verdict") {
         return vec![Kind::Result];
     }
-    let kind = |name: &String| {
-        Some(match name.as_str() {
-            // Any unexpected field beside these is an error in a scenario.
-            "strategy" | "fault" => Kind::Scenario,
-            "run" => Kind::Record,
-            "chapters" => Kind::Lesson,
-            "ask" => Kind::Challenge,
-            "resourceSpans" | "resource_spans" | "batches" | "data" | "log" | "event" => Kind::Trace,
-            _ => return None,
-        })
-    };
-    let kinds: Vec<Kind> = names.0.iter().filter_map(kind).collect();
-    let is_log = kinds.is_empty() && names.0.iter().any(|name| LOG_FIELDS.contains(&name.as_str()));
+
+    let kinds: Vec<Kind> = names.0.iter().filter_map(|name| kind_with_field(name)).collect();
+    let is_log = kinds.is_empty() && LOG_FIELDS.into_iter().any(has_field);
     if is_log { vec![Kind::Trace] } else { kinds }
+}
+
+/// The kind of file that a top-level field identifies.
+fn kind_with_field(name: &str) -> Option<Kind> {
+    match name {
+        // Any unexpected field beside these is an error in a scenario.
+        "strategy" | "fault" => Some(Kind::Scenario),
+        "run" => Some(Kind::Record),
+        "chapters" => Some(Kind::Lesson),
+        "ask" => Some(Kind::Challenge),
+        "resourceSpans" | "resource_spans" | "batches" | "data" | "log" | "event" => Some(Kind::Trace),
+        _ => None,
+    }
 }
 
 /// Fields of transcripts and traces that are too common to outweigh those of another kind.
@@ -127,17 +133,19 @@ impl<'de> Visitor<'de> for &mut Names {
 /// Reads a scenario file for a command that cannot simulate a harness's record, its hash or a circumstance.
 pub fn scenario(file: &Path) -> Result<Scenario, String> {
     let spec = spec(file)?;
-    spec.is_plain().then(|| spec.plain().clone()).ok_or_else(|| {
-        let (field, remedy) = match spec.circumstances() {
-            [] => ("a pinned or hashed key", "use the key \"per-intent\""),
-            _ => ("`whatIf`", "remove it, and use no pinned or hashed key"),
-        };
-        format!(
-            "{}: this command cannot use {field}, because it does not run the file's harness and model. Test the file \
-             with `run`, `check` or `explore`, or {remedy}",
-            shown(file)
-        )
-    })
+    if spec.is_plain() {
+        return Ok(spec.plain().clone());
+    }
+
+    let (field, remedy) = match spec.circumstances() {
+        [] => ("a pinned or hashed key", "use the key \"per-intent\""),
+        _ => ("`whatIf`", "remove it, and use no pinned or hashed key"),
+    };
+    Err(format!(
+        "{}: this command cannot use {field}, because it does not run the file's harness and model. Test the file \
+         with `run`, `check` or `explore`, or {remedy}",
+        shown(file)
+    ))
 }
 
 /// Reads a scenario file.
@@ -233,13 +241,14 @@ pub(super) fn read_record(mut lines: impl BufRead) -> Result<Trace, RecordError>
         if read.map_err(RecordError::Io)? == 0 {
             return reader.finish().map_err(RecordError::Invalid);
         }
-        let is_whole = line.ends_with(b"\n");
-        // An interrupted write may end in the middle of a character.
-        let text =
-            if is_whole { str::from_utf8(&line).ok().map(Cow::from) } else { Some(String::from_utf8_lossy(&line)) };
-        let text = text.ok_or(RecordError::NotUtf8)?;
-        let taken = if is_whole { reader.line(text.trim_end_matches('\n')) } else { reader.last_line(&text) };
-        taken.map_err(RecordError::Invalid)?;
+
+        if line.ends_with(b"\n") {
+            let text = str::from_utf8(&line).map_err(|_| RecordError::NotUtf8)?;
+            reader.line(text.trim_end_matches('\n')).map_err(RecordError::Invalid)?;
+        } else {
+            // An interrupted write may end in the middle of a character.
+            reader.last_line(&String::from_utf8_lossy(&line)).map_err(RecordError::Invalid)?;
+        }
     }
 }
 
@@ -248,7 +257,10 @@ pub(super) fn all<T>(files: &[PathBuf], read: impl Fn(&Path) -> Result<T, String
     let mut all = Vec::new();
     let mut problems = Vec::new();
     for file in files {
-        read(file).map_or_else(|problem| problems.push(problem), |one| all.push(one));
+        match read(file) {
+            Ok(one) => all.push(one),
+            Err(problem) => problems.push(problem),
+        }
     }
     if problems.is_empty() { Ok(all) } else { Err(problems.join("\n").into()) }
 }

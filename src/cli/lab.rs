@@ -45,7 +45,9 @@ pub fn open(options: &LabOptions) -> Result<u8, Failure> {
     if !options.session.client.is_empty() {
         // Fail on a broken count before the client writes anything.
         lab.engine.count_upstream();
-        lab.engine.error().map_or(Ok(()), Err)?;
+        if let Some(error) = lab.engine.error() {
+            return Err(error.into());
+        }
     }
     let setups = options.table_runs(&setup);
     if setups.is_empty() { run_once(options, &lab, setup) } else { run_table(options, &lab, &setups) }
@@ -101,13 +103,15 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
     let result = follow(&mut session, signals, on_poll, || !has_client && is_stdout_closed.get());
     let mut summary = RunSummary::new(&lab.engine, result.map_err(Failure::Output)?);
 
-    if !is_json {
-        client_start_error(&lab.engine).map_or(Ok(()), Err)?;
+    if !is_json && let Some(error) = client_start_error(&lab.engine) {
+        return Err(error.into());
     }
     let error = lab.engine.error();
     fault_free::check(options, lab, signals, slice::from_mut(&mut summary))?;
     print(&if is_json { summary.json() } else { summary.text(expected.as_ref()) })?;
-    error.map_or(Ok(()), Err)?;
+    if let Some(error) = error {
+        return Err(error.into());
+    }
     let has_failed =
         (has_client || lab.engine.options().demands_verdict()) && summary.failure(expected.as_ref()).is_some();
     Ok(signals.status().unwrap_or(u8::from(has_failed)))
@@ -126,24 +130,33 @@ fn run_client(options: &LabOptions, lab: &Lab, signals: &Signals) -> Result<RunS
     Ok(RunSummary::new(&lab.engine, result))
 }
 
+/// `--faults`: runs the client once under each setup, and prints a table of the results.
 fn run_table(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Failure> {
     let signals = &Signals::capture();
-    let mut runs: Vec<RunSummary> = Vec::new();
+
     // The other runs are compared with the fault-free one, so it goes first.
     let fault_free = setups.iter().position(|setup| setup.scenario.fault.plan.is_empty());
-    let others = setups.iter().filter(|setup| !setup.scenario.fault.plan.is_empty());
-    let mut queue: Vec<Setup> = fault_free.map(|index| &setups[index]).into_iter().chain(others).cloned().collect();
+    let mut queue: Vec<Setup> = setups.iter().filter(|setup| !setup.scenario.fault.plan.is_empty()).cloned().collect();
+    if let Some(index) = fault_free {
+        queue.insert(0, setups[index].clone());
+    }
+
+    let mut runs: Vec<RunSummary> = Vec::new();
     while let Some(setup) = queue.get(runs.len()) {
         _ = writeln!(stderr(), "{} of {}: {}", runs.len() + 1, queue.len(), setup.scenario.fault.name);
         lab.engine.reset(Some(setup.clone()));
-        if let (Some(_), Some(first)) = (fault_free, runs.first()) {
+        if fault_free.is_some()
+            && let Some(first) = runs.first()
+        {
             lab.engine.compare_with(first);
         }
         runs.push(run_client(options, lab, signals)?);
         if let Some(status) = signals.status() {
             return Ok(status);
         }
-        client_start_error(&lab.engine).map_or(Ok(()), Err)?;
+        if let Some(error) = client_start_error(&lab.engine) {
+            return Err(error.into());
+        }
 
         // Many MCP clients resend a call only if its connection broke before the response began.
         if runs.len() == setups.len() && has_streamed_call(&lab.engine) {
@@ -157,10 +170,19 @@ fn run_table(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Fa
     if let Some(status) = signals.status() {
         return Ok(status);
     }
+
     // The table keeps the user's order.
     if let Some(index) = fault_free {
         runs[..=index].rotate_left(1);
     }
+    print_table(options, &runs)?;
+    if let Some(error) = runs.iter().find_map(|run| run.result.trouble.clone()) {
+        return Err(error.into());
+    }
+    Ok(u8::from(runs.iter().any(|run| run.failure(None).is_some())))
+}
+
+fn print_table(options: &LabOptions, runs: &[RunSummary]) -> Result<(), Failure> {
     let format = options.format.unwrap_or(LabFormat::Text);
     let render = match format {
         LabFormat::Text => table::text,
@@ -168,13 +190,13 @@ fn run_table(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Fa
         LabFormat::Markdown => table::markdown,
         LabFormat::Junit => table::junit,
     };
-    print(&render(&options.client_command(), &runs))?;
+    print(&render(&options.client_command(), runs))?;
+
     if let Some(notice) = options.omitted_faults_notice() {
         match format {
             LabFormat::Text | LabFormat::Markdown => print(&format!("\n{notice}"))?,
             LabFormat::Json | LabFormat::Junit => _ = write!(stderr(), "{notice}"),
         }
     }
-    runs.iter().find_map(|run| run.result.trouble.clone()).map_or(Ok(()), Err)?;
-    Ok(u8::from(runs.iter().any(|run| run.failure(None).is_some())))
+    Ok(())
 }

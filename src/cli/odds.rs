@@ -1,7 +1,7 @@
 //! `odds`: computes the probability of each outcome. An interrupted search prints its partial result.
 
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::Args;
 use retryscope_core::internal::spec::RunSpec;
@@ -9,6 +9,7 @@ use retryscope_outside::internal::{odds_json, odds_policy, odds_text};
 
 use super::interrupt::INTERRUPTED;
 use super::output::{Failure, print};
+use super::progress::Progress;
 use super::values::{Format, named, named_strategy, policy};
 use super::{input, interrupt, progress};
 use crate::model::{Contract, Fault, Strategy};
@@ -59,25 +60,13 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
             Chances::from_json(&text).map_err(|errors| input::in_file(file, errors))?
         }
     };
+
     progress::share(args.jobs)?;
     let stop = interrupt::flag()?;
     let shown = args.file().map(input::shown);
     let file = shown.as_deref();
-    let rows = progress::shown(file.unwrap_or("odds"), |progress| {
-        let mut rows = Vec::new();
-        for spec in specs.iter().take_while(|_| !stop.load(Ordering::Relaxed)) {
-            progress.say((rows.len(), specs.len()));
-            let strategy = &spec.settings().strategy;
-            let policy = odds_policy(spec);
-            if let Some(runs) = args.samples {
-                rows.push(Row { policy, ..Row::sampled(strategy, spec.sample(&chances, runs, args.seed, &stop)) });
-            } else if let Some(odds) = spec.odds_in_time(&chances, USUAL_CUT, &stop) {
-                let odds = odds.map_err(|error| input::of(args.file(), &format!("{}: {error}", strategy.name)))?;
-                rows.push(Row { policy, ..Row::exact(strategy, odds) });
-            }
-        }
-        Ok::<_, String>(rows)
-    })?;
+    let rows = progress::shown(file.unwrap_or("odds"), |progress| args.rows(&specs, &chances, progress, &stop))?;
+
     let partial = stop.load(Ordering::Relaxed);
     let odds = report::odds::OddsReport {
         file,
@@ -87,15 +76,43 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
         rows: &rows,
         partial,
     };
-    let setup = file.map(|_| specs[0].setup());
+    let setup = if file.is_some() { Some(specs[0].setup()) } else { None };
     let text = match args.format {
         Format::Text => odds_text(&odds, setup.as_ref()),
         Format::Json => odds_json(&odds, setup.as_ref()),
     };
-    print(&text).map(|()| if partial { INTERRUPTED } else { 0 })
+    print(&text)?;
+    Ok(if partial { INTERRUPTED } else { 0 })
 }
 
 impl OddsArgs {
+    /// The probabilities for each policy, until `stop` is set.
+    fn rows(
+        &self,
+        specs: &[RunSpec],
+        chances: &Chances,
+        progress: &Progress,
+        stop: &AtomicBool,
+    ) -> Result<Vec<Row>, String> {
+        let mut rows = Vec::new();
+        for spec in specs {
+            if stop.load(Ordering::Relaxed) {
+                break;
+            }
+            progress.say((rows.len(), specs.len()));
+
+            let strategy = &spec.settings().strategy;
+            let policy = odds_policy(spec);
+            if let Some(runs) = self.samples {
+                rows.push(Row { policy, ..Row::sampled(strategy, spec.sample(chances, runs, self.seed, stop)) });
+            } else if let Some(odds) = spec.odds_in_time(chances, USUAL_CUT, stop) {
+                let odds = odds.map_err(|error| input::of(self.file(), &format!("{}: {error}", strategy.name)))?;
+                rows.push(Row { policy, ..Row::exact(strategy, odds) });
+            }
+        }
+        Ok(rows)
+    }
+
     fn file(&self) -> Option<&Path> {
         self.file.as_deref().or(self.scenario.as_deref())
     }

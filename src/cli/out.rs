@@ -70,18 +70,23 @@ impl Out {
     }
 
     pub(super) fn write(mut self, text: &str) -> Result<(), String> {
-        let is_file = self.file.metadata().is_ok_and(|found| found.is_file());
-        let written =
-            match if is_file { write_atomically(&self.path, text) } else { Err(ErrorKind::ResourceBusy.into()) } {
-                // Write in place if renaming is impossible: a pipe, a read-only directory or a bind-mounted file.
-                Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ResourceBusy) => {
-                    self.remove_on_drop |= self.file.set_len(0).is_ok();
-                    self.file.write_all(text.as_bytes())
-                }
-                written => written,
-            };
-        self.remove_on_drop &= written.is_err();
-        written.map_err(|error| problem(&self.path, &error))
+        self.replace_content(text).map_err(|error| problem(&self.path, &error))?;
+        self.remove_on_drop = false;
+        Ok(())
+    }
+
+    fn replace_content(&mut self, text: &str) -> io::Result<()> {
+        if self.file.metadata().is_ok_and(|found| found.is_file()) {
+            match write_atomically(&self.path, text) {
+                Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ResourceBusy) => {}
+                result => return result,
+            }
+        }
+
+        // Write in place if renaming is impossible: a pipe, a read-only directory or a bind-mounted file.
+        let was_emptied = self.file.set_len(0).is_ok();
+        self.remove_on_drop |= was_emptied;
+        self.file.write_all(text.as_bytes())
     }
 }
 

@@ -14,21 +14,30 @@ const QUOTE_COLUMNS: usize = 60;
 
 pub(super) fn parse(command: Command, args: impl IntoIterator<Item = OsString>) -> Result<ArgMatches, Error> {
     let mut args: Vec<OsString> = args.into_iter().collect();
-    // A first argument that does not look like a file is a subcommand, possibly misspelled.
-    let is_word = |arg: &&OsString| !arg.to_string_lossy().contains(['-', '.', '/']) && !Path::new(arg).exists();
+
     // `help lab` is `lab --help`.
-    if args.get(1).filter(is_word).is_some_and(|word| word == "help") {
+    if subcommand_word(&args).is_some_and(|word| word == "help") {
         args.remove(1);
         args.push("--help".into());
     }
-    if let Some(word) = args.get(1).filter(is_word) {
+
+    // The full parser would take a misspelled subcommand for a file. One without that argument suggests the right name.
+    if let Some(word) = subcommand_word(&args) {
         let subcommands = Command::new("retryscope").subcommands(command.get_subcommands());
-        let unknown = subcommands.try_get_matches_from([&args[0], word]).err();
-        if let Some(error) = unknown.filter(|error| error.kind() == ErrorKind::InvalidSubcommand) {
+        if let Err(error) = subcommands.try_get_matches_from([&args[0], word])
+            && error.kind() == ErrorKind::InvalidSubcommand
+        {
             return Err(sanitize(error));
         }
     }
     command.try_get_matches_from(args).map_err(sanitize)
+}
+
+/// The first argument, unless it looks like an option or a file.
+fn subcommand_word(args: &[OsString]) -> Option<&OsString> {
+    let first = args.get(1)?;
+    let is_option_or_file = first.to_string_lossy().contains(['-', '.', '/']) || Path::new(first).exists();
+    if is_option_or_file { None } else { Some(first) }
 }
 
 /// Masks secrets and escapes control characters in the arguments that clap quotes, and shortens them.

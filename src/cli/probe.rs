@@ -26,9 +26,6 @@ The probe makes real writes and does not undo them. In PowerShell, "@FILE" needs
 
 Exit status: 0 passed; 1 a check failed or is unknown; 2 bad input, or the first request failed."#;
 
-/// The exit status after Ctrl-C: 128 + SIGINT.
-const INTERRUPTED: u8 = 130;
-
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct ProbeArgs {
@@ -62,9 +59,11 @@ pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
     if args.dry_run {
         return print(&probe.dry_run(args.format)).map(|()| 0);
     }
+
     // Open the outputs first, so that a bad path costs no writes to the service.
     let records = args.out.as_deref().map(|dir| open_records(dir, &probe, args.force)).transpose()?;
     let scenario = args.scenario_out.as_deref().map(|file| Out::open(file, args.force)).transpose()?;
+
     let stop = interrupt::flag()?;
     status(&probe.announcement());
     let mut display = ProgressDisplay::new(args.format);
@@ -74,10 +73,11 @@ pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
         Ok(report) => report,
         Err(error @ Error::Interrupted) => {
             warn(&error.to_string());
-            return Ok(INTERRUPTED);
+            return Ok(interrupt::INTERRUPTED);
         }
         Err(error) => return Err(error.to_string().into()),
     };
+
     print(&report.render(args.format))?;
     if let Some((dir, records)) = args.out.as_deref().zip(records) {
         save_records(dir, records, &report)?;

@@ -48,7 +48,8 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     room.serve(listener).map_err(|error| not_started(&error))
 }
 
-/// Like [`open`], for a lesson. It resumes a workshop that was interrupted, and saves this one until [`close_workshop`].
+/// Like [`open`], for a lesson. It resumes a workshop that was interrupted, and saves this one until
+/// [`close_workshop`].
 pub(super) fn open_lasting_workshop(
     options: &RoomOptions,
     is_short: bool,

@@ -1,4 +1,13 @@
-//! Opens the TUI. All input is validated before the terminal is set up.
+//! The *walkthrough*: what `retryscope` does without a subcommand.
+//!
+//! | Command line | It opens |
+//! |---|---|
+//! | `retryscope` | The built-in lesson |
+//! | `retryscope --fault lost-ack` | One run |
+//! | `retryscope --matrix` | The summary of every strategy under every fault |
+//! | `retryscope FILE` | The scenario, recorded run, lesson, challenge or log in that file |
+//!
+//! All input is validated before the terminal is set up. Without a terminal, the summary is printed instead.
 
 use std::path::{Path, PathBuf};
 
@@ -16,9 +25,11 @@ use super::terminal::{appearance, exporting, on_a_terminal, run, run_walkthrough
 use super::values::{Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{commands, input, room};
 use crate::model::Time;
+use crate::trace::Trace;
 use crate::tui::app::App;
 use crate::tui::grid::Sets;
 use crate::tui::keys::Action;
+use crate::tui::lesson::LessonState;
 use crate::tui::notes_view::{self, NotesView};
 use crate::tui::presenter::{NotesFolder, Presenter};
 
@@ -55,16 +66,21 @@ pub(super) struct WalkthroughArgs {
 impl WalkthroughArgs {
     /// The lesson file to present, or `None` for the built-in lesson.
     pub(super) fn lesson(&self) -> Option<&Path> {
-        let is_lesson = |(file, kind)| (kind == Kind::Lesson).then_some(file);
-        self.lesson.as_deref().or_else(|| self.which.file().and_then(is_lesson))
+        if let Some(file) = &self.lesson {
+            return Some(file);
+        }
+        match self.which.file() {
+            Some((file, Kind::Lesson)) => Some(file),
+            _ => None,
+        }
     }
 
     /// Whether the options select a run instead of the lesson.
     pub(super) fn asks_for_a_run(&self) -> bool {
         let which = &self.which;
-        let run = which.strategy.is_some() || which.fault.is_some() || self.at.is_some();
-        let run = run || which.file().is_some_and(|(_, kind)| kind != Kind::Lesson);
-        run || which.contract.is_some() || self.asks_for_the_matrix()
+        let names_preset = which.strategy.is_some() || which.fault.is_some() || which.contract.is_some();
+        let has_file_of_run = which.file().is_some_and(|(_, kind)| kind != Kind::Lesson);
+        names_preset || has_file_of_run || self.at.is_some() || self.asks_for_the_matrix()
     }
 
     pub(super) const fn asks_for_the_matrix(&self) -> bool {
@@ -72,44 +88,62 @@ impl WalkthroughArgs {
     }
 }
 
-/// Opens the selected run, or else the lesson. Without a terminal, prints the summary instead.
+/// Runs the walkthrough, and returns the exit status. A challenge or a log is passed to its own command.
 pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
-    let which = &args.which;
-    let file = which.file();
-    match file {
+    let display = args.display.clone();
+    match args.which.file() {
         Some((file, Kind::Challenge)) => {
-            return challenge::run(&ChallengeArgs {
-                files: vec![file.into()],
-                room: args.room.room.then(|| args.room.clone()),
-                display: args.display.clone(),
-                ..Default::default()
-            });
+            let room = if args.room.room { Some(args.room.clone()) } else { None };
+            challenge::run(&ChallengeArgs { files: vec![file.into()], room, display, ..Default::default() })
         }
         Some((file, Kind::Trace)) => {
-            return import::run(&ImportArgs {
-                files: vec![file.into()],
-                display: args.display.clone(),
-                ..Default::default()
-            });
+            import::run(&ImportArgs { files: vec![file.into()], display, ..Default::default() })
         }
-        _ => {}
+        file => open_lesson_or_run(args, file),
     }
+}
+
+fn open_lesson_or_run(args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
     if args.room.room && (args.asks_for_a_run() || args.kiosk) {
         return Err("--room only works with a lesson, and not with a run or --loop".to_owned().into());
     }
     if args.kiosk && args.asks_for_a_run() {
         return Err("--loop only works with a lesson, not with a run".to_owned().into());
     }
+
     let lesson = input::lesson_state(args.lesson(), args.short)?;
-    let mut own = None;
-    let mut app = if args.asks_for_a_run() {
-        let run = which.run_on_screen()?;
-        // In the printed summary, `pinned-intent-key` has no record.
-        own = Some(if file.is_some() { run.spec().clone() } else { which.presets()? });
-        App::showing(run, lesson, appearance(&args.display))
-    } else {
-        App::with_lesson(lesson, appearance(&args.display)).map_err(|error| error.to_string())?
+    let selected_run = if args.asks_for_a_run() { Some(args.which.run_on_screen()?) } else { None };
+    let selected_spec = selected_run.as_ref().map(|run| run.spec().clone());
+    let app = first_screen(args, lesson, selected_run)?;
+    if args.room.room {
+        room::require_terminal()?;
+    }
+    if on_a_terminal() {
+        return present(app, args, file);
+    }
+
+    // Without a terminal, a recorded run is printed as it is. Any other run gives the summary its settings.
+    if let Some((_, Kind::Record)) = file {
+        return commands::run(&args.which, Format::Text);
+    }
+    let base = match selected_spec {
+        None => args.sets.base_run(None)?,
+        Some(spec) if file.is_some() => spec,
+        // The screen turns the preset `pinned-intent-key` into `pinned-key`, but the printed summary keeps it.
+        Some(_) => args.which.presets()?,
     };
+    print(&commands::summary_around(&args.sets, &base, SummaryFormat::Text)?)?;
+    Ok(0)
+}
+
+/// Creates the app on the selected run, or else on the first page of the lesson.
+fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Option<Trace>) -> Result<App, String> {
+    let appearance = appearance(&args.display);
+    let mut app = match selected_run {
+        Some(run) => App::showing(run, lesson, appearance),
+        None => App::with_lesson(lesson, appearance).map_err(|error| error.to_string())?,
+    };
+
     if let Some(at) = args.at {
         app.set_clock(at);
     }
@@ -121,28 +155,26 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
     if args.kiosk {
         app.update(Some(Action::Kiosk));
     }
-    if args.room.room {
-        room::require_terminal()?;
-    }
-    if !on_a_terminal() {
-        if let Some((_, Kind::Record)) = file {
-            return commands::run(which, Format::Text);
-        }
-        let own = own.map_or_else(|| args.sets.base_run(None), Ok)?;
-        return print(&commands::summary_around(&args.sets, &own, SummaryFormat::Text)?).map(|()| 0);
-    }
+    Ok(app)
+}
+
+/// Connects the app to the room, the speaker's notes and the scenario file, and runs it until the user quits.
+fn present(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
     let mut runtime = exporting(app);
     let memory = room::open_lasting_workshop(&args.room, args.short, app_of(&mut runtime))?;
+
     // The talk still works if the notes cannot be shared.
-    let runtime = runtime.with_presenter(NotesFolder::of_this_user().and_then(Presenter::register).ok());
-    let mut runtime = match file {
-        Some((file, Kind::Scenario)) if file.as_os_str() != "-" => {
-            // The user has just saved this file, so errors need not name it.
-            let read = |file: &Path| RunSpec::from_json(&input::text(file)?).map_err(|errors| errors.to_string());
-            with_watched_spec(runtime, file, read)
-        }
-        _ => runtime,
-    };
+    let presenter = NotesFolder::of_this_user().and_then(Presenter::register).ok();
+    runtime = runtime.with_presenter(presenter);
+
+    if let Some((file, Kind::Scenario)) = file
+        && file.as_os_str() != "-"
+    {
+        // The file is read again whenever the user saves it, so errors need not name it.
+        let read = |file: &Path| RunSpec::from_json(&input::text(file)?).map_err(|errors| errors.to_string());
+        runtime = with_watched_spec(runtime, file, read);
+    }
+
     let status = run_walkthrough(&mut runtime, &args.display);
     if let Some(memory) = memory {
         room::close_workshop(memory, app_of(&mut runtime));

@@ -69,8 +69,8 @@ fn initial_theme() -> Theme {
     }
 }
 
-/// Whether `TERM` names a terminal with fewer than 256 colours. Plain `xterm` and `screen` do not count: Docker and tmux
-/// set them in terminals that have 256.
+/// Whether `TERM` names a terminal with fewer than 256 colours. Plain `xterm` and `screen` do not count: Docker and
+/// tmux set them in terminals that have 256.
 fn has_few_colours(term: &str) -> bool {
     let mut parts = term.split('-');
     let family = parts.next().unwrap_or_default().trim_end_matches(|c: char| c.is_ascii_digit());

@@ -1,4 +1,7 @@
 //! Options shared by several commands.
+//!
+//! [`Which`] selects one run, from a file or from presets. [`SetOptions`] selects the strategies and faults of a
+//! summary, and [`LookOptions`] the theme.
 
 use std::path::{Path, PathBuf};
 
@@ -85,9 +88,14 @@ pub struct Which {
 impl Which {
     /// The selected file and its kind.
     pub fn file(&self) -> Option<(&Path, Kind)> {
-        let known = [(&self.scenario, Kind::Scenario), (&self.open, Kind::Record)];
-        let known = known.into_iter().find_map(|(file, kind)| Some((file.as_deref()?, kind)));
-        known.or_else(|| self.file.as_deref().map(|file| (file, input::kind(file))))
+        if let Some(file) = self.scenario.as_deref() {
+            return Some((file, Kind::Scenario));
+        }
+        if let Some(file) = self.open.as_deref() {
+            return Some((file, Kind::Record));
+        }
+        let file = self.file.as_deref()?;
+        Some((file, input::kind(file)))
     }
 
     /// Simulates or loads the selected run.
@@ -179,9 +187,12 @@ pub(super) fn name_or_all<T: Preset>() -> PossibleValuesParser {
 /// Resolves preset names in order, without duplicates.
 pub(super) fn each_once<T: Preset>(names: &[String]) -> Vec<T> {
     let mut found = Vec::new();
-    for one in names.iter().flat_map(|name| T::known().iter().filter(move |one| name == ALL || one.name() == name)) {
-        if !found.contains(one) {
-            found.push(one.clone());
+    for name in names {
+        for preset in T::known() {
+            let is_named = name == ALL || preset.name() == name;
+            if is_named && !found.contains(preset) {
+                found.push(preset.clone());
+            }
         }
     }
     found

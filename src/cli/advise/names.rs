@@ -59,17 +59,23 @@ pub(super) fn choices(question: &Question) -> Vec<&str> {
 /// Reads `QUESTION=ANSWER`, each given by its ID or its alias.
 pub(super) fn parse(all: &[Question], argument: &str) -> Result<Answer, String> {
     let (name, value) = argument.split_once('=').unwrap_or((argument, ""));
-    let question =
-        all.iter().find(|question| question.id == name || question_name(question) == name).ok_or_else(|| {
-            let allowed = all.iter().map(question_name).collect::<Vec<_>>().join(", ");
-            format!("--answer: found {}, allowed: {allowed}, as QUESTION=ANSWER", quote(name))
-        })?;
+    let Some(question) = all.iter().find(|question| question.id == name || question_name(question) == name) else {
+        let allowed = all.iter().map(question_name).collect::<Vec<_>>().join(", ");
+        return Err(format!("--answer: found {}, allowed: {allowed}, as QUESTION=ANSWER", quote(name)));
+    };
+
     let listed = question.answers.iter().find(|answer| answer.id == value || answer_name(question, answer) == value);
-    let own = || (question.id == RETENTION).then(|| retention_answer(value).ok()).flatten();
-    listed.cloned().or_else(own).ok_or_else(|| {
-        let limit = if question.id == RETENTION { " (a time is at most 366d)" } else { "" };
-        format!("--answer {name}: found {}, allowed: {}{limit}", quote(value), choices(question).join(", "))
-    })
+    if let Some(answer) = listed {
+        return Ok(answer.clone());
+    }
+    if question.id == RETENTION
+        && let Ok(answer) = retention_answer(value)
+    {
+        return Ok(answer);
+    }
+
+    let limit = if question.id == RETENTION { " (a time is at most 366d)" } else { "" };
+    Err(format!("--answer {name}: found {}, allowed: {}{limit}", quote(value), choices(question).join(", ")))
 }
 
 #[cfg(test)]

@@ -86,8 +86,12 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
     // Capture signals first, so that one cannot orphan the server.
     let signals = Signals::capture();
     let expected = setup.scenario.expect.clone();
-    let server = options.is_proxy().then(|| ServerProcess::start(&options.session.client, options.patterns.clone()));
-    let lab = StdioLab::open_with(setup, server.transpose()?, options.engine_options()?)
+    let server = if options.is_proxy() {
+        Some(ServerProcess::start(&options.session.client, options.patterns.clone())?)
+    } else {
+        None
+    };
+    let lab = StdioLab::open_with(setup, server, options.engine_options()?)
         .map_err(|error| format!("cannot start the lab: {}", cause(&error)))?;
     let record = options.out.as_deref().map(|file| RecordFile::begin(file, &lab.engine)).transpose()?;
     _ = match &lab.unwatched {
@@ -102,14 +106,18 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
         Ok(())
     });
     let summary = RunSummary::new(&lab.engine, result.map_err(Failure::Output)?);
+
     let report = if options.is_proxy() {
-        let evidence = summary.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n"));
-        let failure = summary.strict_failure(expected.as_ref()).map(|failure| format!("Failed {failure}.\n"));
-        evidence
-            .into_iter()
-            .chain(failure)
-            .chain([executions(&lab.engine), summary.advice_text(expected.as_ref())])
-            .collect()
+        let mut parts = Vec::new();
+        if let Some(evidence) = summary.evidence_text() {
+            parts.push(format!("Evidence: {evidence}.\n"));
+        }
+        if let Some(failure) = summary.strict_failure(expected.as_ref()) {
+            parts.push(format!("Failed {failure}.\n"));
+        }
+        parts.push(executions(&lab.engine));
+        parts.push(summary.advice_text(expected.as_ref()));
+        parts.concat()
     } else {
         summary.text(expected.as_ref())
     };
@@ -117,7 +125,9 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
 
     // A desktop client takes a non-zero status for a crash, so the verdict sets it only on request.
     let has_failed = lab.engine.options().demands_verdict() && summary.failure(expected.as_ref()).is_some();
-    summary.result.trouble.map_or(Ok(()), Err)?;
+    if let Some(error) = summary.result.trouble {
+        return Err(error.into());
+    }
     Ok(signals.status().unwrap_or(u8::from(has_failed)))
 }
 

@@ -1,6 +1,7 @@
 //! The words that a scenario file gives its model, for `lesson new --full --scenario`.
 //!
-//! They come from `model-rewords` in `whatIf`, or else from the strategy's `drift`. The rest of the file may be missing.
+//! They come from `model-rewords` in `whatIf`, or else from the strategy's `drift`. The rest of the file may be
+//! missing.
 
 use serde::Deserialize;
 use serde_json::{Map, Value};
