@@ -42,13 +42,9 @@ pub fn file_stem(scenario: &Scenario) -> String {
         "" => format!("{} {}", scenario.strategy.name, scenario.fault.name),
         name => name.to_owned(),
     };
+    let name = without_escapes(&name);
+
     let mut stem = String::from("retryscope");
-    // Drop the escapes that replace invisible characters, such as `\u{200d}`.
-    let plain = name
-        .split("\\u{")
-        .enumerate()
-        .map(|(n, part)| if n == 0 { part } else { part.split_once('}').map_or(part, |(_, rest)| rest) });
-    let name: String = plain.collect();
     // A combining accent belongs to its letter.
     let is_gap = |c: char| !c.is_alphanumeric() && width(c.encode_utf8(&mut [0; 4])) > 0;
     let words = name.split(is_gap).filter(|word| !word.is_empty());
@@ -60,6 +56,17 @@ pub fn file_stem(scenario: &Scenario) -> String {
         stem.push_str(&word.to_lowercase());
     }
     stem
+}
+
+/// Drops the escapes that replace invisible characters, such as `\u{200d}`.
+fn without_escapes(name: &str) -> String {
+    let mut parts = name.split("\\u{");
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let after_escape = part.split_once('}').map_or(part, |(_, rest)| rest);
+        plain.push_str(after_escape);
+    }
+    plain
 }
 
 /// The maximum length of a file stem, in bytes.

@@ -1,6 +1,8 @@
 //! The pictures of an HTML page. Each shape is stored once, and a frame lists its shapes for each size of window.
 //!
 //! `assets/export/stage.js` declares and reads this format.
+//!
+//! The *film* holds one *clip* for each run or lesson page. A clip is a list of *steps*, each a frame with its caption.
 
 use std::collections::HashMap;
 use std::ops::Not;

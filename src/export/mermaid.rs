@@ -24,13 +24,21 @@ pub fn diagram(run: &Trace) -> String {
         lines.push(format!("    Note over A,L: {}", escape(&run.spec().setup().to_string())));
     }
     for event in run.events() {
-        lines.extend(statement(run, event).map(|(arrow, text)| format!("    {arrow}: {}", escape(&text))));
+        if let Some((arrow, text)) = statement(run, event) {
+            lines.push(format!("    {arrow}: {}", escape(&text)));
+        }
     }
-    let conclusion = |text: &str| format!("    Note over A,L: {}", escape(text));
+    lines.extend(conclusions(run).iter().map(|text| format!("    Note over A,L: {}", escape(text))));
+    lines.join("\n") + "\n"
+}
+
+/// The closing notes: the effects, the report and the outcome of each agent.
+fn conclusions(run: &Trace) -> Vec<String> {
     if let Some(text) = run.incomplete_outcome() {
-        lines.push(conclusion(&text));
-        return lines.join("\n") + "\n";
+        return vec![text];
     }
+
+    let mut notes = Vec::new();
     let caveat = caveat::of_run(run);
     let agents = run.agent_results();
     let tasks = run.scenario().tasks();
@@ -39,11 +47,14 @@ pub fn diagram(run: &Trace) -> String {
         let charges = prefix + &task.effect().counted(charges);
         for agent in agents.iter().filter(|agent| *agent.task == task.id) {
             let who = if agents.len() == 1 { "the agent".to_owned() } else { format!("agent {}", agent.number) };
-            let kind = caveat.map_or(agent.kind.map_or("", OutcomeKind::words), |caveat| caveat.labels()[0]);
-            lines.push(conclusion(&format!("{charges}, {who} reported {}: {kind}", agent.said())));
+            let outcome = match caveat {
+                Some(caveat) => caveat.labels()[0],
+                None => agent.kind.map_or("", OutcomeKind::words),
+            };
+            notes.push(format!("{charges}, {who} reported {}: {outcome}", agent.said()));
         }
     }
-    lines.join("\n") + "\n"
+    notes
 }
 
 /// The arrow or note for an event, and its label.
@@ -56,6 +67,8 @@ fn statement(trace: &Trace, event: &Event) -> Option<(String, String)> {
     let note =
         |participant: &str, words: String| Some((format!("Note over {participant}"), format!("{at} {agent}{words}")));
     let name = |message| trace.message_label(message);
+
+    // The participants are A (agent), W (network), S (service) and L (ledger).
     match event.what {
         EventKind::AttemptStarted { attempt, key, .. } => {
             note("A", format!("attempt {attempt}, {}", key_words(trace, key)))

@@ -1,8 +1,8 @@
 //! A self-contained HTML page: `--format html`.
 //!
 //! Each run, or each page of a lesson, is a `<section>` of plain HTML, which can be read without the script. The script
-//! (`assets/export`) shows one section at a time, and plays its pre-rendered frames below it. The Content Security Policy
-//! blocks the network and all other scripts, as a second defence after escaping.
+//! (`assets/export`) shows one section at a time, and plays its pre-rendered frames below it. The Content Security
+//! Policy blocks the network and all other scripts, as a second defence after escaping.
 
 mod clips;
 mod code;

@@ -1,4 +1,7 @@
 //! Samples a schedule into the frames of an export, which therefore has the same pace as the terminal.
+//!
+//! A *schedule* maps playing time to simulated time: messages cross slowly, and waits are *hurried*. A *tick* is one
+//! simulated second.
 
 use std::time::Duration;
 

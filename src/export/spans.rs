@@ -1,4 +1,15 @@
 //! Converts a run to tracing spans, for the OTLP and Perfetto exports.
+//!
+//! Spans refer to each other by their index in the list. A run without a fault gives this tree:
+//!
+//! ```text
+//! task                  Agent
+//!   attempt             Agent
+//!     request           Transport
+//!       its handling    Service
+//!         commit        Store
+//!         response      Transport
+//! ```
 
 use std::collections::BTreeMap;
 
@@ -46,25 +57,35 @@ pub struct Span {
 
 /// All spans of a run, parents before children. The agents' task spans come first.
 pub fn spans(trace: &Trace) -> Vec<Span> {
-    let tasks = trace.agents().zip(trace.agent_results()).map(|(id, agent)| {
+    let end = Snapshot::at(trace, trace.end());
+    let attempts = Box::new(end.attempts());
+    let lookups = Box::new(end.lookups());
+    let mut builder = SpanBuilder { trace, attempts, lookups, spans: task_spans(trace), index: SpanIndex::default() };
+    for event in trace.events() {
+        builder.read(event);
+    }
+    builder.spans
+}
+
+/// One span for each agent, from its first event to its report.
+fn task_spans(trace: &Trace) -> Vec<Span> {
+    let mut spans = Vec::new();
+    for (id, agent) in trace.agents().zip(trace.agent_results()) {
         let is_unheard = agent.report.is_none() && trace.misses_report();
         let report = if is_unheard { "not known".to_owned() } else { agent.said() };
-        let outcome =
-            agent.kind.map_or_else(|| trace.incomplete_outcome().unwrap_or_default(), |kind| kind.name().to_owned());
-        Span {
+        let outcome = match agent.kind {
+            Some(kind) => kind.name().to_owned(),
+            None => trace.incomplete_outcome().unwrap_or_default(),
+        };
+        spans.push(Span {
             name: format!("task {}", trace.task_of(id).tool),
             from: trace.events().iter().find(|event| event.agent == id).map(|event| event.at).unwrap_or_default(),
             to: agent.report.map_or(trace.end(), |(at, _)| at),
             facts: vec![("task.id", agent.task.to_string()), ("report", report), ("outcome", outcome)],
             ..Span::default()
-        }
-    });
-    let end = Snapshot::at(trace, trace.end());
-    let attempts = Box::new(end.attempts());
-    let lookups = Box::new(end.lookups());
-    let mut builder = SpanBuilder { trace, attempts, lookups, spans: tasks.collect(), index: SpanIndex::default() };
-    trace.events().iter().for_each(|event| builder.read(event));
-    builder.spans
+        });
+    }
+    spans
 }
 
 struct SpanBuilder<'a> {
@@ -110,18 +131,8 @@ impl SpanBuilder<'_> {
         let agent = event.agent;
         match event.what {
             EventKind::AttemptStarted { attempt, key, times_out_at } => {
-                let until = self.spans[agent.index()].to;
-                let until = times_out_at.map_or(until, |timer| timer.min(until));
-                let (to, status, error) = match self.attempts.next().and_then(|attempt| attempt.ended) {
-                    None => (until, None, None),
-                    Some((at, AttemptEnd::Answered(answer))) => (at, answer.status(), error(answer)),
-                    Some((at, AttemptEnd::TimedOut)) => (at, None, Some(format!("attempt {attempt} timed out"))),
-                    Some((at, AttemptEnd::Abandoned)) => (at, None, Some(CRASHED.to_owned())),
-                };
-                let span = self.add(Actor::Agent, format!("attempt {attempt}"), (at, to), Some(agent.index()));
-                (self.spans[span].status, self.spans[span].error) = (status, error);
+                let span = self.add_attempt(agent, attempt, at, times_out_at);
                 self.describe_attempt(span, agent, attempt, key);
-                self.spans[span].links.extend(self.index.attempts.insert(agent, span));
             }
             EventKind::Sent(message) => self.sent(agent, &message),
             EventKind::Arrived(id) => self.arrived(agent, id, at),
@@ -163,6 +174,42 @@ impl SpanBuilder<'_> {
         }
     }
 
+    /// Adds the client span of an attempt, with a link to the agent's previous one.
+    fn add_attempt(&mut self, agent: AgentId, attempt: u32, start: Time, times_out_at: Option<Time>) -> usize {
+        let task_end = self.spans[agent.index()].to;
+        let (end, status, error) = match self.attempts.next().and_then(|attempt| attempt.ended) {
+            Some((at, AttemptEnd::Answered(answer))) => (at, answer.status(), error(answer)),
+            Some((at, AttemptEnd::TimedOut)) => (at, None, Some(format!("attempt {attempt} timed out"))),
+            Some((at, AttemptEnd::Abandoned)) => (at, None, Some(CRASHED.to_owned())),
+            None => (times_out_at.unwrap_or(task_end).min(task_end), None, None),
+        };
+
+        let span = self.add(Actor::Agent, format!("attempt {attempt}"), (start, end), Some(agent.index()));
+        let previous = self.index.attempts.insert(agent, span);
+        self.spans[span].status = status;
+        self.spans[span].error = error;
+        self.spans[span].links.extend(previous);
+        span
+    }
+
+    /// Adds the client span of the lookup that follows `attempt`.
+    fn add_lookup(&mut self, agent: AgentId, attempt: u32, start: Time) -> usize {
+        let (end, status, error) = match self.lookups.next().and_then(|lookup| lookup.ended) {
+            Some((at, LookupEnd::Found(_))) => (at, Some(200), None),
+            Some((at, LookupEnd::Failed)) => (at, None, Some("the lookup failed")),
+            Some((at, LookupEnd::TimedOut)) => (at, None, Some("the lookup timed out")),
+            Some((at, LookupEnd::Abandoned)) => (at, None, Some(CRASHED)),
+            None => (self.spans[agent.index()].to, None, None),
+        };
+
+        let name = format!("look up after attempt {attempt}");
+        let span = self.add(Actor::Agent, name, (start, end), Some(agent.index()));
+        self.spans[span].status = status;
+        self.spans[span].error = error.map(str::to_owned);
+        self.spans[span].asks = Some(self.path("GET", agent));
+        span
+    }
+
     /// The HTTP method and path that represent an agent's call or lookup.
     fn path(&self, method: &'static str, agent: AgentId) -> (&'static str, String) {
         (method, format!("/{}", self.trace.task_of(agent).tool))
@@ -183,27 +230,17 @@ impl SpanBuilder<'_> {
             Payload::Finding { to, .. } | Payload::LookupFailed { to } => {
                 (format!("finding {id} to {to}"), self.serving(to))
             }
-            Payload::Lookup { attempt, .. } => {
-                let (to, status, error) = match self.lookups.next().and_then(|lookup| lookup.ended) {
-                    None => (self.spans[agent.index()].to, None, None),
-                    Some((at, LookupEnd::Found(_))) => (at, Some(200), None),
-                    Some((at, LookupEnd::Failed)) => (at, None, Some("the lookup failed")),
-                    Some((at, LookupEnd::TimedOut)) => (at, None, Some("the lookup timed out")),
-                    Some((at, LookupEnd::Abandoned)) => (at, None, Some(CRASHED)),
-                };
-                let name = format!("look up after attempt {attempt}");
-                let lookup = self.add(Actor::Agent, name, (at, to), Some(agent.index()));
-                (self.spans[lookup].status, self.spans[lookup].error) = (status, error.map(str::to_owned));
-                self.spans[lookup].asks = Some(self.path("GET", agent));
-                (format!("lookup {id}"), Some(lookup))
-            }
+            Payload::Lookup { attempt, .. } => (format!("lookup {id}"), Some(self.add_lookup(agent, attempt, at))),
         };
+
+        // A response ends the service's work on its request.
         if let Some(service) = message.answers().and_then(|to| self.serving(to)) {
             self.spans[service].to = at;
             if let Payload::Response { answer, .. } = message.payload {
                 self.spans[service].status = answer.status();
             }
         }
+
         let to = message.arrives_at().unwrap_or(at).min(end);
         let span = self.add(Actor::Transport, name, (at, to), parent);
         if let Payload::Request { copy_of: Some(original), .. } = message.payload {

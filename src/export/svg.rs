@@ -68,24 +68,36 @@ impl Image<'_> {
 
 /// The elements of sorted shapes. Paths with the same pen and colour share one.
 fn elements(shapes: &[Shape], palette: &Palette) -> Vec<Element> {
-    let is_same_path = |one: &Shape, next: &Shape| match (one, next) {
-        (Shape::Path { pen, colour, .. }, Shape::Path { pen: next_pen, colour: next_colour, .. }) => {
-            (pen, colour) == (next_pen, next_colour)
+    shapes.chunk_by(share_path).map(|group| element_of(group, palette)).collect()
+}
+
+fn share_path(one: &Shape, next: &Shape) -> bool {
+    match (one, next) {
+        (Shape::Path { pen, .. }, Shape::Path { pen: next_pen, .. }) => {
+            pen == next_pen && one.colour() == next.colour()
         }
         _ => false,
-    };
-    let of_group = |group: &[Shape]| {
-        let classes = group[0].classes(palette);
-        if let Shape::Text(label) = &group[0] {
-            let text = element("text").class(classes).attribute("x", label.x()).attribute("y", label.baseline);
-            return text
-                .optional_attribute("textLength", label.length())
-                .optional_attribute("lengthAdjust", label.is_proportional().then_some("spacingAndGlyphs"))
-                .text(&label.text);
+    }
+}
+
+/// The element of one label, or of several paths.
+fn element_of(group: &[Shape], palette: &Palette) -> Element {
+    let classes = group[0].classes(palette);
+    if let Shape::Text(label) = &group[0] {
+        return element("text")
+            .class(classes)
+            .attribute("x", label.x())
+            .attribute("y", label.baseline)
+            .optional_attribute("textLength", label.length())
+            .optional_attribute("lengthAdjust", label.is_proportional().then_some("spacingAndGlyphs"))
+            .text(&label.text);
+    }
+
+    let mut path = String::new();
+    for shape in group {
+        if let Shape::Path { data, .. } = shape {
+            path.push_str(data);
         }
-        let data =
-            group.iter().filter_map(|shape| if let Shape::Path { data, .. } = shape { Some(&**data) } else { None });
-        element("path").class(classes).attribute("d", data.collect::<String>())
-    };
-    shapes.chunk_by(is_same_path).map(of_group).collect()
+    }
+    element("path").class(classes).attribute("d", path)
 }

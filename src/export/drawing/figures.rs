@@ -1,4 +1,7 @@
 //! The geometry of backgrounds, box-drawing characters, blocks and arrowheads.
+//!
+//! Each cell adds *pieces*, which are rectangles or straight lines, and neighbouring pieces are merged: `───` becomes
+//! one line. A background is a *tile*, or a *chip* with round corners if it stands alone.
 
 use std::collections::BTreeMap;
 
@@ -157,6 +160,7 @@ impl Figures {
 
     /// With `has_chips`, a background that has no neighbour gets round corners.
     pub(super) fn into_shapes(mut self, has_chips: bool) -> Vec<Shape> {
+        // Merge along rows, and then along columns. Sorting puts each piece directly after the one that it continues.
         self.pieces.sort_by_key(|piece| (piece.pen, piece.colour, piece.y, piece.height, piece.x));
         self.pieces.dedup_by(|next, last| last.extend_right(*next));
         self.pieces.sort_by_key(|piece| (piece.pen, piece.colour, piece.x, piece.width, piece.y));
@@ -164,6 +168,8 @@ impl Figures {
         if has_chips {
             self.join_caps();
         }
+
+        // Tiles sort before all other pieces.
         let backgrounds = &self.pieces[..self.pieces.partition_point(|piece| piece.pen == Pen::Tile)];
         let is_chip = |piece: &Piece| has_chips && !backgrounds.iter().any(|other| other.is_beside(piece));
         // Block letters have hundreds of pieces, which come and go together.

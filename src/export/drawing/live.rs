@@ -1,4 +1,5 @@
-//! The pictures of a seat, in the shapes of an exported page. Each refers to the shapes that the previous one already had.
+//! The pictures of a seat, in the shapes of an exported page. Each refers to the shapes that the previous one already
+//! had.
 
 use std::collections::HashMap;
 

@@ -9,8 +9,8 @@ use crate::tui::picture::Picture;
 use crate::tui::theme::rgb::{Rgb, rgb};
 use crate::tui::theme::{Appearance, StyleRole, Theme};
 
-/// Shapes have their colour in the first theme, which determines it in the others. So a screen is rendered in those only
-/// if it has a new colour.
+/// Shapes have their colour in the first theme, which determines it in the others. So a screen is rendered in those
+/// only if it has a new colour.
 #[derive(Debug)]
 pub(in crate::export) struct Palette {
     themes: Vec<Theme>,
@@ -76,14 +76,14 @@ impl Palette {
 
     /// The CSS rules of each theme, with `scope` before every selector of the second.
     pub(in crate::export) fn styles(&self, scope: &str) -> Vec<String> {
-        let rules = |theme: usize| {
+        let mut styles = vec![String::new(); self.themes.len()];
+        for (theme, rules) in styles.iter_mut().enumerate() {
             let scope = if theme == 0 { "" } else { scope };
-            self.colours.iter().enumerate().fold(String::new(), |mut rules, (index, colour)| {
+            for (index, colour) in self.colours.iter().enumerate() {
                 _ = write!(rules, "{scope}.c{index}{{color:{}}}", colour[theme]);
-                rules
-            })
-        };
-        (0..self.themes.len()).map(rules).collect()
+            }
+        }
+        styles
     }
 }
 

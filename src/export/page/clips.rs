@@ -74,5 +74,5 @@ pub(super) fn step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
 }
 
 pub(super) fn discussed_code(app: &App) -> Option<CodeView> {
-    app.lesson_state().staging().code.as_ref().and_then(|_| app.code())
+    if app.lesson_state().staging().code.is_some() { app.code() } else { None }
 }

@@ -94,24 +94,31 @@ pub(super) fn kind(app: &App) -> &'static str {
 fn section(app: &mut App, recording: &mut Recording) -> Element {
     let Recording { film, clips, summaries } = recording;
     let is_summary = is_summary(app);
-    let clip = (app.slide().is_none() && !is_summary).then(|| clips.record(app, film));
+    let has_stage = app.slide().is_none() && !is_summary;
+    let clip = if has_stage { Some(clips.record(app, film)) } else { None };
+
     let lesson = app.lesson_state();
     let (number, _) = lesson.progress();
     let id = if lesson.is_advanced() { format!("advanced-{number}") } else { number.to_string() };
-    let figure = if is_summary { Some(summaries.table(film, app, &id)) } else { figure(app) };
-    let section = element("section")
-        .attribute("id", id)
+    let mut section = element("section")
+        .attribute("id", &id)
         .class(kind(app))
         .attribute("data-chapter", lesson.beat().chapter)
-        .optional_attribute("data-clip", clip)
-        .optional_attribute("data-summary", is_summary.then(|| film.add(progress::steps(app))));
+        .optional_attribute("data-clip", clip);
+    let mut text = text(app);
+
+    let figure = if is_summary { Some(summaries.table(film, app, &id)) } else { figure(app) };
+    if is_summary {
+        section = section.attribute("data-summary", film.add(progress::steps(app)));
+        let hint = element("p").class("hint").text("Select a cell to step through its run.");
+        text = text.children(summary_facts(app)).child(hint);
+    }
+
     let options = lesson.beat().question.as_ref().map(|asked| match lesson.page().kind {
         PageKind::Question => question::options(asked),
         _ => question::answers(asked, lesson.staging().headline.is_some()),
     });
-    let hint = is_summary.then(|| element("p").class("hint").text("Select a cell to step through its run."));
-    let text = text(app).children(summary_facts(app)).children(hint).children(cues(app, is_summary));
-    section.child(text).children(figure).children(options).children(ending(lesson))
+    section.child(text.children(cues(app))).children(figure).children(options).children(ending(lesson))
 }
 
 /// The sentences that a summary adds from its runs.
@@ -121,40 +128,58 @@ pub(super) fn summary_facts(app: &App) -> impl Iterator<Item = Element> {
 }
 
 pub(super) fn setup_sentence(app: &App) -> Option<&str> {
-    setup(app.lesson_state().staging()).map(Text::as_str).or(is_summary(app).then_some("All runs play on one clock."))
+    match setup(app.lesson_state().staging()) {
+        Some(sentence) => Some(sentence.as_str()),
+        None if is_summary(app) => Some("All runs play on one clock."),
+        None => None,
+    }
 }
 
 /// The sentences that take the text's place while the page plays. The script shows one of them at a time.
-fn cues(app: &App, is_summary: bool) -> Option<Element> {
-    let staging = app.lesson_state().staging();
-    let cue = |class: &str, words: &str| element("p").class(format!("cue {class}")).prose(words);
-
-    let mut parts = Vec::from_iter(setup_sentence(app).map(|words| cue("setup", words)));
-    parts.extend(stop(staging).map(|stop| cue("stop", &stop.say)));
-    parts.extend(is_summary.then(|| element("p").class("totals").attribute("aria-live", "off")));
-    (!parts.is_empty()).then(|| element("div").class("cues").children(parts))
+fn cues(app: &App) -> Option<Element> {
+    let mut parts = Vec::new();
+    if let Some(sentence) = setup_sentence(app) {
+        parts.push(element("p").class("cue setup").prose(sentence));
+    }
+    if let Some(stop) = stop(app.lesson_state().staging()) {
+        parts.push(element("p").class("cue stop").prose(&stop.say));
+    }
+    if is_summary(app) {
+        parts.push(element("p").class("totals").attribute("aria-live", "off"));
+    }
+    if parts.is_empty() { None } else { Some(element("div").class("cues").children(parts)) }
 }
 
 /// The chapter, the headline, the sentences and the source.
 pub(super) fn text(app: &App) -> Element {
     let lesson = app.lesson_state();
-    let staging = lesson.staging();
-    let headline = |words: &Text| element("h2").prose(words);
-    let sentences = lesson.narration().iter().map(|sentence| element("p").prose(sentence));
     let trail = tried_fixes(app).map(|trail| element("span").class("trail").text(trail));
     let text = element("div").class("text").child(element("p").class("place").text(place(lesson)).children(trail));
-    let ask = lesson.beat().question.as_ref().map(|question| &question.ask);
+    let headline = headline(app).map(|words| element("h2").prose(words));
+    let sentences = lesson.narration().iter().map(|sentence| element("p").prose(sentence));
+
+    // A question follows the sentences that set it up.
     if lesson.page().kind == PageKind::Question {
-        return text.children(sentences).children(ask.map(headline)).children(speech(app));
+        return text.children(sentences).children(headline).children(speech(app));
     }
-    let is_titled = lesson.is_title_page() && !lesson.is_at_end() && app.slide().is_none();
-    let text =
-        text.children(staging.headline.as_ref().or(ask).or(is_titled.then_some(&lesson.lesson.title)).map(headline));
     // A text slide has its sentences below its title.
     if matches!(app.slide(), Some(Slide::Text { .. })) {
-        return text;
+        return text.children(headline);
     }
-    text.children(sentences).children(staging.source.as_deref().map(link::paragraph)).children(speech(app))
+    let source = lesson.staging().source.as_deref().map(link::paragraph);
+    text.children(headline).children(sentences).children(source).children(speech(app))
+}
+
+/// The page's own headline, or else its question, or else the lesson's title on its title page.
+fn headline(app: &App) -> Option<&Text> {
+    let lesson = app.lesson_state();
+    let question = lesson.beat().question.as_ref().map(|question| &question.ask);
+    if lesson.page().kind == PageKind::Question {
+        return question;
+    }
+    let shows_title = lesson.is_title_page() && !lesson.is_at_end() && app.slide().is_none();
+    let title = if shows_title { Some(&lesson.lesson.title) } else { None };
+    lesson.staging().headline.as_ref().or(question).or(title)
 }
 
 /// What the user and the model say on the stage. A narrow stage shortens it, and a screen reader does not see it.
@@ -219,7 +244,8 @@ pub(super) fn figure(app: &App) -> Option<Element> {
         Some(Slide::Text { title, link }) => Some(text_slide(title.as_deref(), lesson.narration(), link.as_deref())),
         Some(Slide::Diagram(roles)) => Some(checklist(roles)),
         _ => {
-            let source = lesson.staging().source.as_deref().filter(|_| lesson.page().kind != PageKind::Question);
+            let source =
+                if lesson.page().kind == PageKind::Question { None } else { lesson.staging().source.as_deref() };
             let steps = lesson.staging().code.as_ref().map_or(&[][..], steps);
             let listing = discussed_code(app).map(|code| code::listing(&code, steps));
             match decisions(lesson.staging()) {

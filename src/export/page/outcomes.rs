@@ -54,22 +54,28 @@ fn layout(grid: &Grid, needs_reports: bool, cell: impl Fn(Cell) -> Element) -> E
         .child(element("tbody").children(rows))
 }
 
-/// `✓ 1 charge, reported: completed`. A duplicate has no mark, which would read as "times".
-fn outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
-    let Some((tally, kind)) = grid.outcome(cell) else { return content.class("other").text("too long") };
-    let has_caveat = grid.run(cell).is_some_and(|run| caveat::of_run(run).is_some());
-    let (class, mark) = match kind {
-        _ if has_caveat => ("other", "?"),
+/// A duplicate has no mark, because a cross before its count would read as "times".
+const fn class_and_mark(kind: OutcomeKind) -> (&'static str, &'static str) {
+    match kind {
         OutcomeKind::Right => ("good", "✓"),
         OutcomeKind::HonestUnknown => ("other", "?"),
         OutcomeKind::HonestFailure | OutcomeKind::FalseFailure => ("other", "!"),
         OutcomeKind::FalseSuccess => ("bad", "○"),
         OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate => ("bad", ""),
-    };
+    }
+}
+
+/// Fills `content` with the result of a cell: `✓ 1 charge, reported: completed`.
+fn outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
+    let Some((tally, kind)) = grid.outcome(cell) else { return content.class("other").text("too long") };
+    let has_caveat = grid.run(cell).is_some_and(|run| caveat::of_run(run).is_some());
+    let (class, mark) = if has_caveat { ("other", "?") } else { class_and_mark(kind) };
+
     let counts = tally.charged_each(&grid.base);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
     let effect = grid.base.task.effect();
     let noun = if matches!(counts[..], [0 | 1]) { &effect.noun } else { &effect.plural };
+
     let describe = |report: Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
     let reports: Vec<String> = tally.said(&grid.base).into_iter().map(describe).collect();
     content

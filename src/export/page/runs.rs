@@ -40,16 +40,21 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let mut film = Film::new(Rows::SHARED);
     let specs = Scenario::presets().map(RunSpec::of).map(|spec| spec.with_column(&spec.plain().strategy));
     let runs: Vec<Trace> = specs.map(|spec| spec.simulate().expect("a preset has few events")).collect();
+
+    // The page opens on the first run that goes wrong.
     let first_wrong = runs.iter().position(|run| run.worst() != OutcomeKind::Right);
     let mut sections = Vec::new();
     for (index, run) in runs.iter().enumerate() {
         let section = section(&mut film, run, &run.title(), ascii)?.attribute("id", section_id(run.scenario()));
-        sections.push(section.optional_attribute("class", (Some(index) == first_wrong).then_some("start")));
+        sections.push(if Some(index) == first_wrong { section.class("start") } else { section });
     }
+
     let grid = Grid::around(runs[0].clone());
     let (all, quiet) = report::duplicates(&runs);
     let totals = format!("{all} of {} runs charge twice, and {quiet} of these report success.", runs.len());
-    let table = outcomes::table(&grid, true, |_| false, |cell| Some(section_id(&grid.scenario(cell))));
+    let needs_reports = true;
+    let table = outcomes::table(&grid, needs_reports, |_| false, |cell| Some(section_id(&grid.scenario(cell))));
+
     let aside = element("nav").attribute("id", "runs").attribute("aria-label", "Runs");
     let page = Page {
         kind: "matrix",

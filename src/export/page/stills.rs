@@ -1,7 +1,7 @@
 //! The pages of a lesson for the phones of a room: a still of each page's start, stop and end.
 //!
-//! An exported page holds everything, and hides what is still to come. A still holds only what the projector has shown by
-//! its moment. It also leaves out the options of a question, which the phone shows as a ballot.
+//! An exported page holds everything, and hides what is still to come. A still holds only what the projector has shown
+//! by its moment. It also leaves out the options of a question, which the phone shows as a ballot.
 
 use retryscope_core::internal::lesson::{hides_picture, stop};
 use retryscope_screen::internal::{Moment, Still, page_schedule, still};
@@ -35,9 +35,15 @@ pub(crate) fn stills(lesson: &LessonState, mut keep: impl FnMut(Still, String)) 
 
 /// The end comes last, so that the app is left on a finished page.
 fn moments(app: &App) -> Vec<Moment> {
-    let start = app.slide().is_none().then_some(Moment::Start);
-    let stop = stop(app.lesson_state().staging()).and(Some(Moment::Stop));
-    start.into_iter().chain(stop).chain([Moment::End]).collect()
+    let mut moments = Vec::new();
+    if app.slide().is_none() {
+        moments.push(Moment::Start);
+    }
+    if stop(app.lesson_state().staging()).is_some() {
+        moments.push(Moment::Stop);
+    }
+    moments.push(Moment::End);
+    moments
 }
 
 /// A film with a single step, if the page has a stage.

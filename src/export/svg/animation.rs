@@ -1,7 +1,8 @@
 //! A run as a looping SVG: its title, the caption of the latest event, the stage and the Timeline.
 //!
-//! It is animated with CSS alone, so it also plays in an `<img>` and in a README. A shape is written once for each interval
-//! in which it stays on screen. Viewers that do not animate, or that prefer reduced motion, show the last frame.
+//! It is animated with CSS alone, so it also plays in an `<img>` and in a README. A shape is written once for each
+//! interval in which it stays on screen. Viewers that do not animate, or that prefer reduced motion, show the last
+//! frame.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -74,6 +75,8 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
     let rows = size.1.saturating_sub(HEADER_ROWS).max(SIZE_MIN.1);
     let format = Format { columns: size.0, rows, row_height: ROW_HEIGHT };
     let mut palette = Palette::new(theme);
+
+    // Play the run, and record when each shape and caption is visible.
     let mut backgrounds = Intervals::new();
     let mut foregrounds = Intervals::new();
     let mut captions = Intervals::new();
@@ -97,6 +100,7 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
     now_ms += LAST_FRAME_MS;
     app.medium = medium;
 
+    // Everything with the same interval forms one layer. Backgrounds are painted first.
     let text_colour = palette.of_role(StyleRole::Text);
     let shapes = backgrounds.finish(now_ms).into_iter().chain(foregrounds.finish(now_ms));
     let mut layers: Vec<_> = shapes.map(|(interval, shapes)| (interval, elements(&shapes, &palette))).collect();
@@ -104,28 +108,41 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
         let lines = captions.iter().flat_map(|(colour, text)| caption(text, &palette.class(*colour), format));
         layers.push((interval, lines.collect()));
     }
+
     let style = HEADER_STYLE.to_owned() + &keyframes(layers.iter().map(|(interval, _)| *interval), now_ms);
     let title_line = header_line(0, &fit(title, format.columns.into(), "...")).class(palette.class(text_colour) + " t");
-    let content = std::iter::once(title_line)
-        .chain(layers.into_iter().map(|(interval, content)| layer(interval, now_ms).children(content)));
+    let mut content = vec![title_line];
+    content.extend(layers.into_iter().map(|(interval, elements)| layer(interval, now_ms).children(elements)));
     let header_height = i32::from(HEADER_ROWS) * ROW_HEIGHT;
-    Ok(Image { title, format, header_height, palette: &palette, style }.with(&content.collect::<Vec<_>>()))
+    Ok(Image { title, format, header_height, palette: &palette, style }.with(&content))
+}
+
+fn caption(text: &str, colour_class: &str, format: Format) -> Vec<Element> {
+    let columns = usize::try_from((format.width() - 2 * CELL_WIDTH) / CAPTION_LETTER_WIDTH).unwrap_or(0);
+    let lines = caption_lines(text, columns);
+    lines.iter().zip(1..).map(|(line, index)| header_line(index, line).class(format!("{colour_class} e"))).collect()
 }
 
 /// The lines of a caption, with as many of its sentences as fit, and each on its own line if possible.
-fn caption(text: &str, colour_class: &str, format: Format) -> Vec<Element> {
-    let columns = usize::try_from((format.width() - 2 * CELL_WIDTH) / CAPTION_LETTER_WIDTH).unwrap_or(0);
+fn caption_lines(text: &str, columns: usize) -> Vec<String> {
     let sentences: Vec<&str> = text.split_inclusive(". ").collect();
-    let mut forms = (1..=sentences.len()).rev().map(|count| &sentences[..count]).flat_map(|shown| {
+    for count in (1..=sentences.len()).rev() {
+        let shown = &sentences[..count];
         let apart: Vec<String> = shown.iter().flat_map(|sentence| wrap(sentence, columns)).collect();
-        [apart, wrap(&shown.concat(), columns)]
-    });
-    let lines = forms.find(|lines| lines.len() <= CAPTION_LINES).unwrap_or_else(|| {
-        let lines = wrap(text, columns);
-        let (whole, rest) = lines.split_at(CAPTION_LINES - 1);
-        whole.iter().cloned().chain([fit(&rest.join(" "), columns, "...")]).collect()
-    });
-    lines.iter().zip(1..).map(|(line, index)| header_line(index, line).class(format!("{colour_class} e"))).collect()
+        if apart.len() <= CAPTION_LINES {
+            return apart;
+        }
+        let together = wrap(&shown.concat(), columns);
+        if together.len() <= CAPTION_LINES {
+            return together;
+        }
+    }
+
+    // Even the first sentence is too long.
+    let mut lines = wrap(text, columns);
+    let rest = lines.split_off(CAPTION_LINES - 1).join(" ");
+    lines.push(fit(&rest, columns, "..."));
+    lines
 }
 
 fn header_line(index: i32, text: &str) -> Element {
