@@ -1,7 +1,8 @@
 //! The room: a small web server on which an audience follows a talk, votes and plays the challenges.
 //!
-//! `routes` answers the phones, `ballot` keeps their votes, and `workshop` adds the lesson's pages and the `seats`. Once the
-//! talk has reached its summary, `handout` offers the whole lesson as a file. `memory` saves a workshop, and resumes it.
+//! `routes` answers the phones, `ballot` keeps their votes, and `workshop` adds the lesson's pages and the `seats`.
+//! Once the talk has reached its summary, `handout` offers the whole lesson as a file. `memory` saves a workshop, and
+//! resumes it.
 //!
 //! A device is identified by a random session cookie and has one vote per round, which it can change until the round
 //! closes. Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.

@@ -88,8 +88,13 @@ impl<R: Read> Utf16<R> {
                 text.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes());
             }
         }
-        if is_last && !std::mem::take(&mut self.pending).is_empty() && self.invalid == InvalidUtf16::KeepInvalid {
-            text.push(NOT_UTF8);
+
+        // The file ends in the middle of a character.
+        if is_last && !self.pending.is_empty() {
+            self.pending.clear();
+            if self.invalid == InvalidUtf16::KeepInvalid {
+                text.push(NOT_UTF8);
+            }
         }
         Ok(text)
     }

@@ -1,4 +1,6 @@
 //! Vote storage, and the limits on voters.
+//!
+//! A *device* is one browser, identified by its cookie. A *round* is one vote on a question, which can have two.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -184,7 +186,7 @@ impl Ballot {
         }
         // This map is bounded by the number of voters.
         let crowd = self.new_voters.entry(from).or_insert(TokenBucket::full(NEW_OF_ADDRESS, now));
-        crowd.take(NEW_OF_ADDRESS, now).then_some(()).ok_or(CROWDED)
+        if crowd.take(NEW_OF_ADDRESS, now) { Ok(()) } else { Err(CROWDED) }
     }
 }
 

@@ -1,7 +1,7 @@
 //! The handout: the lesson as one HTML file, which the room serves once the talk has reached its summary.
 //!
-//! The export takes seconds, so it runs on its own thread from the start of the talk. Neither the speaker's screen nor a
-//! vote waits for it, and all downloads share the one copy.
+//! The export takes seconds, so it runs on its own thread from the start of the talk. Neither the speaker's screen nor
+//! a vote waits for it, and all downloads share the one copy.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -88,6 +88,7 @@ impl Handout {
         if self.is_withheld || !self.is_due.load(Ordering::Relaxed) {
             return Err(NOT_OFFERED);
         }
-        self.file.get().ok_or(PREPARING)?.clone().ok_or(NOT_OFFERED)
+        let Some(exported) = self.file.get() else { return Err(PREPARING) };
+        exported.clone().ok_or(NOT_OFFERED)
     }
 }

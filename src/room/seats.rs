@@ -1,8 +1,8 @@
 //! Seats: each browser plays the challenges in its own instance of the program, which runs here.
 //!
-//! The page sends one *turn* at a time: its size and any inputs. `registry` admits or refuses the turn, a `worker` applies it
-//! to the seat and draws the next frame, and `searches` grades submissions in the background. None of that runs on the host's
-//! threads.
+//! The page sends one *turn* at a time: its size and any inputs. `registry` admits or refuses the turn, a `worker`
+//! applies it to the seat and draws the next frame, and `searches` grades submissions in the background. None of that
+//! runs on the host's threads.
 
 mod protocol;
 mod registry;
@@ -157,8 +157,8 @@ impl SeatSite {
     }
 }
 
-/// Runs `work` on a new thread. That is the only thread of its own pool, so that parallel code in `work` stays on it, and
-/// leaves the global pool to the host.
+/// Runs `work` on a new thread. That is the only thread of its own pool, so that parallel code in `work` stays on it,
+/// and leaves the global pool to the host.
 fn spawn_isolated(name: &'static str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     let pool = ThreadPoolBuilder::new().num_threads(1).thread_name(move |_| name.to_owned()).build();
     // Dropping a pool lets its work finish.

@@ -1,4 +1,5 @@
-//! The web server of a room. It serves a page, identifies each device by a cookie, and passes other requests to a [`Site`].
+//! The web server of a room. It serves a page, identifies each device by a cookie, and passes other requests to a
+//! [`Site`].
 
 use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr, TcpListener};
@@ -106,8 +107,8 @@ impl<S: Site> Server<S> {
 
     fn page(&self, path: &str, device: Device) -> BufferedResponse {
         let mut response = self.site.page(path).response();
-        // With `Strict`, a link from another site would arrive without the cookie, and get a new device. `Lax` still keeps it
-        // out of that site's POST requests.
+        // With `Strict`, a link from another site would arrive without the cookie, and get a new device. `Lax` still
+        // keeps it out of that site's POST requests.
         let cookie = format!("{}={device:032x}; Path=/; HttpOnly; SameSite=Lax", self.cookie_name);
         if let Ok(cookie) = HeaderValue::from_str(&cookie) {
             response.headers_mut().insert(SET_COOKIE, cookie);

@@ -1,4 +1,7 @@
 //! What a workshop adds to voting: the projector's page, the seats and each person's score.
+//!
+//! Phones show the projector's page as a *still*, one picture of its start, stop or end. A *seat* is one browser's own
+//! instance of the program, in which it plays the challenges.
 
 use std::collections::HashMap;
 use std::net::IpAddr;

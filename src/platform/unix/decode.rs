@@ -3,6 +3,12 @@
 //! A terminal also sends mouse reports, pasted text and late replies to queries. crossterm's Unix parser can report
 //! parts of those as keys, so a stray `q` would end a talk. This decoder consumes each sequence whole, however it is
 //! split across reads, and ignores malformed input.
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | CSI sequence | `ESC [`, parameters and a final byte. `ESC [ 5 ~` is Page Up |
+//! | control string | `ESC ]`, `ESC P` or the like, and then text. It carries a reply to a query |
+//! | ST | The string terminator, `ESC \` |
 
 use std::time::Duration;
 
@@ -45,8 +51,13 @@ impl Decoder {
     #[expect(clippy::match_same_arms, reason = "one arm per kind of sequence")]
     pub(super) fn byte(&mut self, byte: u8) -> Option<InputEvent> {
         let mut head = std::mem::take(&mut self.head);
+        if head.starts_with(PASTE[0]) {
+            return self.paste(head, byte);
+        }
+
+        // An arm that does not return adds the byte to the sequence. One that returns ends the sequence, unless it puts
+        // `head` back.
         match (&*head, byte) {
-            _ if head.starts_with(PASTE[0]) => return self.paste(head, byte),
             // A control string ends with BEL, or with ST in its one-byte or two-byte form.
             ([ESC, b']' | b'P' | b'_' | b'^' | b'X', ..], 0x07 | 0x9c) | ([ESC, _, ESC], b'\\') => {
                 if head[1] == b'P' {
@@ -55,13 +66,16 @@ impl Decoder {
                 return if head[1] == b']' { background_event(&self.string) } else { None };
             }
             ([ESC, _, ESC], ESC) | ([ESC, b']' | b'P' | b'_' | b'^' | b'X'], 0x08..=0x0d | b' '..) => {
-                self.string.extend((self.string.len() < STRING_MAX).then_some(byte));
+                if self.string.len() < STRING_MAX {
+                    self.string.push(byte);
+                }
                 self.head = head;
                 return None;
             }
             ([ESC, b']' | b'P' | b'_' | b'^' | b'X'], ESC) => {}
             // Any other escape cuts it short.
             ([ESC, _, ESC], _) => return self.begin_with_escape(byte),
+
             // Any other control character aborts the sequence, so Ctrl-C always works.
             (_, ..b' ') if byte != ESC => return control(byte),
             // Twice: the first was the key.
@@ -74,10 +88,13 @@ impl Decoder {
             ([], ..0x80) => return Some(typed(char::from(byte))),
             // C1 controls: the one-byte forms of the introducers.
             ([], 0x80..0xa0) => return self.begin_with_escape(byte - 0x40),
+
             // A multi-byte UTF-8 character. If it is truncated, decoding restarts at this byte.
             ([] | [ESC], 0xc2..0xf5) => {}
             ([0xc2..0xf5, ..] | [ESC, 0xc2..0xf5, ..], 0x80..0xc0) => return self.character(head, byte),
             ([0xc2..0xf5, ..] | [ESC, 0xc2..0xf5, ..], _) => return self.byte(byte),
+
+            // The second byte tells which kind of sequence follows.
             ([ESC], b'[' | b'O' | b']' | b'P' | b'_' | b'^' | b'X') => self.string.clear(),
             ([ESC, b'O'], _) => return final_key(byte).map(plain),
             // Linux console function keys, and X10 mouse reports, which have three more bytes.
@@ -209,9 +226,12 @@ fn csi_key(bytes: &[u8], last: u8) -> Option<InputEvent> {
     }
     let [[first, _], [held, kind], [third, _]] = numbers;
     let modifiers = modifiers(held)?;
+    let is_release = kind == 3;
+    if is_release {
+        return None;
+    }
+
     let code = match (last, first, third) {
-        // It was released.
-        _ if kind == 3 => None,
         (b'M', ..) => None,
         (b'Z', 0 | 1, 0) => Some(KeyCode::BackTab),
         (b'A'..=b'S', 0 | 1, 0) => final_key(last),

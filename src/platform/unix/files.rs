@@ -10,7 +10,8 @@ use retryscope_core::model::Text;
 use retryscope_core::model::text::cause;
 use rustix::process::getuid;
 
-/// The directory for saved progress and the guard's journal, following the XDG Base Directory Specification. `None` without a home directory.
+/// The directory for saved progress and the guard's journal, following the XDG Base Directory Specification. `None`
+/// without a home directory.
 pub fn state_dir() -> Option<PathBuf> {
     let base = absolute_path("XDG_STATE_HOME").or_else(|| Some(absolute_path("HOME")?.join(".local/state")))?;
     Some(base.join("retryscope"))

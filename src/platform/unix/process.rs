@@ -12,7 +12,8 @@ use rustix::process::{Pid, Signal, kill_process_group, test_kill_process_group};
 /// How long to wait for killed descendants. A zombie that is never reaped stays in the group forever.
 const KILL_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Lets the process's other threads go before the calling one. Outside Linux it does nothing, because `nice` would affect them all.
+/// Lets the process's other threads go before the calling one. Outside Linux it does nothing, because `nice` would
+/// affect them all.
 pub fn lower_thread_priority() {
     if cfg!(target_os = "linux") {
         _ = rustix::process::nice(5);

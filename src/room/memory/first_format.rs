@@ -13,7 +13,8 @@ const BUILT_IN: [(&str, &[usize]); 2] = [
     ("ibWItqDO8SFfoYUsaBwFWxt9N34+jgXwvI0eV+sev9c=", &[2, 5, 10, 24]),
 ];
 
-/// Where the questions of `lesson` were when `state` was saved. `None` if its polls or its votes do not fit that lesson.
+/// Where the questions of `lesson` were when `state` was saved. `None` if its polls or its votes do not fit that
+/// lesson.
 pub(super) fn question_beats(hash: &str, state: &Snapshot, lesson: &LessonState) -> Option<QuestionBeats> {
     if !state.host.has_polls_of(lesson) {
         return None;

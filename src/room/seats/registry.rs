@@ -1,4 +1,7 @@
 //! Who has a seat, and the limits on seats and their turns. It reads no clock, and holds no seat's app.
+//!
+//! A *seat* is one browser's own instance of the program, and a *turn* is one request from its page. A player's
+//! *standing* is their open challenge and their marks.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -13,7 +16,8 @@ use crate::room::gate::{AddressLimiter, Device, Rate, TokenBucket};
 use crate::room::server::Rejection;
 
 const SEATS_MAX: usize = 200;
-/// One address must not fill the room. Loopback may, because a tunnel on the host's computer brings everyone from there.
+/// One address must not fill the room. Loopback may, because a tunnel on the host's computer brings everyone from
+/// there.
 const SEATS_OF_ADDRESS_MAX: usize = SEATS_MAX / 2;
 /// New seats per address.
 const NEW_SEAT_RATE: Rate = (60, 2);
@@ -52,6 +56,7 @@ pub(super) struct Registry {
 struct Entry {
     number: usize,
     from: IpAddr,
+    /// Each ticket has a weak reference to this, by which a worker notices that the seat has closed.
     lease: Arc<()>,
     turns: TokenBucket,
     work: TokenBucket,
