@@ -5,6 +5,7 @@
 
 mod suspicions;
 
+use std::collections::HashSet;
 use std::io;
 
 use hyper::StatusCode;
@@ -63,6 +64,8 @@ struct Entry {
     retries: Vec<u64>,
     /// Whether it is known to be the retry of some request, and so is no other's.
     is_paired: bool,
+    /// The call that it became, counted from 0.
+    call: Option<usize>,
 }
 
 impl Entry {
@@ -93,14 +96,40 @@ pub(super) struct Attempts {
 impl Attempts {
     /// `None` if no retry has been seen. `judgement` is the one that the count of effects gives.
     pub(super) fn retry_body(&self, judgement: &Judgement, live: &Live) -> Option<RetryBody> {
-        self.suspicions.defect(judgement, live).cloned().map(RetryBody::Defective).or_else(|| self.difference.clone())
+        match self.suspicions.reported(judgement, live) {
+            Some(suspicion) => Some(RetryBody::Defective(suspicion.defect.clone())),
+            None => self.difference.clone(),
+        }
+    }
+
+    /// The calls that were defective retries, counted from 0. If there is one, the run fails.
+    pub(super) fn defective_calls(&self, judgement: &Judgement, live: &Live) -> HashSet<usize> {
+        self.suspicions.defective_calls(judgement, live)
+    }
+
+    /// Links a new call to its request. That is the latest one, because the server has one thread, and submits a
+    /// write as soon as it has read the body. An MCP call has no request here.
+    pub(super) fn assign_call(&mut self, call: usize) {
+        let Some(entry) = self.entries.last_mut() else { return };
+        if entry.is_open_write && entry.ending.is_none() && entry.call.is_none() {
+            entry.call = Some(call);
+            self.suspicions.assign_call(entry.id, call);
+        }
     }
 
     fn add(&mut self, request: SentRequest, is_write: bool, hints: &TaskHints<'_>) -> u64 {
         self.last_id += 1;
         let id = self.last_id;
         let retries = Vec::new();
-        self.entries.push(Entry { id, request, is_open_write: is_write, ending: None, retries, is_paired: false });
+        self.entries.push(Entry {
+            id,
+            request,
+            is_open_write: is_write,
+            ending: None,
+            retries,
+            is_paired: false,
+            call: None,
+        });
 
         let latest = self.entries.len() - 1;
         let failed: Vec<usize> = (0..latest).filter(|index| self.entries[*index].awaits_retry()).collect();
@@ -118,6 +147,7 @@ impl Attempts {
         self.suspicions.add(Suspicion {
             first: first.id,
             retry: self.last_id,
+            retry_call: None,
             defect,
             certainty: Certainty::Repairable,
             has_blank_body: bytes == 0,
@@ -213,6 +243,7 @@ impl Attempts {
         self.suspicions.add(Suspicion {
             first: first.id,
             retry: retry.id,
+            retry_call: retry.call,
             defect,
             certainty,
             has_blank_body: retry.request.has_blank_body(),

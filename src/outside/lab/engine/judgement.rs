@@ -1,9 +1,11 @@
 //! Judges a run, and writes the judgement into its trace so that a record gives the same verdict.
 
+use std::collections::HashSet;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
 use super::at_most_once::Violation;
+use super::attempts::Attempts;
 use super::doubts::doubt_warning;
 use super::key::{KeyPlace, KeyPlaces};
 use super::reach::{Baseline, Shortfall};
@@ -110,8 +112,8 @@ impl Engine {
     /// Judges the run so far.
     pub(crate) fn judgement(&self) -> Option<Judgement> {
         let mut state = self.lock();
-        let State { evidence, live, setup, .. } = &mut *state;
-        let judgement = evidence.as_mut()?.judge(live, setup, self.options());
+        let State { evidence, live, setup, current, .. } = &mut *state;
+        let judgement = evidence.as_mut()?.judge(live, &current.attempts, setup, self.options());
         Some(state.with_circumstances(judgement, self.options()))
     }
 
@@ -151,13 +153,9 @@ impl State {
         }
         let Some(evidence) = &mut self.evidence else { return self.live.finish(horizon) };
         self.live.finish_with(horizon, |live| {
-            let mut judgement = evidence.judge(live, &self.setup, options);
+            let judgement = evidence.judge(live, &self.current.attempts, &self.setup, options);
             let has_defect =
                 matches!(self.current.attempts.retry_body(&judgement, live), Some(RetryBody::Defective(_)));
-            // The ledger takes a defective retry for a task. The run fails because of that defect anyway.
-            if has_defect {
-                judgement.drop_untested_warning(&self.setup, options);
-            }
 
             for warning in &judgement.warnings {
                 live.warn(warning);
@@ -201,7 +199,7 @@ impl State {
         let has_stray_retry = has_defect || judgement.has_path_change;
         judgement.has_stopped_at_injected_error =
             !judgement.is_mcp && !has_stray_retry && self.stopped_at_injected_error();
-        if has_stray_retry {
+        if judgement.has_path_change {
             judgement.drop_untested_warning(&self.setup, options);
         }
         let is_untested = judgement.shortfall.is_some_and(Shortfall::is_untested);
@@ -285,7 +283,7 @@ impl Evidence {
         }
     }
 
-    fn judge(&mut self, live: &Live, setup: &Setup, options: &Options) -> Judgement {
+    fn judge(&mut self, live: &Live, attempts: &Attempts, setup: &Setup, options: &Options) -> Judgement {
         if let Some(conclusion) = &self.conclusion {
             return conclusion.clone();
         }
@@ -300,22 +298,11 @@ impl Evidence {
         let expectation = self.ledger.expectation();
         let has_fault = !setup.scenario.fault.plan.is_empty() || live.faulted_calls().next().is_some();
         let repeats = Repeats::find(&self.ledger, &assessment, live);
-        let mut untested = if has_fault { assessment.untested.clone() } else { Vec::new() };
-        untested.retain(|call| !repeats.calls.contains(call));
-        let untested = describe_calls(live, &untested);
-        let uncounted = describe_calls(live, &assessment.uncounted);
-
-        let mut warnings: Vec<String> = assessment.doubts.iter().map(|doubt| doubt_warning(*doubt, options)).collect();
-        warnings.extend(list(&uncounted).map(|requests| format!("Not counted: {requests}.")));
-        warnings.extend(assessment.remarks.iter().map(ToString::to_string));
-        warnings.extend(untested_warning(&untested, setup, options));
-        warnings.extend(time_scale_warning(live, setup));
-        warnings.extend(imitation_warning(live));
-        Judgement {
+        let mut judgement = Judgement {
             assessment,
-            warnings,
-            untested,
-            uncounted,
+            warnings: Vec::new(),
+            untested: Vec::new(),
+            uncounted: Vec::new(),
             repeated_effect: repeats.example,
             expectation,
             is_mcp: false,
@@ -342,8 +329,32 @@ impl Evidence {
             key_refusal: None,
             retry_body: None,
             full_page: self.ledger.full_page(),
-        }
+        };
+
+        // Each request has one role. A retry is no task, and untested outranks uncounted, because it fails `--strict`.
+        let defective = attempts.defective_calls(&judgement, live);
+        let mut untested = if has_fault { judgement.assessment.untested.clone() } else { Vec::new() };
+        untested.retain(|call| !repeats.calls.contains(call) && !defective.contains(call));
+        let listed: HashSet<&usize> = untested.iter().chain(&defective).collect();
+        let mut uncounted = judgement.assessment.uncounted.clone();
+        uncounted.retain(|call| !listed.contains(call));
+
+        judgement.untested = describe_calls(live, &untested);
+        judgement.uncounted = describe_calls(live, &uncounted);
+        judgement.warnings = ledger_warnings(&judgement, live, setup, options);
+        judgement
     }
+}
+
+fn ledger_warnings(judgement: &Judgement, live: &Live, setup: &Setup, options: &Options) -> Vec<String> {
+    let Judgement { assessment, untested, uncounted, .. } = judgement;
+    let mut warnings: Vec<String> = assessment.doubts.iter().map(|doubt| doubt_warning(*doubt, options)).collect();
+    warnings.extend(list(uncounted).map(|requests| format!("Not counted: {requests}.")));
+    warnings.extend(assessment.remarks.iter().map(ToString::to_string));
+    warnings.extend(untested_warning(untested, setup, options));
+    warnings.extend(time_scale_warning(live, setup));
+    warnings.extend(imitation_warning(live));
+    warnings
 }
 
 fn is_mock(live: &Live) -> bool {

@@ -272,6 +272,7 @@ impl State {
             declare_next_write(&mut self.live, write);
         }
         let call = self.live.request(AgentId::default(), key, call.args, waiter.hooks.in_hand.is_some())?;
+        self.current.attempts.assign_call(call as usize - 1);
         if let Some(UrlWrite::PutWithQuery(request)) = write {
             self.current.puts_with_query.insert(call, request);
         }

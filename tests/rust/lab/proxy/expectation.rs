@@ -220,11 +220,16 @@ fn a_repeats_effect_that_is_credited_to_a_dropped_write_is_no_pass() {
 
 #[test]
 fn a_dry_run_does_not_take_the_fault_for_the_real_write() {
-    for (first, untested) in [(json!({ "item": "pen", "dry_run": true }), 1), (json!({ "item": "a pen" }), 0)] {
+    for (first, failure) in [
+        // A request that only lacks a field is reported as a defective retry, and so is no task.
+        (json!({ "item": "pen", "dry_run": true }), Some("a retry of POST /orders lost dry_run from its body")),
+        (json!({ "item": "a pen" }), None),
+    ] {
         let service = Counted::open("lost-request", expecting(1), append);
         service.post("/orders", "", &first);
         service.post("/orders", "", &json!({ "item": "pen" }));
-        assert_eq!(finish_expecting(&service.lab).untested_tasks.len(), untested, "{first}");
+        let summary = finish_expecting(&service.lab);
+        assert_eq!((summary.untested_tasks.len(), summary.failure(None).as_deref()), (0, failure), "{first}");
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::num::NonZeroU32;
 
+use super::groupings::{Counted, append};
 use super::*;
 
 /// An order's item, the number of its ID, and its headers.
@@ -78,4 +79,33 @@ fn the_mock_does_not_call_the_next_task_a_duplicate_either() {
     let summary = finish_expecting(&lab).json();
     assert!(summary.contains("Request 2 is probably a retry of request 1"), "{summary}");
     assert!(summary.contains("No fault touched 1 task: request 3"), "{summary}");
+}
+
+#[test]
+fn a_defective_retry_is_no_untested_task_but_the_next_order_is() {
+    let service = Counted::open("lost-request", Options::default(), append);
+    for order in [json!({ "item": "pen", "size": 1 }), json!({ "item": "pen" }), json!({ "item": "ink", "size": 2 })] {
+        service.post("/orders", "", &order);
+    }
+
+    let summary = finish_expecting(&service.lab);
+    assert_eq!(summary.failure(None).as_deref(), Some("a retry of POST /orders lost size from its body"));
+    assert!(summary.json().contains("No fault touched 1 task: request 3"), "{}", summary.json());
+    assert_eq!(summary.untested_tasks.len(), 1);
+}
+
+#[test]
+fn a_request_that_may_write_later_is_untested_and_not_also_uncounted() {
+    let mut options = Options::default();
+    options.strict = true;
+    let service = Counted::open("none", options, |_, _| (200, json!({})));
+    // Unlike a named fault, an armed one does not move on to the next kind of request.
+    service.lab.engine.arm(&setup("lost-ack").scenario.fault);
+    service.post("/orders", "", &json!({ "item": "pen" }));
+    service.rows.lock().expect("no panic").push("written in the background".to_owned());
+    service.post("/jobs", "", &json!({ "job": "ship" }));
+
+    let summary = finish_expecting(&service.lab);
+    assert_eq!(summary.strict_failure(None).as_deref(), Some("--strict: no fault touched 1 task"));
+    assert_eq!(json!(summary)["uncountedTasks"], json!([]));
 }

@@ -17,6 +17,8 @@ pub(super) struct Suspicion {
     /// The ids of the failed request and of the later one.
     pub first: u64,
     pub retry: u64,
+    /// The call that the later request became, counted from 0.
+    pub retry_call: Option<usize>,
     pub defect: RetryDefect,
     pub certainty: Certainty,
     pub has_blank_body: bool,
@@ -56,8 +58,23 @@ impl Suspicions {
         self.0.retain(|suspicion| suspicion.first != first || suspicion.certainty == Certainty::Certain);
     }
 
-    /// The earliest defect that stands, given the judgement by the count alone.
-    pub(super) fn defect(&self, judgement: &Judgement, live: &Live) -> Option<&RetryDefect> {
+    pub(super) fn assign_call(&mut self, retry: u64, call: usize) {
+        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry == retry) {
+            suspicion.retry_call = Some(call);
+        }
+    }
+
+    /// The calls that are known to be defective retries, and the one whose defect the report names.
+    pub(super) fn defective_calls(&self, judgement: &Judgement, live: &Live) -> HashSet<usize> {
+        self.known().chain(self.reported(judgement, live)).filter_map(|suspicion| suspicion.retry_call).collect()
+    }
+
+    fn known(&self) -> impl Iterator<Item = &Suspicion> {
+        self.0.iter().filter(|suspicion| suspicion.certainty >= Certainty::Repairable)
+    }
+
+    /// The earliest suspicion that stands, given the judgement by the count alone.
+    pub(super) fn reported(&self, judgement: &Judgement, live: &Live) -> Option<&Suspicion> {
         let is_explained = |suspicion: &Suspicion| match judgement.assessment.verdict {
             Some(Verdict::ExactlyOnce) => {
                 // The service may also have failed a request by itself.
@@ -68,8 +85,7 @@ impl Suspicions {
             Some(Verdict::Duplicate) => suspicion.defect.kind() != DefectKind::Key,
             Some(Verdict::Missing) | None => true,
         };
-        let known = self.0.iter().find(|suspicion| suspicion.certainty >= Certainty::Repairable);
-        known.or_else(|| self.0.iter().find(|suspicion| !is_explained(suspicion))).map(|it| &it.defect)
+        self.known().next().or_else(|| self.0.iter().find(|suspicion| !is_explained(suspicion)))
     }
 }
 
