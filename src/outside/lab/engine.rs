@@ -1,4 +1,12 @@
 //! The engine behind every endpoint: a live run, the wall clock, and the clients that wait for responses.
+//!
+//! | Term | Meaning |
+//! |---|---|
+//! | run | One test with its own ledger. A reset starts the next. |
+//! | call | One write request. The trace numbers calls from 1, and the ledger from 0. |
+//! | delivery | One arrival of a call at the service. A fault can cause none, or several. |
+//! | task | One operation that the client intends. Its retries are further calls. |
+//! | upstream | The real service behind the proxy. Without one, a mock responds. |
 
 mod aim;
 mod at_most_once;
@@ -165,8 +173,8 @@ impl Engine {
         self.update(|state| (state.run == run).then(|| change(state)))
     }
 
-    /// Submits a call and waits for the response. `Ok(None)` means that the connection must be reset. Dropping the future
-    /// records a client disconnect.
+    /// Submits a call and waits for the response. `Ok(None)` means that the connection must be reset. Dropping the
+    /// future records a client disconnect.
     pub(crate) async fn submit(&self, call: Call, hooks: CallHooks) -> Result<Option<ChargeResponse>, CallError> {
         let (respond, response) = oneshot::channel();
         let Ticket { run, call } =

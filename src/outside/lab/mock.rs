@@ -44,7 +44,9 @@ impl Mock {
 
     /// An error resets the connection.
     pub(super) async fn handle(&self, request: Request<Incoming>) -> io::Result<Reply> {
-        if let Some(any_path) = self.any_path.as_ref().filter(|_| request.uri().path() != REPORT_PATH) {
+        if let Some(any_path) = &self.any_path
+            && request.uri().path() != REPORT_PATH
+        {
             return any_path.handle(request).await;
         }
         let (head, body) = request.into_parts();

@@ -63,6 +63,7 @@ impl Lab {
         let engine = Engine::with_options(setup, options);
         let proxy = upstream.map(|upstream| Proxy::new(upstream, engine.clone())).transpose();
         let proxy = proxy.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?.map(Arc::new);
+
         let listener = listen(address)?;
         let address = listener.local_addr()?;
         let serving = start(engine.clone(), move |engine| {
@@ -107,7 +108,9 @@ impl Drop for Serving {
     /// Joins the thread, so that an MCP server that it started has exited.
     fn drop(&mut self) {
         drop(self.stop.take());
-        self.thread.take().map(JoinHandle::join);
+        if let Some(thread) = self.thread.take() {
+            _ = thread.join();
+        }
     }
 }
 
@@ -148,6 +151,7 @@ impl Router {
                 Ok(breaker.guard(tunnel.prepare(reply), client.clone()))
             })
         });
+
         let mut settings = http1::Builder::new();
         settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
         settings.half_close(true).preserve_header_case(self.proxy.is_some());
@@ -159,6 +163,7 @@ impl Router {
         if let Err(error) = ended {
             return self.handle_error(&error, &client);
         }
+
         let parts = connection.into_parts();
         let mut client = parts.io.into_inner();
         tunnel.run(&mut client, &parts.read_buf).await;
@@ -172,8 +177,11 @@ impl Router {
             let too_long = self.refuse_head();
             return Ok(into_reply(closing(ErrorFormat::of(path).error(&too_long))));
         }
+        if control::handles(path) {
+            return Ok(control::respond(request, peer, &self.engine).await);
+        }
+
         match &self.proxy {
-            _ if control::handles(path) => Ok(control::respond(request, peer, &self.engine).await),
             Some(proxy) if path != REPORT_PATH => proxy.handle(request).await,
             _ => self.mock.handle(request).await,
         }
@@ -186,8 +194,8 @@ impl Router {
         error
     }
 
-    /// A handler's error asks for a TCP reset, unless a body has ended early. hyper has already responded to a malformed
-    /// request.
+    /// A handler's error asks for a TCP reset, unless a body has ended early. hyper has already responded to a
+    /// malformed request.
     fn handle_error(&self, error: &hyper::Error, client: &Connection) {
         if error.is_user() && !is_early_close(error) {
             client.reset_on_close();

@@ -252,8 +252,8 @@ fn stop_client(mut child: Child, engine: &Engine, url: &str, hurry: &AtomicBool)
 
 /// Waits until the lab has handled everything that an exited client sent.
 ///
-/// Connections are served in order, but a request with a body takes an extra turn, in which a later one can overtake it.
-/// A second request therefore follows the first one's response.
+/// Connections are served in order, but a request with a body takes an extra turn, in which a later one can overtake
+/// it. A second request therefore follows the first one's response.
 fn drain_requests(url: &str) {
     let round_trip = || {
         let mut lab = TcpStream::connect(url.trim_start_matches("http://"))?;

@@ -28,7 +28,8 @@ pub struct Options {
     pub any_path: Option<String>,
     /// The requests that this mock counts as writes (`--match`). If empty, every POST and PATCH.
     pub any_path_writes: Vec<Pattern>,
-    /// Whether a run also fails if it left a task or a retry untested, or the client misreported a success (`--strict`).
+    /// Whether a run also fails if it left a task or a retry untested, or the client misreported a success
+    /// (`--strict`).
     pub strict: bool,
     /// Whether the end of a run waits for delayed upstream requests. Otherwise they are sent early, with a warning.
     pub real_time: bool,

@@ -4,6 +4,9 @@ use crate::model::contract::{Reads, Retention};
 use crate::model::fault::{LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::{Contract, Fault, Scenario, SimDuration};
 
+/// The least value of a duration that must not be zero.
+const NONZERO_MIN: SimDuration = SimDuration::ms(1);
+
 /// Multiplies the service, network and fault delays. Key retention is not scaled, because the client's retries run in
 /// real time.
 pub fn scaled(mut scenario: Scenario, factor: f64) -> Scenario {
@@ -36,36 +39,44 @@ pub fn scaled(mut scenario: Scenario, factor: f64) -> Scenario {
 
 /// Multiplies every delay of a fault.
 pub fn fault(mut fault: Fault, factor: f64) -> Fault {
-    let span = |by: &mut SimDuration| *by = times(*by, factor);
-    // For durations that must not be zero.
-    let nonzero = |by: &mut SimDuration| *by = times(*by, factor).max(SimDuration::ms(1));
-    let message = |delivery: &mut MessageDelivery| match delivery {
-        MessageDelivery::Delayed(by) => span(by),
-        MessageDelivery::Drawn { from, to } => [from, to].into_iter().for_each(nonzero),
-        MessageDelivery::Delivered | MessageDelivery::Lost | MessageDelivery::Reset => {}
-    };
     let plan = &mut fault.plan;
     for call in &mut plan.calls {
         match &mut call.request {
-            RequestDelivery::Once(one) => message(one),
-            RequestDelivery::Copied { apart, .. } => span(apart),
-            RequestDelivery::Leased { lease, .. } => nonzero(lease),
+            RequestDelivery::Once(delivery) => scale_delivery(delivery, factor),
+            RequestDelivery::Copied { apart, .. } => *apart = times(*apart, factor),
+            RequestDelivery::Leased { lease, .. } => *lease = times(*lease, factor).max(NONZERO_MIN),
             RequestDelivery::Refused => {}
         }
-        message(&mut call.response);
+        scale_delivery(&mut call.response, factor);
         if let ServiceOutcome::RateLimited { retry_after } = &mut call.service {
-            span(retry_after);
+            *retry_after = times(*retry_after, factor);
         }
     }
+
     for lookup in &mut plan.lookups {
-        message(&mut lookup.request);
-        message(&mut lookup.response);
+        scale_delivery(&mut lookup.request, factor);
+        scale_delivery(&mut lookup.response, factor);
         if let LookupOutcome::Lag(lag) = &mut lookup.service {
-            span(lag);
+            *lag = times(*lag, factor);
         }
     }
-    plan.outages.iter_mut().flat_map(|outage| [&mut outage.from, &mut outage.until]).for_each(span);
+
+    for outage in &mut plan.outages {
+        outage.from = times(outage.from, factor);
+        outage.until = times(outage.until, factor);
+    }
     fault
+}
+
+fn scale_delivery(delivery: &mut MessageDelivery, factor: f64) {
+    match delivery {
+        MessageDelivery::Delayed(delay) => *delay = times(*delay, factor),
+        MessageDelivery::Drawn { from, to } => {
+            *from = times(*from, factor).max(NONZERO_MIN);
+            *to = times(*to, factor).max(NONZERO_MIN);
+        }
+        MessageDelivery::Delivered | MessageDelivery::Lost | MessageDelivery::Reset => {}
+    }
 }
 
 /// Rounds to a millisecond and saturates at the maximum duration.

@@ -1,7 +1,7 @@
 //! Aims a fault at the request that writes. A client's first POST is often a login or a query.
 //!
-//! The fault skips the requests that wrote nothing in the fault-free run. Until the count shows that it has hit a write, it
-//! then moves on to the first request of each further kind.
+//! The fault skips the requests that wrote nothing in the fault-free run. Until the count shows that it has hit a
+//! write, it then moves on to the first request of each further kind.
 
 use std::collections::HashSet;
 
@@ -21,6 +21,7 @@ pub(super) enum WriteEvidence {
 
 #[derive(Debug, Default)]
 pub(super) struct Aim {
+    /// The requests that wrote nothing in the fault-free run.
     pub prelude: Prelude,
     /// The kinds of request since the fault was first injected.
     kinds: HashSet<Fingerprint>,
@@ -42,24 +43,33 @@ struct Target {
 impl Aim {
     /// Decides whether the next call gets the fault.
     pub(super) fn before_call(&mut self, call: &Identity, evidence: WriteEvidence, ledger: &Ledger, live: &mut Live) {
+        if self.is_manual || evidence == WriteEvidence::Known {
+            return;
+        }
+
         let kind = call.kind();
         let is_target = match self.target {
-            _ if self.is_manual || evidence == WriteEvidence::Known => return,
             None => !self.prelude.take(kind),
             Some(target) => {
                 !self.kinds.contains(&kind) && !self.prelude.is_read(kind) && target.may_be_read(evidence, ledger)
             }
         };
-        match (is_target, live.calls()) {
-            (false, 0) => live.suspend_faults(),
-            (true, 1..) => live.restart_faults(),
-            _ => {}
+
+        // By default the fault hits the first call. Hold it back there, or start it again for a later target.
+        let is_first_call = live.calls() == 0;
+        if is_first_call && !is_target {
+            live.suspend_faults();
+        } else if is_target && !is_first_call {
+            live.restart_faults();
         }
+
         if is_target {
             let is_declared_write = call.is_declared_write();
             self.target = Some(Target { call: live.calls(), is_declared_write, has_recovered: false });
         }
-        self.kinds.extend(self.target.map(|_| kind));
+        if self.target.is_some() {
+            self.kinds.insert(kind);
+        }
     }
 
     pub(super) const fn record_success(&mut self) {

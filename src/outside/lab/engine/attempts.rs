@@ -1,7 +1,7 @@
 //! Follows the client's HTTP requests until they succeed, so that each retry can be compared with its first attempt.
 //!
-//! This works on requests and not on the calls of the run, because a retry without its body may never become a call: the
-//! mock refuses it, or it no longer matches `--match`.
+//! This works on requests and not on the calls of the run, because a retry without its body may never become a call:
+//! the mock refuses it, or it no longer matches `--match`.
 
 mod suspicions;
 
@@ -70,12 +70,14 @@ struct Entry {
 
 impl Entry {
     fn awaits_retry(&self) -> bool {
-        self.is_open_write
-            && match self.ending {
-                Some(Ending::Failed) => true,
-                Some(Ending::Challenged) => !self.request.has_blank_body(),
-                Some(Ending::Succeeded | Ending::Refused) | None => false,
-            }
+        if !self.is_open_write {
+            return false;
+        }
+        match self.ending {
+            Some(Ending::Failed) => true,
+            Some(Ending::Challenged) => !self.request.has_blank_body(),
+            Some(Ending::Succeeded | Ending::Refused) | None => false,
+        }
     }
 }
 
@@ -198,6 +200,7 @@ impl Attempts {
         let compare = |first: usize| Some((first, self.entries[first].request.compare(retry, hints)?));
         let comparisons: Vec<(usize, Comparison)> = failed.into_iter().filter_map(compare).collect();
 
+        // A request that retries one write is not blamed for lacking the fields of another.
         let is_complete = comparisons.iter().any(|(_, comparison)| matches!(comparison, Comparison::Complete(_)));
         let is_another_retry = !has_shared_key && (is_complete || self.entries[later].is_paired);
         self.entries[later].is_paired |= has_shared_key || is_complete;
@@ -224,7 +227,9 @@ impl Attempts {
             first.retries.remove(0);
         }
         first.retries.push(id);
-        first.is_open_write &= ending != Some(Ending::Succeeded);
+        if ending == Some(Ending::Succeeded) {
+            first.is_open_write = false;
+        }
         self.suspicions.repair(first.id);
         self.difference = self.difference.take().max(Some(difference));
     }

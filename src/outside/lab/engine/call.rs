@@ -170,8 +170,8 @@ fn without_attempt_parameters(route: &str, has_key: bool) -> String {
     let is_argument = |pair: &&str| {
         let name = pair.split('=').next().unwrap_or_default();
         // Only a key shows that two requests with other signatures or timestamps are the same.
-        !(fields::is_key(name)
-            || (has_key && ["signature", "timestamp", "nonce"].contains(&name.to_lowercase().as_str())))
+        let is_per_attempt = has_key && ["signature", "timestamp", "nonce"].contains(&name.to_lowercase().as_str());
+        !fields::is_key(name) && !is_per_attempt
     };
     let mut pairs: Vec<&str> = query.split('&').filter(is_argument).collect();
     pairs.sort_unstable();
@@ -186,15 +186,21 @@ fn read_payload(body: &[u8], headers: &HeaderMap, key_name: Option<&str>) -> Val
     if let Some(multipart) = Multipart::read(headers, body) {
         return read_multipart(&multipart).unwrap_or_else(|| digest(body));
     }
-    let read_text = || {
-        let text = std::str::from_utf8(body).ok()?;
-        if text.trim_start().starts_with('<') {
-            let name = key_name?;
-            return Some(serde_json::json!({ name: xml_element(text, name)?, "xml": digest(body) }));
-        }
-        read_form(text)
-    };
-    payload::parse(body).or_else(read_text).unwrap_or_else(|| digest(body))
+    if let Some(json) = payload::parse(body) {
+        return json;
+    }
+
+    let Ok(text) = std::str::from_utf8(body) else { return digest(body) };
+    let is_xml = text.trim_start().starts_with('<');
+    if !is_xml {
+        return read_form(text).unwrap_or_else(|| digest(body));
+    }
+    if let Some(name) = key_name
+        && let Some(key) = xml_element(text, name)
+    {
+        return serde_json::json!({ name: key, "xml": digest(body) });
+    }
+    digest(body)
 }
 
 fn read_form(text: &str) -> Option<Value> {

@@ -7,8 +7,8 @@ use serde::Serialize;
 
 use super::Engine;
 use super::state::State;
+use crate::evidence::Doubt;
 use crate::evidence::secrets::mask_text;
-use crate::evidence::{Doubt, Ledger};
 use crate::http::ApiError;
 use crate::model::Text;
 use crate::model::number::counted;
@@ -49,7 +49,10 @@ impl InvalidRequests {
 
     /// A sentence about them, if there are any.
     pub fn message(&self) -> Option<String> {
-        let requests = (self.requests > 0).then(|| counted(self.requests, "request"))?;
+        if self.requests == 0 {
+            return None;
+        }
+        let requests = counted(self.requests, "request");
         let last = if self.requests > 1 { ", the last" } else { "" };
         Some(format!("The lab refused {requests}{last}: {}.", self.why.trim_end_matches('.')))
     }
@@ -108,12 +111,15 @@ impl Engine {
         [error, count_error, connection_error].into_iter().find_map(Clone::clone)
     }
 
-    /// Lists a request that the lab could not read. In front of a real service, the run can then pass only by `--expect`.
+    /// Lists a request that the lab could not read. In front of a real service, the run can then pass only by
+    /// `--expect`.
     pub(crate) fn note_refused(&self, why: &str) {
         let mut state = self.lock();
         state.current.diagnostics.invalid.add(1, &mask_text(why));
-        if state.upstream.is_some() {
-            state.ledger().map(Ledger::record_dropped_write);
+        if state.upstream.is_some()
+            && let Some(ledger) = state.ledger()
+        {
+            ledger.record_dropped_write();
         }
     }
 
@@ -121,7 +127,9 @@ impl Engine {
     pub(crate) fn drop_write(&self, why: &str) {
         let mut state = self.lock();
         state.current.diagnostics.invalid.add(1, &mask_text(why));
-        state.ledger().map(Ledger::record_dropped_write);
+        if let Some(ledger) = state.ledger() {
+            ledger.record_dropped_write();
+        }
     }
 
     /// Lists a request for a charge that the mock refused. If it was invalid, the next call may be its correction.
@@ -129,11 +137,11 @@ impl Engine {
         self.note_refused(&error.message);
         let is_over_limit =
             matches!(error.status, StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE);
-        self.lock().ledger().map(if is_over_limit {
-            Ledger::record_dropped_write
-        } else {
-            Ledger::record_invalid_write
-        });
+        match self.lock().ledger() {
+            Some(ledger) if is_over_limit => ledger.record_dropped_write(),
+            Some(ledger) => ledger.record_invalid_write(),
+            None => {}
+        }
     }
 
     /// Records that the service rejected a signed request that the lab had readdressed.
@@ -208,7 +216,10 @@ impl State {
 
     pub(super) fn unmatched_writes_warning(&self) -> Option<String> {
         let writes = self.current.diagnostics.unmatched_writes;
-        let requests = (writes > 0).then(|| counted(writes, "request"))?;
+        if writes == 0 {
+            return None;
+        }
+        let requests = counted(writes, "request");
         Some(format!("{requests} with PUT, PATCH or DELETE passed through untested. Select writes with --match."))
     }
 

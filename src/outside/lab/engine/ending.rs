@@ -1,6 +1,8 @@
 //! Ends a run: waits for delayed requests, then for the upstream's responses, then for the final count.
 //!
 //! These methods block, so they must not be called on the thread that serves.
+//!
+//! A request has *landed* once the service has handled it. One that is due after the *horizon* never lands.
 
 use std::sync::mpsc::{TryRecvError, channel};
 use std::time::{Duration, Instant};
@@ -45,11 +47,17 @@ impl Engine {
         state.current.awaited_arrival.map(|at| at.since(state.now()))
     }
 
-    /// Counts the upstream's effects until they have settled. Before the first request, this checks that counting works.
+    /// Counts the upstream's effects until they have settled. Before the first request, this checks that counting
+    /// works.
     pub fn count_upstream(&self) {
         let (done, finished) = channel();
         let run = self.run();
-        self.lock().upstream.as_ref().map(|link| link.count_requests.send(done));
+        match &self.lock().upstream {
+            Some(link) => _ = link.count_requests.send(done),
+            // Closing the channel ends the wait below.
+            None => drop(done),
+        }
+
         let limit = || {
             let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.lag);
             settle_limit(self.options().settle.unwrap_or(LONG_QUIET).max(lag * 2)) + LAND_TIMEOUT
@@ -76,6 +84,7 @@ impl Engine {
                 break;
             }
         }
+
         self.count_upstream();
         self.update_run(run, |state| {
             state.keep_pending_errors();

@@ -1,4 +1,7 @@
 //! Judges a run, and writes the judgement into its trace so that a record gives the same verdict.
+//!
+//! The ledger gives an [`Assessment`]: the verdict by the number of effects. A [`Judgement`] adds what only the lab
+//! knows, such as whether the fault hit a write, and the warnings for the user.
 
 use std::collections::HashSet;
 use std::num::NonZeroU32;
@@ -102,6 +105,19 @@ pub(crate) struct Judgement {
 }
 
 impl Judgement {
+    const fn has_defective_retry(&self) -> bool {
+        matches!(self.retry_body, Some(RetryBody::Defective(_)))
+    }
+
+    /// Whether a retry was so unlike its first attempt that the ledger missed it, or took it for another operation.
+    const fn has_stray_retry(&self) -> bool {
+        self.has_defective_retry() || self.has_path_change
+    }
+
+    fn is_untested(&self) -> bool {
+        self.shortfall.is_some_and(Shortfall::is_untested)
+    }
+
     fn drop_untested_warning(&mut self, setup: &Setup, options: &Options) {
         let untested = untested_warning(&self.untested, setup, options);
         self.warnings.retain(|warning| Some(warning) != untested.as_ref());
@@ -151,6 +167,7 @@ impl State {
             self.live.warn(&warning);
             self.live.mark_unknown();
         }
+
         let Some(evidence) = &mut self.evidence else { return self.live.finish(horizon) };
         self.live.finish_with(horizon, |live| {
             let judgement = evidence.judge(live, &self.current.attempts, &self.setup, options);
@@ -169,6 +186,7 @@ impl State {
             } else if shows_duplicate && *verdict == Some(Verdict::ExactlyOnce) {
                 live.warn(REPEAT_EXPECTED);
             }
+
             // A trace that lacks the duplicate must not read as a pass.
             let hides_duplicate = is_duplicate && (!shows_duplicate || live.dropped_events() > 0);
             let hides_defect = has_defect && *verdict == Some(Verdict::ExactlyOnce);
@@ -186,52 +204,73 @@ impl State {
 
     /// Adds what the ledger does not know: how the fault and the lab itself behaved.
     fn with_circumstances(&self, mut judgement: Judgement, options: &Options) -> Judgement {
-        let count_delay = self.current.diagnostics.count_delay;
+        // What the client sent.
         judgement.is_mcp = self.current.has_tool_call;
-        judgement.count_delay = count_delay;
         judgement.retry_body = self.current.attempts.retry_body(&judgement, &self.live);
-        judgement.shortfall = self.shortfall(&judgement.assessment, options);
-        // A retry that has lost its fields looks like another kind of request, but the fault did hit the write.
-        let has_defect = matches!(judgement.retry_body, Some(RetryBody::Defective(_)));
-        judgement.shortfall.take_if(|shortfall| has_defect && matches!(shortfall, Shortfall::MissedWrite { .. }));
         judgement.has_path_change = self.current.attempts.path_change.is_some();
-        // The ledger misses such a retry if it no longer matches `--match`, and otherwise takes it for another operation.
-        let has_stray_retry = has_defect || judgement.has_path_change;
-        judgement.has_stopped_at_injected_error =
-            !judgement.is_mcp && !has_stray_retry && self.stopped_at_injected_error();
-        if judgement.has_path_change {
-            judgement.drop_untested_warning(&self.setup, options);
-        }
-        let is_untested = judgement.shortfall.is_some_and(Shortfall::is_untested);
-        if options.at_most_once && !is_untested && !has_defect && self.live.calls() > 0 {
-            let is_outlasted = matches!(judgement.shortfall, Some(Shortfall::DelayOutlasted(_)));
-            let violation = self.violation(&judgement.assessment, options);
-            judgement.violation = violation.or(is_outlasted.then_some(Violation::NothingProvoked));
-        }
+        judgement.has_skipped_write = self.has_skipped_write();
+        judgement.has_unmatched_request = self.has_unmatched_request();
+        judgement.has_several_kinds = !judgement.has_stray_retry() && self.current.undeclared_kinds.len() > 1;
+
+        // How the client ended.
         let is_last = |call: u32| call as usize == self.live.calls();
         judgement.has_ended_with_error = self.current.last_error_call.is_some_and(is_last);
         judgement.has_ended_within_latency = self.current.abandoned_within_latency.is_some_and(is_last);
+        judgement.has_stopped_at_injected_error =
+            !judgement.is_mcp && !judgement.has_stray_retry() && self.stopped_at_injected_error();
+        judgement.count_delay = self.current.diagnostics.count_delay;
+
+        // What the run has tested.
         judgement.baseline = self.as_baseline();
-        judgement.has_skipped_write = self.has_skipped_write();
         judgement.lacks_fault_free_run = self.has_client_failed() && self.current.baseline.is_none();
-        judgement.has_unmatched_request = self.has_unmatched_request();
-        judgement.has_several_kinds = !has_stray_retry && self.current.undeclared_kinds.len() > 1;
-        let has_retried = judgement.has_resent_task || has_stray_retry;
-        let suggests_reset = judgement.shortfall.is_none() && !has_retried && self.ended_in_timeout();
-        let may_need_https = !is_untested && !judgement.is_mcp && !has_stray_retry && self.gave_up_at_once();
-        let warnings = &mut judgement.warnings;
+        judgement.shortfall = match self.shortfall(&judgement.assessment, options) {
+            // A retry that has lost its fields looks like another kind of request, but the fault did hit the write.
+            Some(Shortfall::MissedWrite { .. }) if judgement.has_defective_retry() => None,
+            shortfall => shortfall,
+        };
+        let fails_anyway = judgement.is_untested() || judgement.has_defective_retry() || self.live.calls() == 0;
+        if options.at_most_once && !fails_anyway {
+            judgement.violation = match (self.violation(&judgement.assessment, options), judgement.shortfall) {
+                (None, Some(Shortfall::DelayOutlasted(_))) => Some(Violation::NothingProvoked),
+                (violation, _) => violation,
+            };
+        }
+
+        if judgement.has_path_change {
+            judgement.drop_untested_warning(&self.setup, options);
+        }
+        let warnings = self.circumstance_warnings(&judgement, options);
+        judgement.warnings.extend(warnings);
+        self.with_requests(judgement, options)
+    }
+
+    fn circumstance_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
+        let mut warnings = Vec::new();
         warnings.extend(self.unmatched_writes_warning());
         warnings.extend(self.latency_warning());
-        warnings.extend(judgement.shortfall.map(|shortfall| format!("{}.", capital(&shortfall.reason()))));
-        warnings.extend(judgement.violation.map(|violation| format!("Failed --at-most-once: {}.", violation.reason())));
-        warnings.extend(count_delay.map(|delay| {
+        if let Some(shortfall) = judgement.shortfall {
+            warnings.push(format!("{}.", capital(&shortfall.reason())));
+        }
+        if let Some(violation) = judgement.violation {
+            warnings.push(format!("Failed --at-most-once: {}.", violation.reason()));
+        }
+        if let Some(delay) = judgement.count_delay {
             let delay = SimDuration::ms(u64::try_from(delay.as_millis()).unwrap_or(u64::MAX)).human();
-            format!("Counting delayed a response by {delay}, and the client stopped waiting for it.")
-        }));
-        warnings.extend(suggests_reset.then(|| TRY_RESET.to_owned()));
-        warnings.extend(may_need_https.then(|| NEVER_RETRIED.to_owned()));
-        warnings.extend(judgement.has_several_kinds.then(|| several_kinds_warning(options)));
-        self.with_requests(judgement, options)
+            warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
+        }
+
+        let has_retried = judgement.has_resent_task || judgement.has_stray_retry();
+        if self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none() {
+            warnings.push(TRY_RESET.to_owned());
+        }
+        let has_given_up = self.gave_up_at_once() && !judgement.has_stray_retry();
+        if has_given_up && !judgement.is_untested() && !judgement.is_mcp {
+            warnings.push(NEVER_RETRIED.to_owned());
+        }
+        if judgement.has_several_kinds {
+            warnings.push(several_kinds_warning(options));
+        }
+        warnings
     }
 
     /// Adds where the keys were, and what a retry has lost.
@@ -254,7 +293,9 @@ impl State {
         if let Some(RetryBody::Defective(defect)) = &judgement.retry_body {
             judgement.warnings.push(format!("{}.", capital(&defect.reason())));
             // The number of effects is right, but one of them may not be what the client intended.
-            judgement.assessment.verdict.take_if(|verdict| *verdict == Verdict::ExactlyOnce);
+            if judgement.assessment.verdict == Some(Verdict::ExactlyOnce) {
+                judgement.assessment.verdict = None;
+            }
         }
         judgement
     }
@@ -294,6 +335,7 @@ impl Evidence {
         if live.report_so_far().is_some_and(|(_, report)| report != Report::Completed) {
             self.ledger.mark_client_failed();
         }
+
         let assessment = self.ledger.assess();
         let expectation = self.ledger.expectation();
         let has_fault = !setup.scenario.fault.plan.is_empty() || live.faulted_calls().next().is_some();

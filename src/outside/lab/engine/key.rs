@@ -3,7 +3,8 @@
 //! By default a key counts in any usual header, field or query parameter. A real service reads it from one place. If a
 //! vendor's contract or `--key` names that place, a key anywhere else is *misplaced*, and does not count.
 //!
-//! [`KeyRule::find`] is the only function that looks for a key. The mocks, the proxy and the comparison of retries all use it.
+//! [`KeyRule::find`] is the only function that looks for a key. The mocks, the proxy and the comparison of retries all
+//! use it.
 
 mod candidates;
 mod places;
@@ -96,16 +97,18 @@ impl KeyRule {
 
     /// The key that counts, or else any other.
     pub(crate) fn find(&self, request: KeySources<'_>) -> Option<FoundKey> {
-        let counted = |(place, value)| FoundKey { value, place, belongs_in: None };
-        let read = |matching| self.places.iter().find_map(|place| request.read(place, matching));
+        let read_named_places = |matching| self.places.iter().find_map(|place| request.read(place, matching));
         if self.matching == Matching::LastResort {
-            return request.read_usual_places().or_else(|| read(self.matching)).map(counted);
+            let (place, value) = request.read_usual_places().or_else(|| read_named_places(self.matching))?;
+            return Some(FoundKey { value, place, belongs_in: None });
+        }
+        if let Some((place, value)) = read_named_places(self.matching) {
+            return Some(FoundKey { value, place, belongs_in: None });
         }
 
-        read(self.matching).map(counted).or_else(|| {
-            let (place, value) = read(Matching::AnyDepth).or_else(|| request.read_usual_places())?;
-            Some(FoundKey { value, place, belongs_in: self.places.first().cloned() })
-        })
+        // A key anywhere else is misplaced, unless the rule names no place.
+        let (place, value) = read_named_places(Matching::AnyDepth).or_else(|| request.read_usual_places())?;
+        Some(FoundKey { value, place, belongs_in: self.places.first().cloned() })
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 
 use super::LossMode;
 use super::state::State;
-use crate::evidence::{Assessment, Fingerprint, Ledger, Prelude};
+use crate::evidence::{Assessment, Fingerprint, Prelude};
 use crate::lab::config::options::Options;
 use crate::model::SimDuration;
 use crate::model::fault::{CallFault, MessageDelivery, RequestDelivery};
@@ -78,12 +78,14 @@ impl State {
         if !self.has_client_failed() || !has_sent_request || !needs_reason {
             return None;
         }
+
         if self.is_fault_free() {
             return Some(Shortfall::FailsWithoutFault);
         }
         if let Some(baseline) = &self.current.baseline {
             return baseline.has_client_failed.then_some(Shortfall::FailsWithoutFault);
         }
+
         if !self.is_any_path {
             return None;
         }
@@ -118,6 +120,7 @@ impl State {
             let is_missed = live.calls() > 0 && !plan.is_empty() && !has_hit_lookup;
             return is_missed.then_some(Shortfall::NotInjected);
         };
+
         let ledger = &self.evidence.as_ref()?.ledger;
         let has_hit_only_reads = live.faulted_calls().all(|call| ledger.is_empty_success(call as usize - 1));
         // Any other failure is the fault's doing, and has a verdict of its own.
@@ -126,10 +129,16 @@ impl State {
         if stopped_before_write || (would_pass && !assessment.has_tested_effect) {
             return Some(Shortfall::MissedWrite { request });
         }
-        let idle_delay =
-            |call: u32| if ledger.was_resent(call as usize - 1) { None } else { self.outlasted_delay(call) };
-        let delays: Vec<SimDuration> = live.faulted_calls().map(idle_delay).collect::<Option<_>>()?;
-        delays.into_iter().max().map(Shortfall::DelayOutlasted)
+
+        // The fault provoked nothing if every call that it hit was only delayed, and was never resent.
+        let mut longest_delay = SimDuration::ZERO;
+        for call in live.faulted_calls() {
+            if ledger.was_resent(call as usize - 1) {
+                return None;
+            }
+            longest_delay = longest_delay.max(self.outlasted_delay(call)?);
+        }
+        Some(Shortfall::DelayOutlasted(longest_delay))
     }
 
     /// The delay of a call, if the client learned the call's result in spite of it.
@@ -150,9 +159,13 @@ impl State {
     /// Whether the client left out a write that it had sent in an earlier run, as if it remembered the result.
     pub(super) fn has_skipped_write(&self) -> bool {
         let calls = self.live.calls();
-        if !self.current.follows_run_with_writes || calls == 0 {
-            return self.current.follows_run_with_writes;
+        if !self.current.follows_run_with_writes {
+            return false;
         }
+        if calls == 0 {
+            return true;
+        }
+
         let (Some(baseline), Some(evidence)) = (&self.current.baseline, &self.evidence) else { return false };
         let kinds: HashSet<Fingerprint> = (0..calls).map(|call| evidence.ledger.kind_of_call(call)).collect();
         // After a request that failed, the client has another reason to stop.
@@ -161,8 +174,9 @@ impl State {
 
     /// Whether a fault made a request fail, and the client sent nothing after it.
     pub(super) fn gave_up_at_once(&self) -> bool {
-        let gave_up = |ledger: &Ledger| !ledger.is_fully_acknowledged() && !ledger.may_have_retry();
-        self.live.faulted_calls().next().is_some() && self.evidence.as_ref().is_some_and(|it| gave_up(&it.ledger))
+        let Some(evidence) = &self.evidence else { return false };
+        let has_fault = self.live.faulted_calls().next().is_some();
+        has_fault && !evidence.ledger.is_fully_acknowledged() && !evidence.ledger.may_have_retry()
     }
 
     /// Whether the client's last request got an error that the lab had injected, and the client then gave up.

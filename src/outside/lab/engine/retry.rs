@@ -1,10 +1,11 @@
 //! Compares a failed write with a later request, and finds whatever the later one has lost.
 //!
-//! A client that reads its body from a stream has nothing left to send in a retry. Another one builds its retry anew, and
-//! forgets the query. The count of effects is right all the same, but the effect is not the one that the client intended.
+//! A client that reads its body from a stream has nothing left to send in a retry. Another one builds its retry anew,
+//! and forgets the query. The count of effects is right all the same, but the effect is not the one that the client
+//! intended.
 //!
-//! So a retry must have everything that the first attempt had. A value may change, as a timestamp does, and a field may be
-//! added. But if anything is missing, empty or cut short, the retry has *lost* it. Nor may a retry repeat its own
+//! So a retry must have everything that the first attempt had. A value may change, as a timestamp does, and a field may
+//! be added. But if anything is missing, empty or cut short, the retry has *lost* it. Nor may a retry repeat its own
 //! values, as `?to=ann&to=ann` does after `?to=ann`.
 //!
 //! - `request` decides whether two requests can be attempts at one write.
@@ -74,10 +75,11 @@ impl SentRequest {
             return None;
         }
 
+        // The least of these defects explains the others.
         let details = [
             body.detail,
             self.dropped_key(later, hints).map(DefectDetail::Key),
-            (!query.missing.is_empty()).then(|| DefectDetail::Query(query.missing.clone())),
+            if query.missing.is_empty() { None } else { Some(DefectDetail::Query(query.missing.clone())) },
             query.defective.as_ref().map(|field| DefectDetail::Query(vec![field.name.clone()])),
             headers::first_dropped(self.headers(), later.headers()).map(|name| DefectDetail::Header(name.to_string())),
             repeats_segments(self.path(), later.path()).then(|| DefectDetail::Path(later.path().to_owned())),
@@ -87,6 +89,8 @@ impl SentRequest {
         if let Some(detail) = details.into_iter().flatten().min() {
             let has_other_value = query.has_other_value || body.differences.has_other_value;
             let has_lost_all = later.has_blank_body() && !self.has_blank_body();
+
+            // A shared key proves a retry. Without one, the question is whether another task could look like this.
             let certainty = match pairing {
                 Pairing::Key | Pairing::KeyOnAnotherPath => Certainty::Certain,
                 Pairing::Path | Pairing::PathWithNewKey if has_other_value => Certainty::OtherTaskPossible,
@@ -105,7 +109,10 @@ impl SentRequest {
             return Some(Comparison::Complete(RetryBody::Same));
         }
         let is_retry = matches!(pairing, Pairing::Key | Pairing::KeyOnAnotherPath) || self.resembles(later, hints);
-        is_retry.then(|| Comparison::Complete(RetryBody::Changed(defect::changed_names(&body.differences, &query))))
+        if !is_retry {
+            return None;
+        }
+        Some(Comparison::Complete(RetryBody::Changed(defect::changed_names(&body.differences, &query))))
     }
 
     /// The defect if a retry announced a body, and stopped after this many bytes.
@@ -163,6 +170,8 @@ fn whole_body_defect(
     if is_blank(retry_body) {
         return Some(spent);
     }
+
+    // Decoding the retry has only led back to the first attempt's compressed bytes.
     if *retry_body == first.body && retry_body != first_body {
         let is_labelled = retry.headers().contains_key(CONTENT_ENCODING) && retry.body != first.body;
         return Some(if is_labelled {
@@ -212,16 +221,24 @@ fn compare_contents(
     };
     let differences = Differences::between(&first_tree, &retry_tree, first.null_meaning());
 
-    let has_lost_something = differences.has_other_value || !differences.missing.is_empty();
+    let is_encoded_twice =
+        differences.defective.as_ref().is_some_and(|field| field.defect == FieldDefect::EncodedTwice);
+    if is_encoded_twice {
+        return BodyComparison { detail: Some(DefectDetail::EncodedTwice), differences };
+    }
+
+    // If the whole body was cut short, the differences between its fields are only a consequence.
+    let has_lost_something =
+        differences.has_other_value || !differences.missing.is_empty() || differences.defective.is_some();
+    if has_lost_something && is_piece(first_body, retry_body) {
+        return DefectDetail::Content { body, field: None }.into();
+    }
+
     let detail = match &differences.defective {
-        Some(field) if field.defect == FieldDefect::EncodedTwice => Some(DefectDetail::EncodedTwice),
-        _ if is_piece(first_body, retry_body) && (has_lost_something || differences.defective.is_some()) => {
-            return DefectDetail::Content { body, field: None }.into();
-        }
-        Some(field) => {
-            Some(DefectDetail::Content { body, field: Some(field.clone()).filter(|field| !field.name.is_empty()) })
-        }
-        None => (!differences.missing.is_empty()).then(|| DefectDetail::Fields(differences.missing.clone())),
+        Some(field) if field.name.is_empty() => Some(DefectDetail::Content { body, field: None }),
+        Some(field) => Some(DefectDetail::Content { body, field: Some(field.clone()) }),
+        None if differences.missing.is_empty() => None,
+        None => Some(DefectDetail::Fields(differences.missing.clone())),
     };
     BodyComparison { detail, differences }
 }

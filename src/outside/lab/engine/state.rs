@@ -242,15 +242,19 @@ impl State {
             breaker: Breaker::current(),
             partial_answer: None,
         };
+
         if self.current.is_closed {
             return Err(Full);
         }
         let masking = self.mask(&mut call);
         let key = call.key.as_deref();
         if masking.is_err() || !self.live.accepts(key) {
-            self.ledger().map(Ledger::record_dropped_write);
+            if let Some(ledger) = self.ledger() {
+                ledger.record_dropped_write();
+            }
             return Err(Full);
         }
+
         self.start_clock();
         if let Some(found) = call.found_key {
             self.current.key_places.add(found);
@@ -267,6 +271,7 @@ impl State {
             evidence.sync_mock_effects(&self.live);
             self.live.limit_tasks(self.task_limit());
         }
+
         let write = call.write;
         if let Some(UrlWrite::Resource(write)) = write {
             declare_next_write(&mut self.live, write);
@@ -276,9 +281,12 @@ impl State {
         if let Some(UrlWrite::PutWithQuery(request)) = write {
             self.current.puts_with_query.insert(call, request);
         }
+
         let ticket = Ticket { run: self.run, call };
         _ = waiter.hooks.ticket.set(ticket);
-        self.current.forwarders.extend(waiter.hooks.work.take().map(|forward| (call, forward)));
+        if let Some(forward) = waiter.hooks.work.take() {
+            self.current.forwarders.insert(call, forward);
+        }
         self.current.calls.insert(call, waiter);
         Ok(ticket)
     }
@@ -314,7 +322,9 @@ impl State {
 
     pub(super) fn disconnect(&mut self, call: u32) {
         self.compare_wait_with_latency(call);
-        self.current.abandoned.extend(self.current.calls.remove(&call).map(|_| call));
+        if self.current.calls.remove(&call).is_some() {
+            self.current.abandoned.insert(call);
+        }
         self.end_call(call, false);
         self.live.hang_up(call);
     }
@@ -357,11 +367,11 @@ impl State {
 
     /// Shows a client that it will get no response, in the way that the fault or else `--lost` asks for.
     fn lose_response(&mut self, call: u32) {
-        let waiter = self.current.calls.get_mut(&call);
-        let substitute = waiter.and_then(|waiter| {
+        let substitute = self.current.calls.get(&call).and_then(|waiter| waiter.substitute);
+        if let Some(waiter) = self.current.calls.get_mut(&call) {
             waiter.partial_answer = None;
-            waiter.substitute
-        });
+        }
+
         match substitute {
             Some(Substitute::GatewayError(status)) => self.fail_at_gateway(call, status),
             Some(Substitute::BrokenResponse) => self.break_response(call),
@@ -410,6 +420,7 @@ impl State {
         }
         // A response after the client has finished acknowledges nothing, even if the connection is still open.
         self.end_call(call, matches!(answer, Response::Success { .. }) && !self.current.is_closed);
+
         let Some(waiter) = self.current.calls.remove(&call) else { return };
         match answer {
             Response::Success { .. } => self.current.aim.record_success(),
@@ -421,6 +432,7 @@ impl State {
         if !self.current.is_closed && is_delayed(&self.live, call) {
             self.current.outlasted_delays.insert(call, self.live.now().since(waiter.sent_at));
         }
+
         let answer = match (answer, waiter.partial_answer) {
             (Response::Broken { .. }, Some(partial)) => partial,
             (Response::Broken { .. }, None) => return,

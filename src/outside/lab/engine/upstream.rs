@@ -85,6 +85,7 @@ impl Engine {
             state.current.deliveries[delivery].responded = Some(Instant::now());
             let Some(ledger) = state.ledger() else { return };
             let effects = ledger.finish_delivery(delivery, response, total);
+
             let has_effect = effects.iter().any(|effect| effect.delivery == delivery && !effect.is_earlier);
             let outcome = match response.outcome {
                 Outcome::Rejected => UpstreamOutcome::Refused(refusal(&response)),
@@ -97,6 +98,7 @@ impl Engine {
             if response.outcome == Outcome::Interim {
                 state.end_call(dispatch.call, false);
             }
+
             state.commit(&effects);
             let is_forwarded = if response.is_broken {
                 state.pass_on_broken_response(dispatch.call);
@@ -129,7 +131,8 @@ impl Engine {
         });
     }
 
-    /// Records that counting made up much of a delivery's time. That matters if no fault explains why its client gave up.
+    /// Records that counting made up much of a delivery's time. That matters if no fault explains why its client gave
+    /// up.
     pub(crate) fn record_slow_count(&self, Dispatch { run, call, .. }: Dispatch, delay: Duration) {
         self.update_run(run, |state| {
             let is_abandoned = state.current.abandoned.contains(&call);
@@ -149,11 +152,12 @@ impl Engine {
         self.update_run(run, |state| {
             let lag = state.upstream.as_ref().map_or(Duration::ZERO, |link| link.lag);
             let Some(ledger) = state.ledger() else { return Duration::ZERO };
-            let quiet = self.options().settle.unwrap_or_else(|| match ledger {
-                _ if ledger.has_unanswered_work() => LONG_QUIET,
-                _ if ledger.may_grow() => DEFAULT_QUIET,
-                _ => Duration::ZERO,
-            });
+            let quiet = match self.options().settle {
+                Some(stated) => stated,
+                None if ledger.has_unanswered_work() => LONG_QUIET,
+                None if ledger.may_grow() => DEFAULT_QUIET,
+                None => Duration::ZERO,
+            };
             // A repeat's effect may lag as long as an earlier one did, and somewhat longer.
             if ledger.has_delivery_without_effect() { quiet.max(lag * 3 / 2) } else { quiet }
         })

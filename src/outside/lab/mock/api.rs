@@ -99,8 +99,10 @@ impl ApiError {
 
 /// Lists a POST that never reached the ledger. Reads are not listed: browsers ask for `/favicon.ico` and the like.
 pub(super) fn note_rejected(engine: &Engine, method: &Method, error: &ApiError, purpose: Purpose) {
+    if method != Method::POST {
+        return;
+    }
     match purpose {
-        _ if method != Method::POST => {}
         Purpose::Charge => engine.refuse_write(error),
         Purpose::Other => engine.note_refused(&error.message),
     }

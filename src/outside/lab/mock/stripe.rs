@@ -99,11 +99,13 @@ impl Stripe {
         let contract = &setup.scenario.contract;
         let headers = request.headers();
         let caller = Caller::of(headers)?;
+
         // Stripe's SDKs send the standard header, so it counts under every contract.
         let found = take_key(contract, request, &mut params.0)?;
         let key = found.and_then(|key| key.counted_value().map(str::to_owned)).or(idempotency_key(headers)?);
         let key = key.map(|key| caller.scope(key));
         caller.add_account(&mut params);
+
         let stored_key = if contract.stores_keys() { key.as_deref() } else { None };
         let payment = {
             let mut account = self.account();

@@ -9,8 +9,9 @@ pub(super) fn send(request: &mut HeaderMap, set_cookies: &[HeaderValue], path: &
     }
     let present = request.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
     let mut pairs: Vec<&str> = present.flat_map(|value| value.split(';')).map(str::trim).collect();
+
     for cookie in set_cookies.iter().filter_map(|value| value.to_str().ok()) {
-        if !attribute(cookie, "path").is_none_or(|scope| covers(scope, path)) {
+        if attribute(cookie, "path").is_some_and(|scope| !covers(scope, path)) {
             continue;
         }
         let pair = cookie.split(';').next().unwrap_or_default().trim();
@@ -21,6 +22,7 @@ pub(super) fn send(request: &mut HeaderMap, set_cookies: &[HeaderValue], path: &
             pairs.push(pair);
         }
     }
+
     match pairs.join("; ").parse::<HeaderValue>() {
         Ok(value) if !value.is_empty() => request.insert(COOKIE, value),
         _ => request.remove(COOKIE),

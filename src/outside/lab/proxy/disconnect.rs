@@ -1,7 +1,7 @@
 //! Relays a client's disconnect to the upstream, since some services cancel the handler or release the key then.
 //!
-//! The proxy closes only its sending half. The service reads the same end of file as after a full close, and if it carries
-//! on, the lab still learns when and how it finished.
+//! The proxy closes only its sending half. The service reads the same end of file as after a full close, and if it
+//! carries on, the lab still learns when and how it finished.
 
 use std::io;
 use std::pin::Pin;
@@ -20,8 +20,8 @@ pub(crate) struct ClientConnection {
 }
 
 impl ClientConnection {
-    /// Gives each delivery its signal. Only the first is tied to the client, and only if the client is still there: copies
-    /// and late requests come from the network.
+    /// Gives each delivery its signal. Only the first is tied to the client, and only if the client is still there:
+    /// copies and late requests come from the network.
     pub(crate) fn per_delivery(&self) -> impl Fn() -> Disconnect + Send + use<> {
         let receiver = self.is_complete.subscribe();
         let is_first = AtomicBool::new(true);

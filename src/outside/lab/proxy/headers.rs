@@ -52,6 +52,7 @@ pub(super) fn for_upstream(client: &Client, head: &Parts, host: Host, has_known_
     let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
     outgoing.uri = format!("{}{path}", base_path(client.url())).parse().ok()?;
     outgoing.version = Version::HTTP_11;
+
     let headers = &mut outgoing.headers;
     remove_hop_by_hop(headers, is_websocket(&head.headers));
     if has_known_length {
@@ -64,6 +65,7 @@ pub(super) fn for_upstream(client: &Client, head: &Parts, host: Host, has_known_
         headers.insert(TE, HeaderValue::from_static("trailers"));
         headers.append(CONNECTION, HeaderValue::from_static("TE"));
     }
+
     if host == Host::Replaced
         && let Some(lab_host) = headers.insert(HOST, client.host())
     {
@@ -78,8 +80,8 @@ fn accepts_trailers(headers: &HeaderMap) -> bool {
     values.flat_map(|value| value.split(',')).any(|coding| coding.trim().eq_ignore_ascii_case("trailers"))
 }
 
-/// CSRF checks compare `Origin` and `Referer` with the host, so every header that names the lab must change with `Host`.
-/// A foreign origin stays foreign.
+/// CSRF checks compare `Origin` and `Referer` with the host, so every header that names the lab must change with
+/// `Host`. A foreign origin stays foreign.
 fn readdress(headers: &mut HeaderMap, lab_host: &str, upstream: &Uri) {
     let host = upstream.authority().map_or("", |authority| authority.as_str());
     let has_forwarded_scheme = headers.contains_key("x-forwarded-proto") || headers.contains_key("forwarded");
@@ -87,12 +89,20 @@ fn readdress(headers: &mut HeaderMap, lab_host: &str, upstream: &Uri) {
         rewrite(headers, name.as_str(), |url| {
             let (scheme, rest) = url.split_once("://")?;
             let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+            if !authority.eq_ignore_ascii_case(lab_host) {
+                return None;
+            }
+
+            // A service that is told the original scheme compares with that one. An origin has no path.
             let scheme = if has_forwarded_scheme { scheme } else { upstream.scheme_str()? };
             let base = if path.is_empty() { "" } else { base_path(upstream) };
-            authority.eq_ignore_ascii_case(lab_host).then(|| format!("{scheme}://{host}{base}{path}"))
+            Some(format!("{scheme}://{host}{base}{path}"))
         });
     }
+
     rewrite(headers, "x-forwarded-host", |value| value.eq_ignore_ascii_case(lab_host).then(|| host.to_owned()));
+
+    // This header has pairs, as in `for=192.0.2.1;host="localhost:8080"`.
     rewrite(headers, "forwarded", |value| {
         let names_lab = |pair: &str| pair.trim().replace('"', "").eq_ignore_ascii_case(&format!("host={lab_host}"));
         let pair = value.split([';', ',']).find(|pair| names_lab(pair))?;
@@ -114,6 +124,7 @@ fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String>
     let own_scheme = upstream.scheme_str()?;
     let own_authority = upstream.authority()?.as_str();
     let (scheme, authority, rest) = reference::split(target);
+
     let default_port = if own_scheme == "https" { ":443" } else { ":80" };
     let names_upstream = (scheme.is_empty() || scheme.eq_ignore_ascii_case(own_scheme))
         && authority.trim_end_matches(default_port).eq_ignore_ascii_case(own_authority.trim_end_matches(default_port));
@@ -124,6 +135,7 @@ fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String>
         _ if names_upstream || names_lab => reference::resolve("/", rest),
         _ => return None,
     };
+
     // A path that starts with two slashes would read as a host.
     let inside = path.strip_prefix(base_path(upstream)).filter(|path| path.starts_with('/') && !path.starts_with("//"));
     Some(inside.map_or_else(|| format!("{own_scheme}://{own_authority}{path}"), str::to_owned))

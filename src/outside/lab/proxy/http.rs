@@ -36,9 +36,12 @@ impl HttpProxy {
         is_declared_write: bool,
     ) -> io::Result<Reply> {
         let format = ErrorFormat::of(request.head.uri.path());
-        let key_name = self.forwarder.engine.options().key.as_deref();
+        let engine = &self.forwarder.engine;
+        let key_name = engine.options().key.as_deref();
         let mut call = Call::http(&request.head, &request.body, key_name, &KeyRule::for_service(key_name));
         call.identity = call.identity.with_declared_write(is_declared_write);
+
+        // The engine calls `forward` once for each delivery. A reply that no fault replaces arrives in `received`.
         let request = Arc::new(request);
         let (replies, mut received) = unbounded_channel();
         let connection = ClientConnection::default();
@@ -56,19 +59,20 @@ impl HttpProxy {
                 proxy.meter.deliver(dispatch, exchange, |reply| _ = replies.send(reply)).await;
             });
         };
-        let result = self
-            .forwarder
-            .engine
-            .submit(call, CallHooks { work: Some(Box::new(forward)), ..CallHooks::default() })
-            .await;
+        let hooks = CallHooks { work: Some(Box::new(forward)), ..CallHooks::default() };
+
+        let result = engine.submit(call, hooks).await;
         connection.complete();
 
-        let injected = |error: ApiError| Ok(into_reply(format.injected_error(&error, self.forwarder.engine.options())));
-        match result {
-            Ok(Some((answer, _))) => received.try_recv().unwrap_or_else(|_| injected(ApiError::from_service(answer))),
-            Ok(None) => Err(reset()),
-            Err(error) => injected(error.into()),
-        }
+        let error = match result {
+            Ok(Some((answer, _))) => match received.try_recv() {
+                Ok(upstream_reply) => return upstream_reply,
+                Err(_) => ApiError::from_service(answer),
+            },
+            Ok(None) => return Err(reset()),
+            Err(error) => error.into(),
+        };
+        Ok(into_reply(format.injected_error(&error, engine.options())))
     }
 
     /// Delivers a request once. Returns the evidence, and the reply for the client.

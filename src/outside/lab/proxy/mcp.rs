@@ -149,16 +149,20 @@ impl Interceptor {
         self.resumption.remember(scope, request.id(), Arc::clone(&tracked.ticket));
         let (responses, mut received) = mpsc::unbounded_channel();
         let hooks = self.hooks(Arc::clone(&tracked), request.id().clone(), exchange, responses);
+
         let key_name = self.engine.options().key.as_deref();
         let mut call =
             Call::upstream(request.tool().unwrap_or_default(), "arguments", request.arguments(), headers, key_name);
         apply_meta_key(request, &mut call, key_name);
+
         let run = self.engine.run();
         let result = tokio::select! {
             biased;
             result = self.engine.submit(call, hooks) => result,
             () = tracked.cancelled() => return Interception::Abandoned,
         };
+
+        // The channel is empty if a fault has replaced the server's response.
         match (result, received.try_recv()) {
             (Ok(Some(_)), Ok(Some(response))) => Interception::Response(response),
             (Ok(Some(_)), Ok(None)) => Interception::Error(no_response()),
@@ -194,7 +198,8 @@ impl Interceptor {
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
         let deliver = move |dispatch| {
-            // The original keeps the client's id, so a cancellation applies to it. Servers confuse copies that share one.
+            // The original keeps the client's id, so a cancellation applies to it. Servers confuse copies that share
+            // one.
             let is_original = !call.was_delivered.swap(true, Ordering::Relaxed) && !*call.is_cancelled.borrow();
             let exchange = exchange(if is_original { id.clone() } else { pending::fresh_id() });
             let unsent = Arc::clone(&call.unsent).try_read_owned();
@@ -207,6 +212,7 @@ impl Interceptor {
                 };
                 (evidence, response)
             };
+
             let meter = Arc::clone(&meter);
             let responses = responses.clone();
             runtime

@@ -1,4 +1,6 @@
 //! Measures the effects of forwarded requests, by counting before and after them. Shared by HTTP and MCP.
+//!
+//! The *baseline* is the count before a run's first request. The count has *settled* once it has stopped changing.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -46,8 +48,8 @@ impl Meter {
         })
     }
 
-    /// Runs one exchange with the upstream and records its evidence. `reply` gets the upstream's response unless a fault
-    /// replaces it, and must not call the engine.
+    /// Runs one exchange with the upstream and records its evidence. `reply` gets the upstream's response unless a
+    /// fault replaces it, and must not call the engine.
     pub(crate) async fn deliver<R>(
         &self,
         dispatch: Dispatch,

@@ -43,23 +43,23 @@ impl Basis {
 
     /// A line about the key or a repeated ID if there was one, and a line about the retries if there were any.
     pub(super) fn lines(&self) -> impl Iterator<Item = String> + use<> {
-        let key = (!self.key_places.is_empty()).then(|| format!("Key: in {}", self.key_places.join(" and ")));
-        let ids = (!self.repeated_ids.is_empty())
-            .then(|| format!("Repeated ID, not counted as a key: in {}", self.repeated_ids.join(" and ")));
-        let body = match &self.retry_body {
-            None => None,
-            Some(RetryBody::Defective(_)) => {
-                Some("not a complete repeat of the first attempt (see the warning)".to_owned())
-            }
-            Some(RetryBody::Same) => Some("the same as in the first attempt".to_owned()),
-            Some(RetryBody::Changed(fields)) if fields.is_empty() => {
-                Some("differs from the first attempt's".to_owned())
-            }
-            Some(RetryBody::Changed(fields)) => {
-                Some(format!("differs from the first attempt's in {}", fields.join(", ")))
-            }
-        };
-        key.into_iter().chain(ids).chain(body.map(|body| format!("Retry body: {body}")))
+        let mut lines = Vec::new();
+        if !self.key_places.is_empty() {
+            lines.push(format!("Key: in {}", self.key_places.join(" and ")));
+        }
+        if !self.repeated_ids.is_empty() {
+            lines.push(format!("Repeated ID, not counted as a key: in {}", self.repeated_ids.join(" and ")));
+        }
+        if let Some(body) = &self.retry_body {
+            let comparison = match body {
+                RetryBody::Same => "the same as in the first attempt",
+                RetryBody::Changed(fields) if fields.is_empty() => "differs from the first attempt's",
+                RetryBody::Changed(fields) => &format!("differs from the first attempt's in {}", fields.join(", ")),
+                RetryBody::Defective(_) => "not a complete repeat of the first attempt (see the warning)",
+            };
+            lines.push(format!("Retry body: {comparison}"));
+        }
+        lines.into_iter()
     }
 }
 

@@ -1,6 +1,8 @@
 //! Finds the likeliest reason why a run failed.
 //!
 //! A problem is chosen only if the run shows what its cause presumes. Otherwise the advice states what was observed.
+//!
+//! A run can show several problems. The checks below are in order of precedence, and the first that applies is named.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -93,65 +95,111 @@ pub(super) enum Problem {
 impl Problem {
     /// `None` if the run has no problem, even under `--strict`.
     pub(super) fn of(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
+        // The lab's own doing comes first.
+        if judgement.count_delay.is_some() {
+            return Some(Self::Unknown(Some(Doubt::SlowCount)));
+        }
+        if summary.doubts.contains(&Doubt::HostRewritten) {
+            return Some(Self::Unknown(Some(Doubt::HostRewritten)));
+        }
+
+        if let Some(defect) = summary.basis.defect() {
+            return Some(Self::DefectiveRetry(defect.kind()));
+        }
+        if is_caused_by_path_change(summary, judgement) {
+            return Some(Self::PathChanged);
+        }
+        if summary.result.verdict == Some(Verdict::Duplicate) {
+            return Some(Self::of_duplicate(judgement, live, options));
+        }
+        if let Some(problem) = Self::of_hindered_test(summary, judgement, options) {
+            return Some(problem);
+        }
+        Self::of_outcome(summary, judgement, live, options)
+    }
+
+    /// The reason, if any, why the client's write did not get a fair test.
+    fn of_hindered_test(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
         let result = &summary.result;
-        let untested = judgement.shortfall.filter(|shortfall| shortfall.is_untested());
-        let has_repeat = judgement.has_resent_task || live.faulted_calls().next().is_some();
-        let is_any_path = options.any_path.is_some();
-        let has_failed_by_itself =
-            matches!(untested, Some(Shortfall::FailsWithoutFault | Shortfall::FailsAfterSuccess));
-        // With `--at-most-once`, a task that stays undone is not the problem.
-        let may_be_missing = options.at_most_once && result.refused.requests == 0;
-        let lacks_effect = result.verdict == Some(Verdict::Missing) && !may_be_missing;
+        let has_failed_by_itself = has_failed_by_itself(judgement);
+
+        // The time ran out.
+        if result.cut_off {
+            let has_response = judgement.is_fully_acknowledged || judgement.has_ended_with_error;
+            return Some(if has_response { Self::StillRunning } else { Self::CutOff });
+        }
+        if judgement.has_ended_within_latency {
+            return Some(Self::Latency);
+        }
+
+        // The lab or the mock's contract refused the write.
+        let may_have_lost_write = result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused);
         let has_lost_write = result.refused.requests > 0 && (result.attempts == 0 || has_failed_by_itself);
-        // Any other doubt has a remedy of its own.
-        let may_be_count = summary.doubts.iter().all(|it| matches!(it, Doubt::CountIncomplete | Doubt::UncountedWrite));
-        let is_misreported = result.outcome == Some(OutcomeKind::FalseFailure)
-            || summary.violation == Some(Violation::CompletedWithoutEffect);
-        let key_refusal = judgement.key_refusal.filter(|_| lacks_effect || has_failed_by_itself || is_misreported);
-        let has_missed_write = matches!(untested, Some(Shortfall::MissedWrite { .. } | Shortfall::WriteNotIdentified));
-        let has_wrong_result = result.verdict != Some(Verdict::ExactlyOnce) || is_misreported || has_missed_write;
-        // Any other doubt needs the option that settles it. The mock payment API refuses an unknown path.
-        let is_settled = summary.doubts.iter().all(|doubt| *doubt == Doubt::Refused) && !result.cut_off;
-        let blames_path = judgement.has_path_change && has_wrong_result && is_settled && !has_failed_by_itself;
+        if may_have_lost_write || has_lost_write {
+            return Some(Self::Refused);
+        }
+        if let Some(refusal) = judgement.key_refusal
+            && (lacks_effect(summary, options) || has_failed_by_itself || is_misreported(summary))
+        {
+            return Some(Self::KeyRefused(refusal));
+        }
+
+        // The count missed the write. A doubt about anything else has a remedy of its own.
+        let doubts_only_count =
+            summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
+        if judgement.full_page.is_some() && doubts_only_count && matches!(result.verdict, None | Some(Verdict::Missing))
+        {
+            return Some(Self::FullPage);
+        }
+
+        // The client did not send its write, or the fault did not hit it.
+        if judgement.has_skipped_write && result.refused.requests == 0 {
+            return Some(Self::StoredState);
+        }
+        if options.any_path.is_some() && has_failed_by_itself {
+            return Some(Self::UnusableBody);
+        }
+        if result.attempts == 0 {
+            return Some(match options.any_path {
+                None => Self::NoWrite,
+                Some(_) if judgement.has_unmatched_request => Self::NoMatch,
+                Some(_) => Self::NoRequest,
+            });
+        }
+        if has_failed_by_itself || has_fault_missed_write(judgement) {
+            return judgement.shortfall.map(Self::Shortfall);
+        }
+        None
+    }
+
+    /// The problem of a run that was not hindered, and has no duplicate.
+    fn of_outcome(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
+        if summary.result.verdict.is_none() {
+            return Some(Self::Unknown(summary.doubts.first().copied()));
+        }
+
         let has_only_successes = judgement.is_fully_acknowledged && !judgement.has_ended_with_error;
-        let lacks_response = !judgement.is_fully_acknowledged && !judgement.has_ended_with_error;
-        Some(match (result.verdict, result.outcome) {
-            // The lab's own doing comes first.
-            _ if judgement.count_delay.is_some() => Self::Unknown(Some(Doubt::SlowCount)),
-            _ if summary.doubts.contains(&Doubt::HostRewritten) => Self::Unknown(Some(Doubt::HostRewritten)),
-            _ if summary.basis.defect().is_some() => Self::DefectiveRetry(summary.basis.defect()?.kind()),
-            _ if blames_path => Self::PathChanged,
-            (Some(Verdict::Duplicate), _) if judgement.has_several_kinds && !has_repeat => Self::SeveralKinds,
-            (Some(Verdict::Duplicate), _) if judgement.has_repeated_put_with_query => Self::PutWithQuery,
-            (Some(Verdict::Duplicate), _) => match Self::of_duplicate(judgement, live, options) {
-                problem @ (Self::KeylessApi | Self::ExtraEffects) => problem,
-                _ if judgement.key_places.misplacement(judgement.is_mcp).is_some() => Self::MisplacedKey,
-                problem => problem,
-            },
-            _ if result.cut_off && lacks_response => Self::CutOff,
-            _ if result.cut_off => Self::StillRunning,
-            _ if judgement.has_ended_within_latency => Self::Latency,
-            (None, _) if summary.doubts.contains(&Doubt::Refused) => Self::Refused,
-            _ if has_lost_write => Self::Refused,
-            _ if key_refusal.is_some() => Self::KeyRefused(key_refusal?),
-            (None | Some(Verdict::Missing), _) if judgement.full_page.is_some() && may_be_count => Self::FullPage,
-            _ if judgement.has_skipped_write && result.refused.requests == 0 => Self::StoredState,
-            _ if is_any_path && has_failed_by_itself => Self::UnusableBody,
-            _ if result.attempts == 0 && !is_any_path => Self::NoWrite,
-            _ if result.attempts == 0 && judgement.has_unmatched_request => Self::NoMatch,
-            _ if result.attempts == 0 => Self::NoRequest,
-            _ if has_failed_by_itself || has_missed_write => Self::Shortfall(untested?),
-            (None, _) => Self::Unknown(summary.doubts.first().copied()),
-            _ if summary.violation == Some(Violation::FailedWithEffect) && has_only_successes => Self::SuccessIgnored,
-            _ if summary.violation.is_some() => Self::Violation(summary.violation?),
-            _ if lacks_effect => Self::of_missing(summary, judgement, live),
-            _ if judgement.shortfall.is_some() => Self::Shortfall(judgement.shortfall?),
-            _ if !summary.untested_tasks.is_empty() => Self::UntestedTask,
-            (_, Some(OutcomeKind::FalseFailure)) if has_only_successes => Self::SuccessIgnored,
-            (_, Some(OutcomeKind::FalseFailure)) if has_stored_error(live) => Self::StoredError,
-            (_, Some(OutcomeKind::FalseFailure)) => Self::SuccessUnseen,
-            _ => return None,
-        })
+        match summary.violation {
+            Some(Violation::FailedWithEffect) if has_only_successes => return Some(Self::SuccessIgnored),
+            Some(violation) => return Some(Self::Violation(violation)),
+            None => {}
+        }
+        if lacks_effect(summary, options) {
+            return Some(Self::of_missing(summary, judgement, live));
+        }
+        if let Some(shortfall) = judgement.shortfall {
+            return Some(Self::Shortfall(shortfall));
+        }
+        if !summary.untested_tasks.is_empty() {
+            return Some(Self::UntestedTask);
+        }
+
+        match summary.result.outcome? {
+            OutcomeKind::FalseFailure if has_only_successes => Some(Self::SuccessIgnored),
+            OutcomeKind::FalseFailure if has_stored_error(live) => Some(Self::StoredError),
+            OutcomeKind::FalseFailure => Some(Self::SuccessUnseen),
+            _ => None,
+        }
     }
 
     fn of_missing(RunSummary { result, .. }: &RunSummary, judgement: &Judgement, live: &Live) -> Self {
@@ -177,6 +225,22 @@ impl Problem {
     }
 
     fn of_duplicate(judgement: &Judgement, live: &Live, options: &Options) -> Self {
+        let has_repeat = judgement.has_resent_task || live.faulted_calls().next().is_some();
+        if judgement.has_several_kinds && !has_repeat {
+            return Self::SeveralKinds;
+        }
+        if judgement.has_repeated_put_with_query {
+            return Self::PutWithQuery;
+        }
+
+        let problem = Self::of_repeated_effect(judgement, live, options);
+        let could_key_help = !matches!(problem, Self::KeylessApi | Self::ExtraEffects);
+        let is_key_misplaced = judgement.key_places.misplacement(judgement.is_mcp).is_some();
+        if could_key_help && is_key_misplaced { Self::MisplacedKey } else { problem }
+    }
+
+    /// Explains a duplicate by the keys of the two requests that took effect.
+    fn of_repeated_effect(judgement: &Judgement, live: &Live, options: &Options) -> Self {
         let scenario = live.trace().scenario();
         let is_mock = live.trace().knows_contract();
         let takes_no_keys = is_mock && matches!(scenario.contract.keys, Keys::Ignored | Keys::Refused);
@@ -215,7 +279,8 @@ impl Problem {
         }
     }
 
-    /// The events do not show which task took effect twice, so a cause has to hold for every request that had an effect.
+    /// The events do not show which task took effect twice, so a cause has to hold for every request that had an
+    /// effect.
     fn of_unpaired_retry(live: &Live) -> Self {
         let key_by_call: BTreeMap<_, _> = live.charges().iter().map(|entry| (entry.call, entry.key)).collect();
         let writes = key_by_call.len();
@@ -232,6 +297,36 @@ impl Problem {
             Self::ExtraEffects
         }
     }
+}
+
+fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool {
+    // The mock payment API refuses an unknown path. Any other doubt needs the option that settles it.
+    let has_other_doubt = summary.doubts.iter().any(|doubt| *doubt != Doubt::Refused);
+    let has_other_cause = has_other_doubt || summary.result.cut_off || has_failed_by_itself(judgement);
+    let has_wrong_result = summary.result.verdict != Some(Verdict::ExactlyOnce)
+        || is_misreported(summary)
+        || has_fault_missed_write(judgement);
+    judgement.has_path_change && has_wrong_result && !has_other_cause
+}
+
+/// Whether the client failed for another reason than the fault.
+const fn has_failed_by_itself(judgement: &Judgement) -> bool {
+    matches!(judgement.shortfall, Some(Shortfall::FailsWithoutFault | Shortfall::FailsAfterSuccess))
+}
+
+const fn has_fault_missed_write(judgement: &Judgement) -> bool {
+    matches!(judgement.shortfall, Some(Shortfall::MissedWrite { .. } | Shortfall::WriteNotIdentified))
+}
+
+fn is_misreported(summary: &RunSummary) -> bool {
+    summary.result.outcome == Some(OutcomeKind::FalseFailure)
+        || summary.violation == Some(Violation::CompletedWithoutEffect)
+}
+
+/// Whether a task stayed undone, and `--at-most-once` does not excuse that.
+fn lacks_effect(summary: &RunSummary, options: &Options) -> bool {
+    let may_be_missing = options.at_most_once && summary.result.refused.requests == 0;
+    summary.result.verdict == Some(Verdict::Missing) && !may_be_missing
 }
 
 fn fault_of(live: &Live, call: u32) -> Option<&CallFault> {

@@ -5,8 +5,9 @@ use std::time::Duration;
 use serde::Serialize;
 
 use crate::evidence::{Expectation, Source};
+use crate::lab::config::options::Options;
 pub use crate::lab::deprecated::result::*;
-use crate::lab::engine::{Engine, InvalidRequests};
+use crate::lab::engine::{Engine, InvalidRequests, Judgement};
 use crate::model::Text;
 use crate::model::scenario::Expect;
 use crate::sim::live::Live;
@@ -106,37 +107,15 @@ impl LabResult {
         let trouble = engine.error();
         let judgement = engine.judgement();
         engine.inspect(|live, _| {
-            let charges = live.charges().len();
-            let mut tasks = live.charged_each().len();
-            let mut verdict = live.charged_each().iter().copied().map(Verdict::of).max().or(Some(Verdict::Missing));
-            let mut notes = live.trace().observed().map_or_else(Vec::new, |observed| observed.notes.clone());
-            if let Some(judgement) = &judgement {
-                let assessment = &judgement.assessment;
-                verdict = assessment.verdict;
-                let known_tasks = assessment.effective + assessment.missing;
-                tasks = if known_tasks > 1 { known_tasks } else { tasks.min(1) };
-                for warning in judgement.warnings.iter().map(|warning| Text::new(warning)) {
-                    if !notes.contains(&warning) {
-                        notes.push(warning);
-                    }
-                }
-                let options = engine.options();
-                let groups_by_customer =
-                    live.trace().knows_contract() && options.key.is_none() && options.any_path.is_none();
-                let is_inferred = matches!(judgement.expectation, None | Some(Expectation::SameAs(_)));
-                if tasks > 1 && is_inferred && (groups_by_customer || assessment.identity == Source::Inferred) {
-                    notes.push(Text::new(if groups_by_customer { TASKS_BY_CUSTOMER } else { TASKS_BY_PAYLOAD }));
-                }
-            }
-            if !live.trace().knows_ledger() && verdict != Some(Verdict::Duplicate) {
-                verdict = None;
-            }
+            let judgement = judgement.as_ref();
+            let tasks = task_count(live, judgement);
+            let verdict = verdict(live, judgement);
             let report = live.report_so_far().map(|(_, report)| report);
             let scenario = live.trace().scenario();
             Self {
                 fault: scenario.fault.name.to_string(),
                 contract: scenario.contract.name.to_string(),
-                charges,
+                charges: live.charges().len(),
                 tasks,
                 verdict,
                 outcome: verdict.zip(report).map(|(verdict, report)| OutcomeKind::of(verdict, Some(report))),
@@ -148,7 +127,7 @@ impl LabResult {
                 refused: refused.clone(),
                 wall_ms: u64::try_from(wall.as_millis()).unwrap_or(u64::MAX),
                 cut_off,
-                notes,
+                notes: notes(live, judgement, engine.options()),
                 trouble: trouble.clone(),
                 events_let_go: live.dropped_events(),
             }
@@ -181,8 +160,10 @@ impl LabResult {
     }
 
     fn report_and_outcome(&self) -> String {
-        self.report_text().to_owned()
-            + &self.outcome.map_or_else(String::new, |outcome| format!(" ({})", outcome_words(outcome)))
+        match self.outcome {
+            Some(outcome) => format!("{} ({})", self.report_text(), outcome_words(outcome)),
+            None => self.report_text().to_owned(),
+        }
     }
 
     pub fn line(&self) -> String {
@@ -205,6 +186,44 @@ impl LabResult {
         }
         line + "\n"
     }
+}
+
+fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
+    let in_trace = live.charged_each().len();
+    let Some(Judgement { assessment, .. }) = judgement else { return in_trace };
+    let known = assessment.effective + assessment.missing;
+    if known > 1 { known } else { in_trace.min(1) }
+}
+
+fn verdict(live: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
+    let verdict = match judgement {
+        Some(judgement) => judgement.assessment.verdict?,
+        None => live.charged_each().iter().copied().map(Verdict::of).max().unwrap_or(Verdict::Missing),
+    };
+    // Effects that the lab has missed could change any verdict but a duplicate.
+    if live.trace().knows_ledger() || verdict == Verdict::Duplicate { Some(verdict) } else { None }
+}
+
+/// The run's warnings without repeats, followed by how its tasks were told apart if that was a guess.
+fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<Text> {
+    let mut notes = live.trace().observed().map_or_else(Vec::new, |observed| observed.notes.clone());
+    let Some(judgement) = judgement else { return notes };
+    for warning in judgement.warnings.iter().map(|warning| Text::new(warning)) {
+        if !notes.contains(&warning) {
+            notes.push(warning);
+        }
+    }
+
+    let is_count_inferred = matches!(judgement.expectation, None | Some(Expectation::SameAs(_)));
+    if is_count_inferred && task_count(live, Some(judgement)) > 1 {
+        let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
+        if is_payment_mock && options.key.is_none() {
+            notes.push(Text::new(TASKS_BY_CUSTOMER));
+        } else if judgement.assessment.identity == Source::Inferred {
+            notes.push(Text::new(TASKS_BY_PAYLOAD));
+        }
+    }
+    notes
 }
 
 /// "False failure" would read as if the lab had erred, and "loud duplicate" would need a definition.

@@ -59,7 +59,9 @@ impl RecordFile {
         } else {
             file.write_all(lines.as_bytes())
         };
-        let error = format!("the record is no longer being saved: {}", problem(&self.path, &written.err()?));
+        let Err(cause) = written else { return None };
+
+        let error = format!("the record is no longer being saved: {}", problem(&self.path, &cause));
         self.file = None;
         engine.record_error(error.clone());
         Some(error)

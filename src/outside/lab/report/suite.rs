@@ -1,7 +1,7 @@
 //! The result of a test suite that uses the control API.
 //!
-//! A reset discards a run, so the last run alone cannot decide the lab's exit status. A run whose result was read is the
-//! suite's to judge, through its own exit status. The lab judges the others.
+//! A reset discards a run, so the last run alone cannot decide the lab's exit status. A run whose result was read is
+//! the suite's to judge, through its own exit status. The lab judges the others.
 
 use serde::Serialize;
 
@@ -60,6 +60,13 @@ pub(in crate::lab) fn run_failure(engine: &Engine, summary: &RunSummary) -> Opti
     if result.attempts == 0 {
         return Some("no valid write request reached the lab".to_owned());
     }
-    let unused_fault = || engine.inspect(|live, _| live.is_armed()).then(|| Shortfall::NotInjected.reason());
-    result.trouble.clone().or_else(|| summary.own_failure(None)).or_else(unused_fault)
+    if let Some(trouble) = &result.trouble {
+        return Some(trouble.clone());
+    }
+    if let Some(failure) = summary.own_failure(None) {
+        return Some(failure);
+    }
+
+    let is_fault_unused = engine.inspect(|live, _| live.is_armed());
+    if is_fault_unused { Some(Shortfall::NotInjected.reason()) } else { None }
 }

@@ -98,8 +98,8 @@ impl ExpectedEffects {
 }
 
 impl Engine {
-    /// Expects the current run to have as many effects as the same client had without a fault, and aims the fault at the
-    /// request that wrote first. Call it before the first request. `--expect` takes precedence.
+    /// Expects the current run to have as many effects as the same client had without a fault, and aims the fault at
+    /// the request that wrote first. Call it before the first request. `--expect` takes precedence.
     pub fn compare_with(&self, fault_free: &RunSummary) {
         // A test suite resets the lab, so its last count says nothing about the next test.
         if fault_free.suite.is_some() {
@@ -153,42 +153,52 @@ impl RunSummary {
 
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        // A report may have arrived since the result was taken.
-        let report =
-            result.report.as_ref().and(engine.inspect(|live, _| live.report_so_far())).map(|(_, report)| report);
+        // A report that has arrived since the result was taken does not count.
+        let latest_report = engine.inspect(|live, _| live.report_so_far()).map(|(_, report)| report);
+        let report = if result.report.is_some() { latest_report } else { None };
+
         let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, report) };
         if let Some(judgement) = engine.judgement() {
-            let Judgement { assessment, shortfall, .. } = &judgement;
-            summary.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
-            summary.doubts = assessment.doubts.iter().copied().collect();
-            summary.untested_tasks.clone_from(&judgement.untested);
-            summary.uncounted_tasks.clone_from(&judgement.uncounted);
-            summary.expected = judgement.expectation.and_then(ExpectedEffects::of);
-            summary.untested = shortfall.is_some_and(Shortfall::is_untested);
-            summary.delay_too_short = shortfall.is_some() && !summary.untested;
-            summary.basis = Basis::of(&judgement);
-            summary.shortfall = *shortfall;
-            summary.violation = judgement.violation;
-            summary.may_have_retry = judgement.may_have_retry;
-            summary.at_most_once = engine.options().at_most_once.then(|| summary.passes_at_most_once());
-            let context = Context::of(engine, &judgement);
-            // An error in the lab or the upstream has its own message.
-            if summary.failure(None).is_some() && summary.result.trouble.is_none() {
-                let problem = engine.inspect(|live, _| Problem::of(&summary, &judgement, live, engine.options()));
-                summary.advice = problem.map(|problem| problem.advice(&context));
-            }
-            // A single run is judged by its scenario's `expect`, and a table is not.
-            let setup = engine.setup();
-            let may_pass = [None, setup.scenario.expect.as_ref()].into_iter().any(|it| summary.failure(it).is_none());
-            let is_test_suite = engine.suite().original.is_some();
-            if judgement.lacks_fault_free_run && !is_test_suite && may_pass {
-                summary.result.notes.push(Text::new(COMPLETION_UNCHECKED));
-                summary.unchecked_completion = Some(Problem::Shortfall(Shortfall::FailsWithoutFault).advice(&context));
-            }
-            summary.baseline = judgement.baseline;
+            summary.add_judgement(engine, judgement);
         }
         summary.suite = SuiteResult::of(engine, &summary);
         summary
+    }
+
+    /// Copies the evidence, and then adds the advice, which depends on it.
+    fn add_judgement(&mut self, engine: &Engine, judgement: Judgement) {
+        let Judgement { assessment, shortfall, .. } = &judgement;
+        self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
+        self.doubts = assessment.doubts.iter().copied().collect();
+        self.untested_tasks.clone_from(&judgement.untested);
+        self.uncounted_tasks.clone_from(&judgement.uncounted);
+        self.expected = judgement.expectation.and_then(ExpectedEffects::of);
+        self.untested = shortfall.is_some_and(Shortfall::is_untested);
+        self.delay_too_short = shortfall.is_some() && !self.untested;
+        self.basis = Basis::of(&judgement);
+        self.shortfall = *shortfall;
+        self.violation = judgement.violation;
+        self.may_have_retry = judgement.may_have_retry;
+        if engine.options().at_most_once {
+            self.at_most_once = Some(self.passes_at_most_once());
+        }
+
+        let context = Context::of(engine, &judgement);
+        // An error in the lab or the upstream has its own message.
+        if self.failure(None).is_some() && self.result.trouble.is_none() {
+            let problem = engine.inspect(|live, _| Problem::of(self, &judgement, live, engine.options()));
+            self.advice = problem.map(|problem| problem.advice(&context));
+        }
+
+        // A single run is judged by its scenario's `expect`, and a table is not.
+        let setup = engine.setup();
+        let may_pass = self.failure(None).is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
+        let is_test_suite = engine.suite().original.is_some();
+        if judgement.lacks_fault_free_run && !is_test_suite && may_pass {
+            self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
+            self.unchecked_completion = Some(Problem::Shortfall(Shortfall::FailsWithoutFault).advice(&context));
+        }
+        self.baseline = judgement.baseline;
     }
 
     pub(crate) const fn needs_fault_free_run(&self) -> bool {
@@ -204,6 +214,7 @@ impl RunSummary {
         if has_effect && !cut_off && fault_free.report == Some(Report::Completed) {
             return;
         }
+
         let shortfall = Shortfall::FailsWithoutFault;
         self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
         self.shortfall = Some(shortfall);
@@ -228,13 +239,20 @@ impl RunSummary {
         {
             return Some(defect.reason());
         }
-        let untested = || self.shortfall.filter(|shortfall| shortfall.is_untested()).map(Shortfall::reason);
-        let by_verdict = match (self.at_most_once, expected) {
-            (Some(true), None) => None,
-            _ => self.result.failure(expected),
-        };
-        let violation = self.violation.map(|violation| format!("--at-most-once: {}", violation.reason()));
-        violation.or(by_verdict).or_else(untested).or_else(|| self.strict_failure(expected))
+        if let Some(violation) = self.violation {
+            return Some(format!("--at-most-once: {}", violation.reason()));
+        }
+
+        let is_verdict_accepted = self.at_most_once == Some(true) && expected.is_none();
+        if !is_verdict_accepted && let Some(failure) = self.result.failure(expected) {
+            return Some(failure);
+        }
+        if let Some(shortfall) = self.shortfall
+            && shortfall.is_untested()
+        {
+            return Some(shortfall.reason());
+        }
+        self.strict_failure(expected)
     }
 
     fn is_duplicate(&self) -> bool {
@@ -306,11 +324,11 @@ impl RunSummary {
 
     /// The evidence, any failure under `--strict`, the result, and the advice for a failed run.
     pub fn text(&self, expected: Option<&Expect>) -> String {
-        let evidence = self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n"));
-        let failure = self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n"));
-        let evidence = evidence.into_iter().chain(self.basis.lines().map(|line| line + ".\n"));
-        let result = [self.result.line(), self.advice_text(expected)];
-        self.suite.iter().map(SuiteResult::line).chain(evidence).chain(failure).chain(result).collect()
+        let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
+        text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
+        text.extend(self.basis.lines().map(|line| line + ".\n"));
+        text.extend(self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n")));
+        text + &self.result.line() + &self.advice_text(expected)
     }
 
     /// The lines "Usual cause" and "Fix" if the run fails, and otherwise nothing.

@@ -40,6 +40,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
             seconds(*wall_ms)
         );
     }
+
     out.push('\n');
     out.extend(weakest_evidence(runs));
     out.extend(basis(runs).lines().map(|line| line + "\n"));
@@ -77,6 +78,7 @@ pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
     for warning in warnings(runs) {
         _ = writeln!(out, "{}\n", cell(&warning));
     }
+
     out.push_str("| fault | charges | verdict | report | outcome | attempts | keys | time |\n");
     out.push_str("|---|--:|---|---|---|--:|---|--:|\n");
     for run @ RunSummary { result, .. } in runs {
@@ -92,6 +94,7 @@ pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
             seconds(*wall_ms)
         );
     }
+
     if quiet_duplicates(runs) > 0 {
         _ = writeln!(out, "\n{QUIET_DUPLICATE}");
     }
@@ -133,18 +136,24 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
             faults_by_warning.entry(warning).or_default().push(&run.result.fault);
         }
     }
+
+    // These two hints are needless if another run has tried a reset, or has shown a retry.
     if runs.iter().any(|run| run.result.fault.ends_with(RESET_SUFFIX)) {
         faults_by_warning.remove(TRY_RESET);
     }
     if runs.iter().any(|run| run.may_have_retry) {
         faults_by_warning.remove(NEVER_RETRIED);
     }
-    let invalid = invalid.message().map(|message| format!("Warning: {message} The table omits invalid requests."));
-    let others = faults_by_warning.iter().map(|(warning, faults)| {
+
+    let mut lines = Vec::new();
+    if let Some(message) = invalid.message() {
+        lines.push(format!("Warning: {message} The table omits invalid requests."));
+    }
+    for (warning, faults) in faults_by_warning {
         let scope = if faults.len() > FAULTS_NAMED_MAX { format!("{} runs", faults.len()) } else { faults.join(", ") };
-        format!("Warning ({scope}): {warning}")
-    });
-    invalid.into_iter().chain(others).collect()
+        lines.push(format!("Warning ({scope}): {warning}"));
+    }
+    lines
 }
 
 /// Each distinct piece of advice once, with the faults under which the run failed that way.

@@ -1,7 +1,7 @@
 //! The defects that later events can still explain.
 //!
-//! A request without a body may only fetch an authentication challenge, and a request with fewer fields may be another task.
-//! Neither is known when that request arrives.
+//! A request without a body may only fetch an authentication challenge, and a request with fewer fields may be another
+//! task. Neither is known when that request arrives.
 
 use std::collections::HashSet;
 

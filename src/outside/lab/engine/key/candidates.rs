@@ -1,7 +1,7 @@
 //! Guesses where a vendor's own idempotency key may be, in a request that has none under a usual name.
 //!
-//! If a request and its retry both have `X-Acme-Payload-ID: 1b9d6bcd-…`, the report names that header, so that the user can
-//! pass it to `--key`. The guess never changes a verdict, and no value is shown.
+//! If a request and its retry both have `X-Acme-Payload-ID: 1b9d6bcd-…`, the report names that header, so that the user
+//! can pass it to `--key`. The guess never changes a verdict, and no value is shown.
 
 use serde_json::Value;
 

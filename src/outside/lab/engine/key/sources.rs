@@ -63,21 +63,27 @@ pub(super) fn unquote(text: &str) -> &str {
 
 /// The dotted path to a field, and its value.
 fn read_field(fields: &Value, name: &str, matching: Matching) -> Option<(String, String)> {
-    let steps = || name.split(['[', ']', '.', '/']).filter(|step| !step.is_empty());
-    let with_path = |path: String, value: &Value| (!value.is_null() && value != "").then(|| (path, plain(value)));
-    match matching {
-        Matching::Exact => with_path(name.to_owned(), fields.get(name)?),
+    // `metadata[key]`, `metadata.key` and `/metadata/key` have the same steps.
+    let mut steps = name.split(['[', ']', '.', '/']).filter(|step| !step.is_empty());
+
+    let (path, value) = match matching {
+        Matching::Exact => {
+            let value = fields.get(name)?;
+            (name.to_owned(), value)
+        }
         Matching::Path | Matching::LastResort => {
-            let value = child(fields, name).or_else(|| steps().try_fold(fields, child))?;
-            with_path(steps().collect::<Vec<_>>().join("."), value)
+            let value = child(fields, name).or_else(|| steps.clone().try_fold(fields, child))?;
+            (steps.collect::<Vec<_>>().join("."), value)
         }
         Matching::AnyDepth => {
             let value = payload::find_field(fields, name)?;
-            let last = steps().next_back()?;
+            let last = steps.next_back()?;
             let is_named = |field: &str| field.eq_ignore_ascii_case(name) || field.eq_ignore_ascii_case(last);
-            Some((path_to(fields, &is_named, &value).unwrap_or_else(|| name.to_owned()), value))
+            let path = path_to(fields, &is_named, &value).unwrap_or_else(|| name.to_owned());
+            return Some((path, value));
         }
-    }
+    };
+    if value.is_null() || value == "" { None } else { Some((path, plain(value))) }
 }
 
 /// One step of a path. A path may leave out the index of a list, as the lab's own output does.
@@ -92,12 +98,14 @@ fn child<'a>(value: &'a Value, step: &str) -> Option<&'a Value> {
     }
 }
 
+/// The dotted path to the first field that has the value `key`, and a name that `is_named` accepts.
 fn path_to(value: &Value, is_named: &dyn Fn(&str) -> bool, key: &str) -> Option<String> {
     match value {
         Value::Object(members) => {
-            let own = members.iter().find(|(name, member)| is_named(name) && plain(member) == key);
-            let nested = |(name, member)| Some(format!("{name}.{}", path_to(member, is_named, key)?));
-            own.map(|(name, _)| name.clone()).or_else(|| members.iter().find_map(nested))
+            if let Some((name, _)) = members.iter().find(|(name, member)| is_named(name) && plain(member) == key) {
+                return Some(name.clone());
+            }
+            members.iter().find_map(|(name, member)| Some(format!("{name}.{}", path_to(member, is_named, key)?)))
         }
         Value::Array(items) => items.iter().find_map(|item| path_to(item, is_named, key)),
         _ => None,

@@ -36,11 +36,13 @@ impl Node {
         if let Some(multipart) = Multipart::read(headers, body).filter(|multipart| !multipart.parts.is_empty()) {
             return Self::of_multipart(&multipart, body);
         }
-        let of_text = || {
-            let text = std::str::from_utf8(body).ok()?;
-            Self::of_xml(text).or_else(|| Self::of_json_lines(text)).or_else(|| Self::of_form(text))
-        };
-        Self::of_json(body).or_else(of_text).unwrap_or_else(|| Self::File(body.clone()))
+        if let Some(json) = Self::of_json(body) {
+            return json;
+        }
+
+        let Ok(text) = std::str::from_utf8(body) else { return Self::File(body.clone()) };
+        let tree = Self::of_xml(text).or_else(|| Self::of_json_lines(text)).or_else(|| Self::of_form(text));
+        tree.unwrap_or_else(|| Self::File(body.clone()))
     }
 
     /// `None` unless the text is a JSON object, list or string.
@@ -57,12 +59,20 @@ impl Node {
     }
 
     fn of_form(text: &str) -> Option<Self> {
-        let is_name = |name: &str| (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_whitespace);
-        let mut pairs = text.split('&').filter(|pair| !pair.is_empty()).map(|pair| pair.split_once('='));
-        let has_only_pairs = pairs.clone().all(|pair| pair.is_some_and(|(name, _)| is_name(name)));
-        // Base64 may end with `=`.
-        let has_value = pairs.any(|pair| pair.is_some_and(|(_, value)| !value.trim_matches('=').is_empty()));
-        (has_only_pairs && has_value && !text.trim_end().contains('\n')).then(|| Self::of_query(text))
+        if text.trim_end().contains('\n') {
+            return None;
+        }
+
+        let mut has_value = false;
+        for pair in text.split('&').filter(|pair| !pair.is_empty()) {
+            let (name, value) = pair.split_once('=')?;
+            if name.is_empty() || name.len() > NAME_BYTES_MAX || name.contains(char::is_whitespace) {
+                return None;
+            }
+            // Base64 may end with `=`, which is no value.
+            has_value |= !value.trim_matches('=').is_empty();
+        }
+        if has_value { Some(Self::of_query(text)) } else { None }
     }
 
     /// The text of each element and the value of each attribute, by name and without their nesting.
@@ -96,8 +106,9 @@ impl Node {
             };
             let name = part.name.as_deref().unwrap_or("part");
             pairs.push((name.to_owned(), node));
-            pairs
-                .extend(part.file_name.as_deref().map(|file_name| (format!("{name}.filename"), Self::text(file_name))));
+            if let Some(file_name) = &part.file_name {
+                pairs.push((format!("{name}.filename"), Self::text(file_name)));
+            }
         }
         Self::of_pairs(pairs)
     }

@@ -1,4 +1,5 @@
-//! A *defect* is something that a retry has lost, garbled or repeated. This module has its kinds, and the words for them.
+//! A *defect* is something that a retry has lost, garbled or repeated. This module has its kinds, and the words for
+//! them.
 
 use super::difference::{DefectiveField, Differences, FieldDefect, NAMES_MAX};
 use crate::evidence::secrets;

@@ -22,14 +22,16 @@ pub(super) fn repeats_item(first: &[Node], retry: &[Node]) -> bool {
         }
         counts
     });
-    first.iter().any(|(item, count)| retry.get(item) > Some(count))
+    first.iter().any(|(item, count)| retry.get(item).is_some_and(|in_retry| in_retry > count))
 }
 
 /// Whether the retry consists of two or more copies of the first content, as `ann, ann` does.
 pub(super) fn repeats_content(first: &[u8], retry: &[u8]) -> bool {
-    let Some(rest) = retry.strip_prefix(first).filter(|rest| !first.is_empty() && !rest.is_empty()) else {
+    let Some(rest) = retry.strip_prefix(first) else { return false };
+    if first.is_empty() || rest.is_empty() {
         return false;
-    };
+    }
+
     let has_only_copies = |separator: &str| {
         let mut copies = rest.chunks(separator.len() + first.len());
         copies.all(|copy| copy.strip_prefix(separator.as_bytes()) == Some(first))
@@ -56,6 +58,7 @@ pub(super) fn repeats_segments(first: &str, retry: &str) -> bool {
         return false;
     }
 
+    // The added segments must be whole copies of the `length` segments before them, for some length.
     let copies_previous = |length: usize| (shared..shared + added).all(|at| retry[at] == retry[at - length]);
     (1..=shared.min(added)).filter(|length| added.is_multiple_of(*length)).any(copies_previous)
 }

@@ -49,7 +49,8 @@ pub(in crate::lab::engine) enum TaskCount {
     Several,
 }
 
-/// Why a later request may be the retry of an earlier one. A path that only repeats some of its segments counts as the same.
+/// Why a later request may be the retry of an earlier one. A path that only repeats some of its segments counts as the
+/// same.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pairing {
     /// They have the same path, and the same idempotency key or `--key` value.
@@ -167,12 +168,24 @@ impl SentRequest {
         first.repeated_in(retry)
     }
 
+    /// Whether `later` sends another part of a resumable upload.
     fn has_other_range(&self, later: &Self) -> bool {
-        let differs = |name: &&str| later.headers().get(*name).is_some_and(|it| self.headers().get(*name) != Some(it));
-        // A client that measures a spent stream again announces another total.
-        let total = |it: &Self| it.headers().get(CONTENT_RANGE)?.to_str().ok()?.rsplit('/').next()?.parse::<u64>().ok();
-        let has_other_total = total(self).zip(total(later)).is_some_and(|(first, retry)| first != retry);
-        RESUMPTION_HEADERS.iter().any(differs) && !has_other_total
+        // A client that measures a spent stream again announces another total. That is a retry, and no resumption.
+        if let (Some(first), Some(retry)) = (self.announced_total(), later.announced_total())
+            && first != retry
+        {
+            return false;
+        }
+        RESUMPTION_HEADERS.into_iter().any(|name| {
+            let value = later.headers().get(name);
+            value.is_some() && value != self.headers().get(name)
+        })
+    }
+
+    /// The size of the whole upload: 500 in `Content-Range: bytes 0-99/500`.
+    fn announced_total(&self) -> Option<u64> {
+        let range = self.headers().get(CONTENT_RANGE)?.to_str().ok()?;
+        range.rsplit('/').next()?.parse().ok()
     }
 
     /// Whether `later` has the end of this body, and a header or parameter that has grown by the bytes that it skips.
@@ -188,6 +201,7 @@ impl SentRequest {
         later.numbers().iter().any(is_offset)
     }
 
+    /// The headers and query parameters whose values are whole numbers, except for `Content-Length`.
     fn numbers(&self) -> HashMap<Cow<'_, str>, usize> {
         let headers = header_pairs(self.headers()).filter(|(name, _)| *name != CONTENT_LENGTH);
         let pairs = headers.map(|(name, value)| (name.into(), value.into()));

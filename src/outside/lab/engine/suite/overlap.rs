@@ -1,7 +1,7 @@
 //! Detects tests that use one lab at the same time.
 //!
-//! A test begins with a reset and ends when it reads its result. A second reset alone proves nothing, because a test need
-//! not read its result. While an earlier test is still open, each of these is a sign of overlap:
+//! A test begins with a reset and ends when it reads its result. A second reset alone proves nothing, because a test
+//! need not read its result. While an earlier test is still open, each of these is a sign of overlap:
 //!
 //! - A run's result is read twice. Overlapping tests always end this way.
 //! - A result is read although no request has arrived, or while a client is waiting.

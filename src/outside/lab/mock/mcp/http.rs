@@ -48,9 +48,12 @@ impl Rejection {
 /// Handles a request to [`PATH`]. An error resets the connection.
 pub async fn handle(server: &McpServer, request: &BufferedRequest) -> io::Result<Reply> {
     let headers = request.headers();
+    if !has_local_origin(headers) {
+        return Ok(into_reply(invalid_request(StatusCode::FORBIDDEN, "Origin must be a loopback host")));
+    }
+
     let has_sessions = !declares_stateless(headers);
     let result = match *request.method() {
-        _ if !has_local_origin(headers) => Err(Rejection::new(StatusCode::FORBIDDEN, "Origin must be a loopback host")),
         Method::POST => match accept_post(server, request) {
             Ok((session, message)) => return respond(server, session, &message, headers).await,
             Err(rejection) => Err(rejection),
@@ -130,6 +133,7 @@ fn accept_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Ses
             "Accept must list application/json or text/event-stream",
         ));
     }
+
     let message = rpc::parse(request.body()).map_err(Rejection::bad_request)?;
     let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
     if stateless::applies_to(&message) || (declares_stateless(headers) && !is_handshake) {
@@ -166,6 +170,7 @@ async fn respond(
         Action::Respond(body) => http::json(StatusCode::OK, &body),
         Action::Ignore => empty(StatusCode::ACCEPTED),
     };
+
     if !was_initialized && session.is_initialized() {
         http::set_header(&mut response, SESSION_HEADER, &session.id);
         server.sessions.lock().insert(session);

@@ -43,6 +43,7 @@ pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<
     {
         properties.remove(KEY);
     }
+
     if contract.reads.path == ReadPath::None {
         tools.retain(|tool| tool["annotations"]["readOnlyHint"] == false);
     }
@@ -58,19 +59,22 @@ pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<
 fn violation(schema: &Value, value: &Value) -> Option<String> {
     if let Some(choices) = schema["enum"].as_array() {
         let names: Vec<&str> = choices.iter().filter_map(Value::as_str).collect();
-        return (!choices.contains(value)).then(|| format!("one of {}", names.join(", ")));
+        return if choices.contains(value) { None } else { Some(format!("one of {}", names.join(", "))) };
     }
+
     if let Some(max) = schema["maxLength"].as_u64() {
         let text = value.as_str().unwrap_or_default();
         let is_valid =
             (1..=max).contains(&(text.len() as u64)) && text.bytes().all(|byte| (b' '..=b'~').contains(&byte));
-        return (!is_valid).then(|| format!("1 to {max} visible ASCII characters"));
+        return if is_valid { None } else { Some(format!("1 to {max} visible ASCII characters")) };
     }
+
     if let Some(max) = schema["maximum"].as_u64() {
         let is_valid = value.as_u64().is_some_and(|number| (1..=max).contains(&number));
-        return (!is_valid).then(|| format!("an integer from 1 to {max}"));
+        return if is_valid { None } else { Some(format!("an integer from 1 to {max}")) };
     }
-    (!value.is_string()).then(|| "a string".to_owned())
+
+    if value.is_string() { None } else { Some("a string".to_owned()) }
 }
 
 fn validate(schema: &Value, arguments: &Map<String, Value>) -> Result<(), ApiError> {
@@ -97,6 +101,7 @@ pub(super) fn parse(tool: &str, mut arguments: Map<String, Value>) -> Result<Api
     // Models often pass null for an optional argument.
     arguments.retain(|name, value| !value.is_null() || schema["properties"].get(name).is_none());
     validate(schema, &arguments)?;
+
     let text = |name: &str| arguments.get(name).and_then(Value::as_str).map(str::to_owned);
     match tool {
         "create_charge" => {

@@ -64,13 +64,20 @@ impl Params {
 
     /// Refuses every parameter but these, `expand` and the connected account.
     pub(super) fn allow_only(&self, names: &[&str]) -> Result<(), StripeError> {
-        let other =
-            self.0.keys().find(|name| !["expand", ACCOUNT_FIELD].iter().chain(names).any(|known| known == name));
-        other.map_or(Ok(()), |name| Err(StripeError::unsupported(name)))
+        for name in self.0.keys() {
+            let is_allowed = name == "expand" || name == ACCOUNT_FIELD || names.contains(&name.as_str());
+            if !is_allowed {
+                return Err(StripeError::unsupported(name));
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn refuse(&self, names: &[&str]) -> Result<(), StripeError> {
-        names.iter().find(|name| self.0.contains_key(**name)).map_or(Ok(()), |name| Err(StripeError::unsupported(name)))
+        match names.iter().find(|name| self.0.contains_key(**name)) {
+            Some(name) => Err(StripeError::unsupported(name)),
+            None => Ok(()),
+        }
     }
 
     /// These parameters with `changes` applied. Metadata is merged key by key, and a new card replaces the old one.

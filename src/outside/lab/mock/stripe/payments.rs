@@ -75,6 +75,7 @@ impl Account {
         if self.card(&params).is_none() {
             return Err(StripeError::unexpected_state("confirm", current));
         }
+
         // The engine checks the state of a valid confirmation on arrival, because it may be delayed or be a replay.
         match self.prepare(CONFIRMATION, &params) {
             Err(_) if !self.is_open(id) => Err(StripeError::unexpected_state("confirm", current)),
@@ -117,6 +118,7 @@ impl Stripe {
         {
             self.engine.warn(ERROR_NOT_STORED);
         }
+
         let replayed = match (result, payment.intent) {
             (Response::Success { replayed, .. }, _) => replayed,
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
@@ -126,6 +128,7 @@ impl Stripe {
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),
         };
+
         // A replay repeats the original response, even after a capture or a refund.
         let object = match charge {
             Some(charge) if objects::intent_id(&charge).is_some() => {

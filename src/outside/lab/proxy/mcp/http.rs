@@ -113,6 +113,7 @@ pub(in crate::lab::proxy) async fn handle(
             None => call.intercept().await,
         };
     }
+
     interceptor.observe(scope(&request.head), &message).await;
     let reply = proxy.forwarder.pass(&request.head, Full::new(request.body)).await?;
     if message.json["method"] == "initialize" {
@@ -166,6 +167,8 @@ impl HeldCall {
         let early = EarlyEvents { headers: watch::Sender::default(), events: events.downgrade() };
         let mut headers = early.headers.subscribe();
         let mut running = Box::pin(Arc::clone(&self).run(early.clone()));
+
+        // If the call ends before any early event, it gets one whole reply. Otherwise its result ends the stream.
         let finished = tokio::select! {
             result = &mut running => Some(result),
             _ = headers.changed() => None,
@@ -302,6 +305,7 @@ impl HeldCall {
                 unsent.extend(reader.remainder());
                 break None;
             };
+
             let message = Message::parse(event.data.clone());
             if event.is_message() && message.is_response() {
                 let id = self.message.id();
@@ -312,6 +316,7 @@ impl HeldCall {
                 });
                 break Some(message);
             }
+
             unsent.extend(event.raw);
             // Starting the stream commits to status 200, so `--errors http` delays it unless the server needs input.
             if !self.proxy.forwarder.engine.options().mcp.http_errors
@@ -321,6 +326,7 @@ impl HeldCall {
                 early.send(&head.headers, std::mem::take(&mut unsent).into()).await;
             }
         };
+
         let evidence = classify(head.status, &head.headers, result.as_ref());
         let event = Bytes::from(unsent);
         let reply = Ok(into_reply(Response::from_parts(head, Full::new(event.clone()))));

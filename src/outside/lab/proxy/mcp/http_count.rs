@@ -1,7 +1,7 @@
 //! `--count-tool` over HTTP.
 //!
-//! Each count uses its own session, because the client may have closed its session before the final count. The endpoint,
-//! transport and credentials are those of the run's first tool call.
+//! Each count uses its own session, because the client may have closed its session before the final count. The
+//! endpoint, transport and credentials are those of the run's first tool call.
 
 use std::sync::Arc;
 

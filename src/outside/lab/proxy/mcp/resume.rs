@@ -72,18 +72,25 @@ impl Resumption {
 
 /// Reads the results in a resumed stream as it passes through.
 pub(super) fn watch_resumed(proxy: &Arc<McpProxy>, request: &Parts, reply: Reply) -> Reply {
-    if request.method != Method::GET || !request.headers.contains_key("last-event-id") || !is_plain_stream(&reply) {
+    let is_resumption = request.method == Method::GET && request.headers.contains_key("last-event-id");
+    if !is_resumption || !is_plain_stream(&reply) {
         return reply;
     }
+
     let proxy = Arc::clone(proxy);
     let scope = scope(request);
     let mut parser = Parser::default();
     let mut unparsed_bytes = 0;
     reply.map(|body| {
         let body = body.map_frame(move |frame| {
-            let Some(data) = frame.data_ref().filter(|_| unparsed_bytes <= MESSAGE_BYTES_MAX) else { return frame };
+            // After an event that is too large to keep, the rest of the stream passes unread.
+            if unparsed_bytes > MESSAGE_BYTES_MAX {
+                return frame;
+            }
+            let Some(data) = frame.data_ref() else { return frame };
             let events = parser.feed(data);
             unparsed_bytes = if events.is_empty() { unparsed_bytes + data.len() } else { 0 };
+
             let messages = events.into_iter().filter(Event::is_message).map(|event| Message::parse(event.data));
             for result in messages.filter(Message::is_response) {
                 if let Some(ticket) = proxy.interceptor.resumption.take(scope, result.id()) {

@@ -45,7 +45,8 @@ pub struct ServerProcess {
 impl ServerProcess {
     /// Starts a server. Dropping it ends the server and its children.
     ///
-    /// `patterns` name the tools to intercept, with `*` as a wildcard. If empty, all but read-only tools are intercepted.
+    /// `patterns` name the tools to intercept, with `*` as a wildcard. If empty, all but read-only tools are
+    /// intercepted.
     pub fn start(command: &[OsString], patterns: Vec<String>) -> Result<Self, String> {
         let (process, pipes) = start_server(command).map_err(|error| error.to_string())?;
         Ok(Self { process, pipes, patterns })
