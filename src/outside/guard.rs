@@ -1,11 +1,12 @@
-//! An MCP proxy that never silently repeats a write whose outcome the client may not know. See `docs/reference/guard.md`.
+//! An MCP proxy that never silently repeats a write whose outcome the client may not know. See
+//! `docs/reference/guard.md`.
 //!
 //! From the bottom up:
 //!
 //! - `environment`: tells environments apart without storing their values.
 //! - `record`: a journalled call and its state changes. Pure.
-//! - `decision`: what to do with a new call, given the earlier ones. `decision::sharing` has the one rule for answering a
-//!   call with another call's result. Pure.
+//! - `decision`: what to do with a new call, given the earlier ones. `decision::sharing` has the one rule for answering
+//!   a call with another call's result. Pure.
 //! - `store`, `journal`: transactions on records, and their implementation in `SQLite`.
 //! - `coordinator`: commits each decision, and tracks the requests that wait. It has no clock and no I/O of its own.
 //! - `output_schema`, `result_format`: validate a result, to learn whether the client's SDK may throw on it.

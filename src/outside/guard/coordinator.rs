@@ -6,11 +6,11 @@
 //! |---|---|
 //! | request | One `tools/call` message from the client. It is [`Pending`] until it has a reply. |
 //! | call | One operation in the journal, which all guards share. Several requests can wait for one call. |
-//! | send | One message to the server for a call, named by a [`Ticket`]. Only `--trust-keys` or a continued call makes a second. |
+//! | send | One message to the server, named by a [`Ticket`]. Only `--trust-keys` or a continued call makes two. |
 //! | attempt | The number of a request among those of its call. Only the reply to the latest attempt counts as seen. |
 //! | binding | The link from a request to the call that it waits for. See [`Binding`]. |
 //! | receipt | What the client learns from a reply. It is recorded once the reply is written. See [`Receipt`]. |
-//! | doubt | An earlier call that a request may repeat. An [`Obstacle`] is a doubt with the text that a warning quotes. |
+//! | doubt | An earlier call that a request may repeat. An [`Obstacle`] adds the text that a warning quotes. |
 //!
 //! # Example
 //!
@@ -162,32 +162,36 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) -> Vec<Action<M>> {
         let state = outcome.state();
-        // An error says nothing about a later send.
-        let has_ended = |it: Binding| it.ticket == ticket || (it.ticket.call == ticket.call && state.is_success());
-        let is_answered = |it: Binding| has_ended(it) && (response.is_none() || it.takes_response(state));
+        let is_answered = |binding: Binding| {
+            binding.is_ended_by(ticket, state) && (response.is_none() || binding.takes_response(state))
+        };
         let answered: Vec<_> =
             self.pending.extract_if(.., |pending| pending.binding.is_some_and(is_answered)).collect();
+
         // The next poll decides anew on the requests that may not take the response.
         for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
-            if binding.role == Role::Sender && has_ended(*binding) {
+            if binding.role == Role::Sender && binding.is_ended_by(ticket, state) {
                 binding.role = Role::FormerSender;
             }
         }
+
+        // If no client waits, the journal has the only copy of the result, so it must reach the disk.
         let is_awaited = answered.iter().any(|pending| now < pending.deadline);
         let durability = if is_awaited { Durability::ProcessCrash } else { Durability::PowerLoss };
         let update = Update::of_call(ticket.call, Change::Finish { send: Some(ticket.send), outcome });
         self.record(store, durability, [Update { response: response.map(str::to_owned), ..update }]);
 
-        let reply = |pending: Pending<M>| {
-            let binding = pending.binding?;
+        let mut replies = Vec::new();
+        for pending in answered {
+            let Some(binding) = pending.binding else { continue };
             let answer = match response {
                 Some(response) if binding.role == Role::Sender => Answer::Response(response.to_owned()),
                 Some(response) => Answer::Joined(binding.citation(), response.to_owned()),
                 None => Answer::NoResponse(binding.citation()),
             };
-            Some(pending.reply(answer, binding.content(state)))
-        };
-        answered.into_iter().filter_map(reply).collect()
+            replies.push(pending.reply(answer, binding.content(state)));
+        }
+        replies
     }
 
     /// Records that a write which is not guarded is about to be sent, or has ended.

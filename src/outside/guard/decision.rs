@@ -1,5 +1,14 @@
 //! Decides what to do with a call, from the earlier calls to the same tool. This is the table in
 //! `docs/reference/guard.md`.
+//!
+//! | An earlier call is | If |
+//! |---|---|
+//! | awaited | a client still waits for its result |
+//! | seen | its result reached the client before the new call arrived |
+//! | held | its response left a doubt, so that a repeat within a time limit gets one warning |
+//! | foreign | it was made with other environment variables |
+//!
+//! To *withhold* a call is to answer it with a warning instead of sending it.
 
 mod sharing;
 #[cfg(test)]
@@ -140,6 +149,7 @@ pub(super) struct Case<'a> {
 impl Case<'_> {
     /// `earlier` is in the order of the calls.
     pub(super) fn decide(&self, earlier: &[Earlier]) -> Decision {
+        // First, the same operation may have a result to share, or may forbid a repeat.
         let mut same: Vec<_> =
             earlier.iter().rev().filter(|it| self.relation(it) == Some(Relation::SameOperation)).collect();
         // Only a call from this environment can answer the new one, so those come first, from the latest.
@@ -147,6 +157,8 @@ impl Case<'_> {
         if let Some(decision) = same.iter().find_map(|earlier| self.decide_repeat(earlier)) {
             return decision;
         }
+
+        // Otherwise, any call that this one may repeat is a reason to wait or to warn.
         let mut doubts = Vec::new();
         for earlier in earlier {
             let Some(doubt) = self.doubt(earlier) else { continue };
@@ -158,6 +170,8 @@ impl Case<'_> {
         if !doubts.is_empty() {
             return Decision::Withhold(doubts);
         }
+
+        // Nothing holds the call back.
         let continued = same.iter().find(|earlier| self.continues(earlier));
         let latest = same.iter().max_by_key(|earlier| earlier.record.id);
         let polled = latest.filter(|earlier| earlier.state == State::Accepted && self.is_held(&earlier.record));
@@ -193,6 +207,7 @@ impl Case<'_> {
         // A client that repeats the key itself asks for the first call's result, and would get it without the guard.
         let resend = Decision::Resend(record.id, Sharing::allowed_if(may_share || self.call.key == record.key));
         let if_unknown = if can_resend { resend } else { Decision::Refuse(record.id) };
+
         // A client that never cancels shows by this call that it no longer waits for an earlier one.
         let is_overdue = self.call.arrived_at >= record.overdue_at;
         let needs_result = self.call.identity.is_some() || !self.has_seen(record);
@@ -215,13 +230,18 @@ impl Case<'_> {
     /// The reason, if any, to withhold the call because of an earlier one whose result it cannot share.
     fn doubt(&self, earlier: &Earlier) -> Option<Doubt> {
         let record = &earlier.record;
-        let relation = self.relation(earlier).filter(|_| earlier.state.may_have_effect())?;
+        if !earlier.state.may_have_effect() {
+            return None;
+        }
+        let relation = self.relation(earlier)?;
+
         let is_repeat = relation != Relation::SameTool;
         let is_in_doubt = self.is_in_doubt(earlier, is_repeat);
         let breaks_identity = is_repeat && self.call.identity.is_some();
         // A result that was on its way to a client in another environment is no concern of this one.
         let is_unseen_or_held = if self.has_seen(record) { self.is_held(record) } else { !self.is_foreign(record) };
         let needs_warning = is_in_doubt || (relation == Relation::SameOperation && is_unseen_or_held);
+
         let release = if breaks_identity && earlier.state == State::Applied {
             Release::Never
         } else if breaks_identity || (is_in_doubt && self.policy.is_strict && earlier.state != State::Applied) {

@@ -86,6 +86,7 @@ impl Journal {
         if self.is_deleted {
             return Err(JournalError::Deleted);
         }
+
         let open = if let Some(open) = &mut self.open {
             open
         } else {
@@ -100,6 +101,7 @@ impl Journal {
             open.connection.pragma_update(None, "synchronous", level)?;
             open.durability = Some(durability);
         }
+
         let transaction = open.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         // A newer retryscope may have upgraded the file since it was opened.
         file::check_version(&transaction)?;
@@ -114,7 +116,9 @@ impl Journal {
     /// Deletes the records whose retention has ended.
     pub(super) fn purge(&mut self) -> Result<()> {
         let deleted = self.access(Durability::ProcessCrash, |calls| calls.delete_expired(now()))?;
-        if let Some(open) = self.open.as_ref().filter(|_| deleted > 0) {
+        if let Some(open) = &self.open
+            && deleted > 0
+        {
             // The write-ahead log still has their arguments. If another process is busy, a later purge clears it.
             open.connection.busy_timeout(LOCK_RETRY_TIMEOUT)?;
             open.connection.execute_batch("PRAGMA wal_checkpoint(TRUNCATE)")?;

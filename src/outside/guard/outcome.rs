@@ -16,8 +16,11 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
         return Outcome::Task { id, lifetime: task_lifetime(result.get("task").unwrap_or(result)) };
     }
     let reading = reader::read(Input::Rpc(&response.json), call);
+    if reading.rule == Rule::InputRequired {
+        return Outcome::NeedsInput;
+    }
+
     match reading.kind {
-        _ if reading.rule == Rule::InputRequired => Outcome::NeedsInput,
         Kind::Success => Outcome::Success,
         Kind::Pending => Outcome::Accepted,
         Kind::Rejection if !is_strict => Outcome::Rejected,
@@ -59,14 +62,16 @@ fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
     if of_content == Conformance::Accepted && !is_well_formed(result) { Conformance::Disputed } else { of_content }
 }
 
-/// How long the server keeps a task, in microseconds. The member is `ttl` in revision 2025-11-25, and `null` means forever.
+/// How long the server keeps a task, in microseconds. The member is `ttl` in revision 2025-11-25, and `null` means
+/// forever.
 pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
     let milliseconds = task.get("ttlMs").or_else(|| task.get("ttl"))?;
     #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
     Some(milliseconds.as_f64().map_or(i64::MAX, |milliseconds| (milliseconds * 1_000.0) as i64))
 }
 
-/// Whether the error in response to a poll says that the server does not know the task. Any other says nothing about it.
+/// Whether the error in response to a poll says that the server does not know the task. Any other says nothing about
+/// it.
 pub(super) fn is_unknown_task(response: &Message) -> bool {
     let error = &response.json["error"];
     // MCP prescribes this code, but a task store that throws gets the SDK's default code, and only its words tell.

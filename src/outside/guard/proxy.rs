@@ -140,15 +140,18 @@ impl Proxy<'_> {
         if !has_server_exited {
             self.disconnect();
         }
+
         // Some servers abandon their work at the end of their input, so it stays open while writes run.
         self.relay_while(DRAIN_TIMEOUT, |proxy| proxy.is_busy() && proxy.caught_signal().is_none());
         self.transport.close_server_input();
         self.relay_while(EXIT_TIMEOUT, |proxy| proxy.caught_signal().is_none() && !proxy.has_server_finished());
+
         let must_terminate = self.is_server_open && !self.has_server_finished();
         if must_terminate {
             self.transport.terminate_server();
             self.relay_while(SIGNAL_TIMEOUT, |_| true);
         }
+
         self.abandon_sends();
         let signal = self.caught_signal();
         self.journal.close();
@@ -192,6 +195,7 @@ impl Proxy<'_> {
                 Some(Event::Closed(Peer::Server)) => self.is_server_open = false,
                 Some(Event::ClientLine { .. }) | None => {}
             }
+
             if self.is_server_open && polled.elapsed() >= POLL_INTERVAL {
                 self.expire_discovery();
                 self.poll();

@@ -234,8 +234,8 @@ impl Record {
 
     /// The warnings that `client` is presumed to have read.
     ///
-    /// Some clients start a process for each call, and some change a variable each time. But no other process speaks for
-    /// the one that made this call, and no other environment for the one in which it was made.
+    /// Some clients start a process for each call, and some change a variable each time. But no other process speaks
+    /// for the one that made this call, and no other environment for the one in which it was made.
     pub(super) fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
         self.warnings.iter().copied().filter(move |warning| {
             if client.process == self.waiter {

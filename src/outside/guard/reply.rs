@@ -98,6 +98,10 @@ impl Replies<'_> {
             result is not available. Do not repeat it. Tell the user that it is done.",
             cite(call)
         );
+        if self.request.requires_task() {
+            return self.error(&text);
+        }
+
         let note = format!("{PREFIX} {text}");
         let mut result = json!({
             "content": [{ "type": "text", "text": note }],
@@ -106,7 +110,6 @@ impl Replies<'_> {
             "_meta": { "idempotentReplayed": true },
         });
         match self.request.tool.output {
-            _ if self.request.requires_task() => return self.error(&text),
             Output::Fields => return self.error(&text),
             Output::Unstructured => {}
             Output::AnyObject => result["structuredContent"] = json!({}),
@@ -123,10 +126,12 @@ fn mark_replay(response: &Message, note: &str) -> Option<Message> {
         let error = with_member(member(&response.text, "error")?, "message", &message)?;
         return with_member(&response.text, "error", &error).map(Message::parse);
     }
+
     let result = member(&response.text, "result")?;
     let blocks = member(result, "content")?.strip_prefix('[')?.strip_suffix(']')?.trim();
     let separator = if blocks.is_empty() { "" } else { "," };
     let content = format!("[{blocks}{separator}{}]", json!({ "type": "text", "text": note }));
+
     let old_meta = member(result, "_meta").filter(|meta| *meta != "null").unwrap_or("{}");
     let marked = with_member(result, "_meta", &with_member(old_meta, "idempotentReplayed", "true")?)?;
     // The first request may have used a revision without `resultType`.

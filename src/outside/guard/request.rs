@@ -72,21 +72,22 @@ impl ToolRequest {
         let text = params.get("arguments").copied().filter(|text| *text != "null").unwrap_or("{}");
         // The server will reject arguments that are not an object, but they are still an operation of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
-        let is_any_key = |name: &String| is_key(name) || options.key.as_ref() == Some(name);
-        let fields: BTreeMap<String, String> = arguments
-            .iter()
-            .filter(|(name, _)| !is_any_key(name))
-            .map(|(name, value)| (name.clone(), digest(&canonical(value))))
-            .collect();
-        let present = |name: &String| arguments.get(name).copied().filter(|value| !["null", "\"\""].contains(value));
+
+        // Empty arguments count as absent.
+        let value_of = |name: &String| arguments.get(name).copied().filter(|value| !["null", "\"\""].contains(value));
         let new_key = self.tool.key.as_ref().map(new_key);
+        let key = match &self.key_name {
+            Some(name) => value_of(name).map(str::to_owned).or_else(|| new_key.clone()),
+            None => None,
+        };
+
         Call {
             tool: self.name().to_owned(),
             arguments: text.to_owned(),
-            operation: digest(&json!(fields).to_string()),
-            identity: options.identity(self.name()).and_then(|names| identity(names, present)),
+            operation: operation(&arguments, options),
+            identity: options.identity(self.name()).and_then(|names| identity(names, value_of)),
             inputs: inputs(&params),
-            key: self.key_name.as_ref().and_then(|name| present(name).map(str::to_owned).or_else(|| new_key.clone())),
+            key,
             new_key,
             arrived_at: self.arrived_at,
         }
@@ -106,13 +107,26 @@ impl ToolRequest {
 
 const TASKS_EXTENSION: &str = "io.modelcontextprotocol/tasks";
 
+/// The digest of the arguments without the idempotency key, which a model may change in a retry.
+fn operation(arguments: &BTreeMap<String, &str>, options: &Options) -> String {
+    let fields: BTreeMap<&String, String> = arguments
+        .iter()
+        .filter(|(name, _)| !is_key(name) && options.key.as_ref() != Some(name))
+        .map(|(name, value)| (name, digest(&canonical(value))))
+        .collect();
+    digest(&json!(fields).to_string())
+}
+
 /// The digests of the client's answers to requests for input, or `None` if there are none. `requestState` counts too,
 /// because a server keeps the answers of earlier rounds there.
 fn inputs(params: &BTreeMap<String, &str>) -> Option<String> {
     let read = |name: &str| params.get(name).map(|text| canonical(text)).filter(|text| text != "null" && text != "{}");
-    let parts = [read("inputResponses"), read("requestState")];
-    let digests = || input_digests(&digest(&json!(parts).to_string()), &digest(&json!(parts[0]).to_string()));
-    parts.iter().any(Option::is_some).then(digests)
+    let answers = read("inputResponses");
+    let state = read("requestState");
+    if answers.is_none() && state.is_none() {
+        return None;
+    }
+    Some(input_digests(&digest(&json!([answers, state]).to_string()), &digest(&json!(answers).to_string())))
 }
 
 /// `None` if the call has none of the arguments. A model may write an id as `42` or as `"42"`.

@@ -113,7 +113,13 @@ pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Resul
         ids.iter().try_for_each(|id| calls.update(&Update::of_call(*id, Change::Resolve(resolution))))?;
         Ok(Ok(running))
     })?;
-    Ok(outcome.unwrap_or_else(|| ids.first().map_or(Ok(Vec::new()), |id| Err(missing(*id))))?)
+
+    match (outcome, ids.first()) {
+        (Some(running), _) => Ok(running?),
+        // The journal does not exist.
+        (None, Some(id)) => Err(missing(*id).into()),
+        (None, None) => Ok(Vec::new()),
+    }
 }
 
 /// `None` if the journal does not exist.

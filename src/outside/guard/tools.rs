@@ -40,6 +40,10 @@ impl Output {
     fn new(schema: &Value) -> Self {
         let Some(keywords) = schema.as_object() else { return Self::Unstructured };
         let constrains = |name: &String| name.starts_with("min") || name.ends_with("Of") || name == "$ref";
+        if schema["type"] != "object" || keywords.keys().any(constrains) {
+            return Self::Fields;
+        }
+
         let result = schema["properties"]["result"].as_object();
         let is_text = result.is_some_and(|result| {
             result
@@ -47,7 +51,6 @@ impl Output {
                 .all(|(name, value)| name == "title" || name == "description" || (name == "type" && value == "string"))
         });
         match schema["required"].as_array().map(Vec::as_slice).unwrap_or_default() {
-            _ if schema["type"] != "object" || keywords.keys().any(constrains) => Self::Fields,
             [] => Self::AnyObject,
             [name] if name == "result" && is_text => Self::WrappedText,
             _ => Self::Fields,
@@ -81,10 +84,11 @@ impl Tool {
     }
 }
 
-/// Whether a schema has a key or a request ID at any depth. Such a tool is idempotent only while that value stays the same.
+/// Whether a schema has a key or a request ID at any depth. Such a tool is idempotent only while that value stays the
+/// same.
 ///
-/// A request ID does not become the tool's key, because it may also name a record, as in `approve(requestId)`. Calls that
-/// differ in it must then never share a result.
+/// A request ID does not become the tool's key, because it may also name a record, as in `approve(requestId)`. Calls
+/// that differ in it must then never share a result.
 fn takes_request_id(schema: &Value) -> bool {
     match schema {
         Value::Object(keywords) => {

@@ -88,7 +88,10 @@ impl<M> Admission<'_, M> {
         let call = &self.request.call;
         let mut policy = self.settings.policy;
         // A request is resent at most once. Otherwise a response that settles nothing would start a loop.
-        policy.trust_keys &= self.request.binding.is_none_or(|binding| binding.role != Role::FormerSender);
+        if self.request.binding.is_some_and(|binding| binding.role == Role::FormerSender) {
+            policy.trust_keys = false;
+        }
+
         let can_wait = self.now < call.arrived_at + self.settings.wait_max();
         let bound_to = self.request.binding.map(|binding| binding.ticket.call);
         Case { call, client: self.settings.client, policy, can_wait, bound_to }
@@ -104,6 +107,7 @@ impl<M> Admission<'_, M> {
             let read = polled.record.warnings_to(client).filter(|warning| warning.is_repeat);
             record.warnings = read.map(|warning| Warning { is_foreign: false, ..warning }).collect();
         }
+
         let mut reuses_record = false;
         if let Some(Earlier { record: first, .. }) = continued {
             inherit_key(&mut record, first, call);
@@ -118,6 +122,7 @@ impl<M> Admission<'_, M> {
                 self.table.save(&Record { key: None, ..first.clone() })?;
             }
         }
+
         record.begin_attempt(client.process, self.request.deadline);
         record.begin_send(client.process);
         self.table.supersede_all_but(None)?;
@@ -254,7 +259,8 @@ fn inherit_key(record: &mut Record, first: &Record, call: &Call) {
         return;
     }
     let was_not_applied = first.state == State::NotApplied;
-    if !(was_not_applied && first.has_failed_key) {
+    let has_failed_twice = was_not_applied && first.has_failed_key;
+    if !has_failed_twice {
         record.key.clone_from(&first.key);
         record.has_failed_key = was_not_applied || first.has_failed_key;
     } else if call.key == first.key && call.new_key.is_some() {

@@ -1,4 +1,7 @@
 //! The link from a request to the call that it waits for.
+//!
+//! A *request* is one message from the client, a *call* is one operation in the journal, and a *send* is one message to
+//! the server for that call.
 
 use super::{Citation, Content, Ticket};
 use crate::guard::decision::Sharing;
@@ -32,6 +35,11 @@ impl Binding {
     pub(super) const fn new(record: &Record, role: Role, sharing: Sharing) -> Self {
         let ticket = Ticket { call: record.id, send: record.send };
         Self { ticket, sent_at: record.started_at, attempt: record.attempt, role, sharing }
+    }
+
+    /// Whether the wait is over once the send `ticket` has ended in `state`. An error says nothing about another send.
+    pub(super) fn is_ended_by(self, ticket: Ticket, state: State) -> bool {
+        self.ticket == ticket || (self.ticket.call == ticket.call && state.is_success())
     }
 
     /// Whether the request may be answered with the response that ended the call in `state`.

@@ -1,4 +1,7 @@
 //! Tracks what reached the client: replies, cancellations, timeouts and disconnection.
+//!
+//! A *receipt* says what the client learns from a reply. A *Stop* is a cancellation by a person, as opposed to a
+//! timeout.
 
 use super::{Content, Coordinator, Pending, Reason, Receipt};
 use crate::guard::record::{BRIEF_RETENTION, CallId, Change, State, Timestamp};
@@ -21,7 +24,8 @@ impl<M: Clone> Coordinator<M> {
         self.record(store, Durability::PowerLoss, receipt.loss());
     }
 
-    /// Takes a cancellation. Returns whether it names a guarded request. [`Self::is_stopped`] says whether to pass it on.
+    /// Takes a cancellation. Returns whether it names a guarded request. [`Self::is_stopped`] says whether to pass it
+    /// on.
     pub(in crate::guard) fn cancel(
         &mut self,
         store: &mut impl Store,
@@ -51,11 +55,16 @@ impl<M: Clone> Coordinator<M> {
     fn give_up(&self, pending: &Pending<M>, is_stop: bool, now: Timestamp) -> Vec<Update> {
         let Some(binding) = pending.binding else { return Vec::new() };
         let call = binding.ticket.call;
-        let is_last = !self.is_awaited(call, now);
+        if self.is_awaited(call, now) {
+            return vec![binding.leave()];
+        }
+
+        let departure = binding.give_up(self.settings.overdue_at(now));
+        if !is_stop {
+            return vec![departure];
+        }
         let stop = Change::Stop { process: self.settings.client.process, send: binding.ticket.send };
-        let departure = if is_last { binding.give_up(self.settings.overdue_at(now)) } else { binding.leave() };
-        let stop = (is_stop && is_last).then(|| Update::of_call(call, stop));
-        stop.into_iter().chain([departure]).collect()
+        vec![Update::of_call(call, stop), departure]
     }
 
     /// Whether a request of this process waits for the call, and has not reached its timeout.

@@ -1,8 +1,8 @@
 //! Runs the real coordinator through every order of events for three calls, and checks the three promises.
 //!
-//! `cargo test` explores two calls through two guards in each setup. A guard may crash and restart, and writes end in any
-//! order. `RETRYSCOPE_THOROUGH=1` adds three calls through one guard: by default, with trusted keys and with guessed timeouts.
-//! `RETRYSCOPE_EXHAUSTIVE=1` explores three calls through two guards in each setup.
+//! `cargo test` explores two calls through two guards in each setup. A guard may crash and restart, and writes end in
+//! any order. `RETRYSCOPE_THOROUGH=1` adds three calls through one guard: by default, with trusted keys and with
+//! guessed timeouts. `RETRYSCOPE_EXHAUSTIVE=1` explores three calls through two guards in each setup.
 
 mod memory;
 mod observer;

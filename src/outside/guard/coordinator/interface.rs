@@ -51,8 +51,8 @@ pub(in crate::guard) struct TaskEnd {
 pub(in crate::guard) enum Reason {
     /// It names a timeout or a broken connection.
     Timeout,
-    /// There is none, as with Stop in VS Code, or it is one that an SDK sends only if its caller got no result. This is a
-    /// Stop too, but after the reply it means that the reply was lost.
+    /// There is none, as with Stop in VS Code, or it is one that an SDK sends only if its caller got no result. This is
+    /// a Stop too, but after the reply it means that the reply was lost.
     NoResult,
     /// Any other. Before the client's timeout, this is a person's Stop.
     Other,
@@ -147,7 +147,8 @@ impl Receipt {
             &Content::Result { ref target, attempt, state } => {
                 vec![Update::new(target.clone(), Change::Deliver { attempt, state, is_late: at >= self.deadline, at })]
             }
-            // Nobody may be reading. A client that is still there gets the warning again, at once, if it repeats the call.
+            // Nobody may be reading. A client that is still there gets the warning again, at once, if it repeats the
+            // call.
             Content::Warning(_) if at >= self.deadline => Vec::new(),
             // A call that had to wait for the end of another still gets the warning that shows the result.
             Content::Warning(doubts) => doubts.iter().filter(|doubt| doubt.release != Release::End).map(warn).collect(),

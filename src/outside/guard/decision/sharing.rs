@@ -22,8 +22,8 @@ pub(super) fn may_share(call: &Call, client: &Client, earlier: &Earlier) -> bool
     is_same_request && is_usable && (is_retry || call.identity.is_some())
 }
 
-/// The stored form of a call's inputs. `all` is the digest of `inputResponses` and `requestState`, and `answers` that of
-/// `inputResponses` alone. Earlier releases stored only `all`.
+/// The stored form of a call's inputs. `all` is the digest of `inputResponses` and `requestState`, and `answers` that
+/// of `inputResponses` alone. Earlier releases stored only `all`.
 pub(in crate::guard) fn input_digests(all: &str, answers: &str) -> String {
     format!("{all} {answers}")
 }
@@ -33,6 +33,7 @@ fn has_same_inputs(call: &Call, record: &Record) -> bool {
     // SDKs start a retry without the answers, and expect to be asked again.
     let Some((all, answers)) = call.inputs.as_deref().and_then(|inputs| inputs.split_once(' ')) else { return true };
     let mut stored = record.inputs.as_deref().unwrap_or_default().split(' ');
-    // `requestState` holds the answers of earlier rounds. But after a resend, the server has asked again with a new one.
+    // `requestState` holds the answers of earlier rounds. But after a resend, the server has asked again with a new
+    // one.
     stored.next() == Some(all) || (record.is_resent && stored.next() == Some(answers))
 }

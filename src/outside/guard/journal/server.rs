@@ -51,7 +51,8 @@ fn program(command: &[String]) -> &str {
 
 /// `node server.js` is another server in another directory, but `npx server` and `python -m acme.server` are not.
 ///
-/// After the script, only the spelling counts: a server must stay the same after it has created a file that it is given.
+/// After the script, only the spelling counts: a server must stay the same after it has created a file that it is
+/// given.
 fn is_path(command: &[String], index: usize) -> bool {
     let word = &command[index];
     let path = Path::new(word);

@@ -1,4 +1,8 @@
 //! Passes a long message from the server on in pieces, unless the guard needs to read it.
+//!
+//! A result of many megabytes, such as a file's content, should not have to fit in memory. The message's `id` says
+//! which request it answers, and so whether the guard needs it. [`IdScanner`] looks for that ID while the pieces
+//! arrive. An ID is the guard's *own* if the guard chose it, for a guarded call or to list the tools.
 
 use std::io::{self, Write as _};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -13,8 +17,11 @@ const TOKEN_BYTES_MAX: usize = 1_024;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Handling {
+    /// Keep the pieces, and read the message at its end. Each further piece can change this choice.
     Collect,
+    /// Write each piece to the client at once.
     Stream,
+    /// Drop the pieces. The message is for the guard, but too long to read.
     Discard,
 }
 
@@ -30,7 +37,8 @@ impl Proxy<'_> {
             is_terminated = piece.ends_with(b"\n");
             line.extend(piece);
             if handling == Handling::Collect {
-                handling = self.choose_handling(scanner.id.as_ref(), line.len() - usize::from(is_terminated));
+                let message_bytes = line.len() - usize::from(is_terminated);
+                handling = self.choose_handling(scanner.id.as_ref(), message_bytes);
             }
             match handling {
                 Handling::Collect => {}
@@ -38,12 +46,15 @@ impl Proxy<'_> {
                 Handling::Discard => line = Vec::new(),
             }
         }
+
         if handling == Handling::Collect {
             return self.on_server_line(String::from_utf8_lossy(line.trim_ascii_end()).into_owned());
         }
         if handling == Handling::Stream && !is_terminated {
             self.stream(b"\n");
         }
+
+        // The request has ended, although its response was not read. A guarded call becomes unknown.
         let id = scanner.id.unwrap_or_default();
         self.note_unguarded_end(&id);
         self.relayed.remove(&id);
@@ -60,8 +71,10 @@ impl Proxy<'_> {
     fn next_piece(&self, pieces: &Receiver<Vec<u8>>) -> Option<Vec<u8>> {
         loop {
             match pieces.recv_timeout(POLL_INTERVAL) {
-                Err(RecvTimeoutError::Timeout) if self.caught_signal().is_none() => {}
-                received => return received.ok(),
+                Ok(piece) => return Some(piece),
+                Err(RecvTimeoutError::Disconnected) => return None,
+                Err(RecvTimeoutError::Timeout) if self.caught_signal().is_some() => return None,
+                Err(RecvTimeoutError::Timeout) => {}
             }
         }
     }
@@ -69,18 +82,20 @@ impl Proxy<'_> {
     /// The TypeScript SDK writes the id last, so it may still be unknown.
     fn choose_handling(&self, id: Option<&Value>, bytes: usize) -> Handling {
         let is_list = |relayed: &Relayed| matches!(relayed, Relayed::ToolList);
-        let (may_be_own, may_be_needed) = match id {
-            Some(id) => {
-                (self.is_own(id), self.task_requests.contains_key(id) || self.relayed.get(id).is_some_and(is_list))
-            }
-            None => (
-                !self.sends.is_empty() || self.discovery.is_holding(),
-                !self.task_requests.is_empty() || self.relayed.values().any(is_list),
-            ),
+        let may_be_own = match id {
+            Some(id) => self.is_own(id),
+            None => !self.sends.is_empty() || self.discovery.is_holding(),
         };
+        // The guard also reads the responses to the client's requests for a task or the list of tools.
+        let may_be_needed = match id {
+            Some(id) => self.task_requests.contains_key(id) || self.relayed.get(id).is_some_and(is_list),
+            None => !self.task_requests.is_empty() || self.relayed.values().any(is_list),
+        };
+        let is_own = may_be_own && (id.is_some() || self.relayed.is_empty());
+
         if (may_be_own || may_be_needed) && bytes <= MESSAGE_BYTES_MAX {
             Handling::Collect
-        } else if may_be_own && (id.is_some() || self.relayed.is_empty()) {
+        } else if is_own {
             Handling::Discard
         } else {
             // If it turns out to have the guard's id, the client ignores it.
@@ -98,6 +113,7 @@ impl Proxy<'_> {
 #[derive(Debug, Default)]
 struct IdScanner {
     id: Option<Value>,
+    /// The number of open brackets and braces. The message's own members are at depth 1.
     depth: usize,
     is_in_string: bool,
     is_escaped: bool,
@@ -108,6 +124,7 @@ struct IdScanner {
 impl IdScanner {
     fn scan(&mut self, mut bytes: &[u8]) {
         while self.id.is_none() {
+            // Most of a long message is nested text, in which only a quote or a backslash matters.
             if self.is_in_string && !self.is_escaped && self.depth > 1 {
                 bytes = &bytes[memchr::memchr2(b'"', b'\\', bytes).unwrap_or(bytes.len())..];
             }
@@ -118,21 +135,33 @@ impl IdScanner {
     }
 
     fn step(&mut self, byte: u8) {
-        match byte {
-            _ if self.is_escaped => self.is_escaped = false,
-            b'\\' if self.is_in_string => self.is_escaped = true,
-            b'"' => self.is_in_string = !self.is_in_string,
-            _ if self.is_in_string => {}
-            b',' | b'}' if self.depth == 1 => return self.end_member(),
-            b'{' | b'[' => return self.depth += 1,
-            b'}' | b']' => return self.depth = self.depth.saturating_sub(1),
-            _ => {}
+        if self.is_in_string {
+            let is_closing_quote = byte == b'"' && !self.is_escaped;
+            self.is_in_string = !is_closing_quote;
+            self.is_escaped = byte == b'\\' && !self.is_escaped;
+            self.keep(byte);
+            return;
         }
+
+        match byte {
+            b',' | b'}' if self.depth == 1 => self.end_member(),
+            b'{' | b'[' => self.depth += 1,
+            b'}' | b']' => self.depth = self.depth.saturating_sub(1),
+            b'"' => {
+                self.is_in_string = true;
+                self.keep(byte);
+            }
+            _ => self.keep(byte),
+        }
+    }
+
+    fn keep(&mut self, byte: u8) {
         if self.depth == 1 && self.member.len() < TOKEN_BYTES_MAX {
             self.member.push(byte);
         }
     }
 
+    /// Parses a member such as `"id": 7` as an object of its own, so that `serde_json` handles the escapes.
     fn end_member(&mut self) {
         let object = [b"{", std::mem::take(&mut self.member).as_slice(), b"}"].concat();
         self.id = serde_json::from_slice::<Value>(&object).ok().and_then(|object| object.get("id").cloned());

@@ -29,6 +29,7 @@ pub(super) struct Questions {
 
 #[derive(Debug)]
 struct Question {
+    /// The unknown call that the question is about.
     subject: Ticket,
     asked_at: Timestamp,
     calls: Vec<HeldCall>,
@@ -44,9 +45,11 @@ impl Questions {
 
     /// Drops a waiting call, and returns whether there was one. The person can still answer.
     pub(super) fn cancel(&mut self, id: &Value) -> bool {
-        let dropped =
-            |question: &mut Question| question.calls.extract_if(.., |(call, ..)| call.message.id() == id).count();
-        self.open.values_mut().map(dropped).sum::<usize>() > 0
+        let mut dropped = 0;
+        for question in self.open.values_mut() {
+            dropped += question.calls.extract_if(.., |(call, ..)| call.message.id() == id).count();
+        }
+        dropped > 0
     }
 
     /// The id of the open question about `subject`.
@@ -62,16 +65,20 @@ impl Questions {
 impl Proxy<'_> {
     /// Asks the person instead of replying, if that can settle the matter.
     pub(super) fn ask_or_reply(&mut self, request: Rc<ToolRequest>, answer: Answer, receipt: Receipt) {
-        let question = answer.open_question().filter(|_| !request.was_left_open && self.is_client_open);
-        let Some(obstacle) = question else { return self.reply(&request, answer, receipt) };
+        if request.was_left_open || !self.is_client_open {
+            return self.reply(&request, answer, receipt);
+        }
+        let Some(obstacle) = answer.open_question() else { return self.reply(&request, answer, receipt) };
         let subject = Ticket { call: obstacle.earlier.record.id, send: obstacle.earlier.record.send };
         let params = params(obstacle);
+
         let capabilities = &request.message.meta()[META_CAPABILITIES];
         let is_stateless = capabilities.is_object();
         let is_supported = if is_stateless { can_show_form(capabilities) } else { self.questions.is_supported };
         if !is_supported || self.questions.call_count() >= OPEN_CALLS_MAX {
             return self.reply(&request, answer, receipt);
         }
+
         warn(&format!("holding {}: asking the user whether call {} took effect", request.name(), subject.call));
         if is_stateless {
             let result = json!({
@@ -95,6 +102,7 @@ impl Proxy<'_> {
         {
             return question.calls.push(call);
         }
+
         let mut calls = open_id.map(|id| self.withdraw_question(&id)).unwrap_or_default();
         calls.push(call);
         let id = self.new_id();
@@ -149,11 +157,13 @@ impl Proxy<'_> {
         let params = &request.message.json["params"];
         let Some(subject) = params["requestState"].as_str().and_then(subject) else { return Some(request) };
         let resolution = resolution(&params["inputResponses"][NAME]);
+
         let text = &request.message.text;
         let params = member(text, "params").and_then(|it| without_members(it, &["requestState", "inputResponses"]));
         if let Some(text) = params.and_then(|params| with_member(text, "params", &params)) {
             request.message = Message::parse(text);
         }
+
         request.was_left_open = resolution.is_none();
         let Some(answer) = resolution.and_then(|it| self.resolve(subject, it)) else { return Some(request) };
         let reply = self.word_reply(&request, answer);

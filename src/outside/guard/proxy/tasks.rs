@@ -91,6 +91,7 @@ impl Proxy<'_> {
             self.send_to_client(response.text);
             return;
         };
+
         if let Some(end) = end {
             let id = response.id().to_string();
             let receipt = self.coordinator.finish_task(&mut self.journal, request.task, end, id, request.arrived_at);
@@ -123,6 +124,7 @@ impl Proxy<'_> {
                 return Some(self.task_end(task, &Message::parse(response)));
             }
         }
+
         // A task may have taken effect before it failed, or after it was cancelled.
         let fields = Message::parse(status.to_owned()).json;
         let state = fields["status"].as_str().filter(|state| ["failed", "cancelled"].contains(state))?;
@@ -136,11 +138,14 @@ impl Proxy<'_> {
 
     fn task_end(&self, task: &str, response: &Message) -> TaskEnd {
         let error = &response.json["error"];
-        let outcome = match classify(response, Call::default(), self.options.strict) {
-            // Such an error may be about the poll, as for an expired task, whose result is then lost.
-            _ if error["code"] == INVALID_PARAMS => Outcome::Unknown,
-            Outcome::Rejected if !error.is_null() => Outcome::Unknown,
-            outcome => check_output(outcome, response, self.task_schemas.get(task)),
+        let outcome = classify(response, Call::default(), self.options.strict);
+
+        // Such an error may be about the poll, as for an expired task, whose result is then lost.
+        let may_be_about_poll = error["code"] == INVALID_PARAMS || (outcome == Outcome::Rejected && !error.is_null());
+        let outcome = if may_be_about_poll {
+            Outcome::Unknown
+        } else {
+            check_output(outcome, response, self.task_schemas.get(task))
         };
         TaskEnd { outcome, response: response.text.clone() }
     }

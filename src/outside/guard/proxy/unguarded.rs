@@ -1,8 +1,8 @@
 //! Tells the journal about writes that the guard passes on unchanged, such as calls to an idempotent tool.
 //!
 //! Such a write may undo a guarded call. For example, a client calls `add_label`, times out, calls the idempotent
-//! `remove_label`, and then calls `add_label` again. The first result is now out of date, and must not answer the third call.
-//! A write may take effect at any time until its response, so both its start and its end are recorded.
+//! `remove_label`, and then calls `add_label` again. The first result is now out of date, and must not answer the third
+//! call. A write may take effect at any time until its response, so both its start and its end are recorded.
 
 use std::collections::VecDeque;
 

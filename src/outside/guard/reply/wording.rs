@@ -1,4 +1,5 @@
-//! The guard's sentences for the model, the person and the log. Each says whether the call was sent, why, and what to do.
+//! The guard's sentences for the model, the person and the log. Each says whether the call was sent, why, and what to
+//! do.
 
 use std::fmt::Write as _;
 use std::path::Path;
