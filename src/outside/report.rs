@@ -54,7 +54,11 @@ const fn total(kind: OutcomeKind) -> &'static str {
 
 /// The run's outcome, unless it is obvious from the verdict and the report.
 fn named(run: &Trace) -> Option<OutcomeKind> {
-    Some(run.worst()).filter(|kind| *kind != OutcomeKind::Right && *kind != OutcomeKind::QuietDuplicate)
+    Some(run.worst()).filter(|kind| needs_name(*kind))
+}
+
+const fn needs_name(kind: OutcomeKind) -> bool {
+    !matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate)
 }
 
 /// The lines above a summary: a non-default contract, its source, and the legend for several agents.
@@ -85,32 +89,36 @@ fn totals(runs: &[Trace]) -> Vec<String> {
         format!("Duplicates: {all} of {} runs", runs.len()),
         format!("Duplicates the agent reported as completed: {quiet}"),
     ];
-    for kind in OutcomeKind::ALL
-        .into_iter()
-        .rev()
-        .filter(|kind| *kind != OutcomeKind::Right && *kind != OutcomeKind::QuietDuplicate)
-    {
-        let mut of_kind = runs.iter().filter(|run| run.worst() == kind);
-        let first = of_kind.next().map(|run| run.scenario().task.effect().reword(total(kind)));
-        lines.extend(first.map(|label| format!("{label}: {}", 1 + of_kind.count())));
+    for kind in OutcomeKind::ALL.into_iter().rev().filter(|kind| needs_name(*kind)) {
+        let of_kind: Vec<&Trace> = runs.iter().filter(|run| run.worst() == kind).collect();
+        if let Some(first) = of_kind.first() {
+            let label = first.scenario().task.effect().reword(total(kind));
+            lines.push(format!("{label}: {}", of_kind.len()));
+        }
     }
-    let policy = |run: &Trace| {
-        let strategy = &run.scenario().strategy;
-        // The text for a plain scenario must not change.
-        let key = if run.spec().is_plain() { strategy.key.words() } else { run.spec().key().phrase() };
-        format!("{}: {key}, {}", shown(&strategy.title()), strategy.verify.words())
-    };
-    let warnings_of = |run: &Trace| {
-        let title = shown(&run.scenario().strategy.title());
-        let warnings = run.spec().warnings().into_iter();
-        warnings.map(move |warning| format!("Mind, {title}: {}", stable_wording::sentence(&warning)))
-    };
-    for line in runs.iter().map(policy).chain(runs.iter().flat_map(warnings_of)) {
+
+    for line in runs.iter().map(strategy_line).chain(runs.iter().flat_map(warning_lines)) {
         if !lines.contains(&line) {
             lines.push(line);
         }
     }
     lines
+}
+
+fn strategy_line(run: &Trace) -> String {
+    let strategy = &run.scenario().strategy;
+    // The text for a plain scenario must not change.
+    let key = if run.spec().is_plain() { strategy.key.words() } else { run.spec().key().phrase() };
+    format!("{}: {key}, {}", shown(&strategy.title()), strategy.verify.words())
+}
+
+fn warning_lines(run: &Trace) -> Vec<String> {
+    let title = shown(&run.scenario().strategy.title());
+    run.spec()
+        .warnings()
+        .iter()
+        .map(|warning| format!("Mind, {title}: {}", stable_wording::sentence(warning)))
+        .collect()
 }
 
 /// A contract's name. The default's is explained, because the lesson does not teach it.

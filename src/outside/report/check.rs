@@ -45,6 +45,7 @@ impl CheckResult {
             run.amend(|observed| observed.ledger_known = false);
         }
         why.extend(run.unmet_expectations());
+
         let mut warnings = run.all_warnings();
         if let Some(late) = caveat::late_request(&run) {
             let problem = late.sentences().join(" ");
@@ -54,6 +55,7 @@ impl CheckResult {
                 why.push(problem.trim_end_matches('.').to_owned());
             }
         }
+
         // The notes name the option that would settle an unknown verdict.
         if let Some(observed) = run.observed()
             && run.unknown_verdict_reason().is_some()
@@ -146,11 +148,9 @@ impl CheckResult {
 /// The fix for the first file that fails with a duplicate, a false report or a stored error, unless it expects a wrong
 /// outcome.
 pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> {
-    let expects_harm = |run: &Trace| run.scenario().expect.as_ref().is_some_and(|expect| is_wrong(expect.outcome));
-    let is_judged = |run: &Trace| !expects_harm(run) && run.unknown_verdict_reason().is_none();
-    let failed = || checked.iter().filter(|checked| !checked.passed() && is_judged(&checked.run));
-    let Some(CheckResult { file, run, .. }) = failed().find(|checked| is_wrong(checked.run.worst())) else {
-        let stuck = failed().find(|checked| fails_over_stored_error(&checked.run))?;
+    let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
+    let Some(CheckResult { file, run, .. }) = failed.iter().find(|checked| is_wrong(checked.run.worst())) else {
+        let stuck = failed.iter().find(|checked| fails_over_stored_error(&checked.run))?;
         return Some(format!("{} leaves its task undone. {STORED_ERROR}", stuck.file));
     };
 
@@ -165,6 +165,11 @@ pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> 
     Some(report.text(length).trim_end().to_owned())
 }
 
+fn may_need_fix(checked: &CheckResult) -> bool {
+    let expects_harm = checked.run.scenario().expect.as_ref().is_some_and(|expect| is_wrong(expect.outcome));
+    !checked.passed() && !expects_harm && checked.run.unknown_verdict_reason().is_none()
+}
+
 fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     let spec = run.spec();
     if let Some(culprit) = assumption::Culprit::of(run, run.worst()) {
@@ -172,7 +177,9 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     }
     report.lines(assumption::wrongly_assumed(&assumption::shown_by(run)));
     // For any other file, the line with the verdict has the setup.
-    report.lines(spec.is_plain().then(|| format!("Setup: {}.", spec.setup())));
+    if spec.is_plain() {
+        report.line(format!("Setup: {}.", spec.setup()));
+    }
     report.blank();
     excerpt::add_run(report, run, run.worst());
 

@@ -1,4 +1,6 @@
 //! The few lines of a failing run that prove a verdict.
+//!
+//! A *moment* is a time at which something happens, and gets one line. The *proof* is the events that show the harm.
 
 use std::collections::BTreeMap;
 

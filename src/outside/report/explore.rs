@@ -1,6 +1,9 @@
 //! The output of `retryscope explore`.
+//!
+//! A *plan* is one combination of faults. *Extra runs* try other events, such as a crash. A *witness* is an extra run
+//! in which one of the verdict's assumptions does not hold.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::json::{by_name, line, pretty};
 use super::junit::{Case, Found};
@@ -92,7 +95,9 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
         assumptions::add_claim(report, &claim, &assumed.named);
         report.lines(assumed.alternative());
-        report.lines((search.findings().counts.of(OutcomeKind::HonestUnknown) > 0).then(|| PERSON_WAITS.to_owned()));
+        if search.findings().counts.of(OutcomeKind::HonestUnknown) > 0 {
+            report.line(PERSON_WAITS);
+        }
     }
 }
 
@@ -133,10 +138,12 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
         report.line(format!("PARTIAL: interrupted after {done} of {chunks} chunks of work."));
     }
     let mut left_out = search.spec().setup().left_out;
-    left_out.extend(
-        (found.too_long > 0).then(|| format!("{} plans whose runs have too many events", thousands(found.too_long))),
-    );
-    left_out.extend(extra.is_partial().then(|| "extra runs that have too many events".to_owned()));
+    if found.too_long > 0 {
+        left_out.push(format!("{} plans whose runs have too many events", thousands(found.too_long)));
+    }
+    if extra.is_partial() {
+        left_out.push("extra runs that have too many events".to_owned());
+    }
     if !left_out.is_empty() {
         report.line(format!("NOT SEARCHED: {}.", left_out.join("; ")));
     }
@@ -173,7 +180,8 @@ fn forbidden(search: &Exploration<'_>) -> Vec<&'static str> {
     search.forbid().iter().map(|forbid| forbid.name()).collect()
 }
 
-/// The counts in a line: `1,296 of 1,296 plans, at most 4 calls and 3 faults: 0 duplicates, 0 missing, 12 honest unknown.`
+/// The counts in a line:
+/// `1,296 of 1,296 plans, at most 4 calls and 3 faults: 0 duplicates, 0 missing, 12 honest unknown.`
 fn summary_line(search: &Exploration<'_>) -> String {
     let found = search.findings();
     let bounds = search.bounds();
@@ -218,41 +226,17 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
     let scenario = search.scenario();
     let found = search.findings();
     let bounds = search.bounds();
-    let extra = search.extra_runs();
     let failure = search.failure();
-    let counterexample = failure.as_ref().map(|failure| {
-        let example = &failure.counterexample;
-        let trigger = match failure.trigger {
-            Trigger::Crash(_) => "agent-crash",
-            Trigger::Exhaustion => "every-attempt-failing",
-            Trigger::Rewording => "reworded-retry",
-            Trigger::SecondOperation => "second-operation",
-            Trigger::ServiceCrash => "service-crash",
-            Trigger::LateRestart(_) => "late-restart",
-            Trigger::LateRequests => "every-request-late",
-            Trigger::OrdinaryEvent => "ordinary-event",
-            Trigger::Witness => "witness",
-            _ => "faults",
-        };
-        json!({
-            "faults": example.plan.len(), "settledAtMs": example.at, "forbidden": example.forbidden.name(),
-            "outcome": example.kind.name(), "plan": failure.describe(), "scenario": failure.spec(),
-            "trigger": trigger, "hint": failure.hint(),
-        })
-    });
     let delays = match &bounds.delays {
         Delays::Critical => "critical".into(),
         Delays::Listed(delays) => json!(delays),
     };
-    let most = found.by_faults.iter().rposition(|plans| *plans > 0).map_or(0, |last| last + 1);
-    let setup = search.spec().setup();
-    let outcomes = extra_outcomes(extra);
-    let worst_after = |trigger| outcomes.iter().find(|one| one.trigger == trigger).map(|one| one.worst.name());
-    let late_restart = outcomes.iter().find(|one| matches!(one.trigger, Trigger::LateRestart(_)));
+    let used_length = found.by_faults.iter().rposition(|plans| *plans > 0).map_or(0, |last| last + 1);
+
     let mut document = json!({
         "strategy": scenario.strategy.name,
         "contract": scenario.contract.name,
-        "setup": setup,
+        "setup": search.spec().setup(),
         "bounds": {
             "calls": bounds.calls, "faults": bounds.faults, "outcomes": bounds.names(), "delays": delays,
         },
@@ -260,7 +244,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         // Whether all plans within the bounds were searched.
         "complete": search.is_done(),
         "plans": found.plans(),
-        "plansByFaults": found.by_faults[..most],
+        "plansByFaults": found.by_faults[..used_length],
         "leftOut": found.idle,
         "tooLong": found.too_long,
         "outcomes": by_name(|kind| found.counts.of(kind)),
@@ -268,21 +252,10 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         "missing": found.missing.all(),
         // A failing extra run is no plan, but a script that reads this count must not see 0.
         "forbidden": found.forbidden.max(failure.is_some().into()),
-        "extraRuns": {
-            "agentCrash": extra.after_crash().map(OutcomeKind::name),
-            "everyAttemptFailing": extra.after_exhaustion().map(OutcomeKind::name),
-            "rewordedRetry": worst_after(Trigger::Rewording),
-            "secondOperation": worst_after(Trigger::SecondOperation),
-            "serviceCrash": worst_after(Trigger::ServiceCrash),
-            "lateRestart": late_restart.map(|one| one.worst.name()),
-            "everyRequestLate": worst_after(Trigger::LateRequests),
-            "ordinaryEvents": worst_after(Trigger::OrdinaryEvent),
-            "witnesses": worst_after(Trigger::Witness),
-            "complete": !extra.is_partial(),
-        },
+        "extraRuns": extra_runs_json(search),
         "certificate": is_complete(search) && failure.is_none(),
         "assumptions": assumptions::json(&Assumptions::of(search)),
-        "counterexample": counterexample,
+        "counterexample": failure.as_ref().map(counterexample_json),
     });
     if scenario.has_jitter() {
         document["bounds"]["pauses"] = bounds.pauses.into();
@@ -292,4 +265,46 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         document["file"] = file.into();
     }
     if one_line { line(&document) } else { pretty(&document) }
+}
+
+fn counterexample_json(failure: &Failure) -> Value {
+    let example = &failure.counterexample;
+    let trigger = match failure.trigger {
+        Trigger::Crash(_) => "agent-crash",
+        Trigger::Exhaustion => "every-attempt-failing",
+        Trigger::Rewording => "reworded-retry",
+        Trigger::SecondOperation => "second-operation",
+        Trigger::ServiceCrash => "service-crash",
+        Trigger::LateRestart(_) => "late-restart",
+        Trigger::LateRequests => "every-request-late",
+        Trigger::OrdinaryEvent => "ordinary-event",
+        Trigger::Witness => "witness",
+        _ => "faults",
+    };
+    json!({
+        "faults": example.plan.len(), "settledAtMs": example.at, "forbidden": example.forbidden.name(),
+        "outcome": example.kind.name(), "plan": failure.describe(), "scenario": failure.spec(),
+        "trigger": trigger, "hint": failure.hint(),
+    })
+}
+
+/// The worst outcome of each kind of extra run.
+fn extra_runs_json(search: &Exploration<'_>) -> Value {
+    let extra = search.extra_runs();
+    let outcomes = extra_outcomes(extra);
+    let worst_after = |trigger| outcomes.iter().find(|one| one.trigger == trigger).map(|one| one.worst.name());
+    let late_restart = outcomes.iter().find(|one| matches!(one.trigger, Trigger::LateRestart(_)));
+
+    json!({
+        "agentCrash": extra.after_crash().map(OutcomeKind::name),
+        "everyAttemptFailing": extra.after_exhaustion().map(OutcomeKind::name),
+        "rewordedRetry": worst_after(Trigger::Rewording),
+        "secondOperation": worst_after(Trigger::SecondOperation),
+        "serviceCrash": worst_after(Trigger::ServiceCrash),
+        "lateRestart": late_restart.map(|one| one.worst.name()),
+        "everyRequestLate": worst_after(Trigger::LateRequests),
+        "ordinaryEvents": worst_after(Trigger::OrdinaryEvent),
+        "witnesses": worst_after(Trigger::Witness),
+        "complete": !extra.is_partial(),
+    })
 }

@@ -11,15 +11,20 @@ use crate::model::schema::{SCHEMA, choices, meaning, resolved};
 
 /// One line per field, or only for the fields called `name` or nested in it. Empty if none matches.
 pub fn text(name: Option<&str>) -> String {
-    let fields = fields();
-    let is_asked = |place: &str, name: &str| {
-        let within = place.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']));
-        within || place.rsplit('.').next() == Some(name)
-    };
-    let asked = fields.iter().filter(|field| name.is_none_or(|name| is_asked(&field.place, name)));
     written(|out| {
-        asked.into_iter().try_for_each(|Field { place, description, .. }| writeln!(out, "{place}: {description}"))
+        for Field { place, description, .. } in fields() {
+            if name.is_none_or(|name| is_selected(&place, name)) {
+                writeln!(out, "{place}: {description}")?;
+            }
+        }
+        Ok(())
     })
+}
+
+/// The place `strategy.key` is selected by its whole path, by `strategy` and by `key`.
+fn is_selected(place: &str, name: &str) -> bool {
+    let is_within = place.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']));
+    is_within || place.rsplit('.').next() == Some(name)
 }
 
 /// The allowed values at a path such as `fault[0].call`, if that is a field.

@@ -11,8 +11,8 @@ use super::outline::{Cut, Outline};
 /// The width at which the text to paste is wrapped.
 const COLUMNS: usize = 100;
 
-/// Adds the changes for a file, with the sentences on the `result` of the client's. `advise` and the Why screen name the
-/// same changes. Returns whether the client has to change.
+/// Adds the changes for a file, with the sentences on the `result` of the client's. `advise` and the Why screen name
+/// the same changes. Returns whether the client has to change.
 pub(super) fn add_for_file(report: &mut Outline, changes: &Changes, result: Vec<String>) -> bool {
     add_to_paste(report, changes);
     let mut lines = changes.client_lines();

@@ -178,29 +178,38 @@ impl<'a> RunJson<'a> {
         let end = Snapshot::at(trace, trace.end());
         let agents = trace.agent_results();
         let tasks = trace.task_results();
-        let several = agents.len() > 1;
+
         let knows_ledger = trace.knows_ledger();
-        let is_known = trace.incomplete_outcome().is_none();
-        let whose = |agent: AgentId| several.then(|| agent.index() + 1);
-        let attempts = end.attempts().map(|attempt| {
-            let form = json!({ "agent": whose(attempt.agent), "number": attempt.number, "atMs": attempt.started_at });
-            with_nullable(merge_non_null([form]), "key", key_text(trace, attempt.key))
-        });
-        let lookups = end.lookups().filter_map(|lookup| {
-            let (at, end) = lookup.ended?;
-            let found = if let LookupEnd::Found(charge) = end { Some(charge.is_some()) } else { None };
-            Some(with_nullable(merge_non_null([json!({ "agent": whose(lookup.agent), "atMs": at })]), "found", found))
-        });
+        let knows_verdict = trace.unknown_verdict_reason().is_none();
+        let knows_outcome = trace.incomplete_outcome().is_none();
         let timeouts = trace.events().iter().filter(|event| matches!(event.what, EventKind::TimedOut { .. }));
         let first_report = agents.first().and_then(|agent| agent.report);
+
+        // An attempt or a lookup names its agent only if there are several.
+        let with_agent = |mut fields: Value, agent: AgentId| {
+            if agents.len() > 1 {
+                fields["agent"] = (agent.index() + 1).into();
+            }
+            fields
+        };
+        let attempts = end.attempts().map(|attempt| {
+            let key = key_text(trace, attempt.key);
+            with_agent(json!({ "number": attempt.number, "atMs": attempt.started_at, "key": key }), attempt.agent)
+        });
+        let lookups = end.lookups().filter_map(|lookup| {
+            let (at, ending) = lookup.ended?;
+            let found = if let LookupEnd::Found(charge) = ending { Some(charge.is_some()) } else { None };
+            Some(with_agent(json!({ "atMs": at, "found": found }), lookup.agent))
+        });
+
         Self {
             scenario: trace.spec(),
             strategy: &trace.scenario().strategy.name,
             fault: &trace.scenario().fault.name,
             charges: knows_ledger.then(|| first_task_charges(trace)),
-            verdict: trace.unknown_verdict_reason().is_none().then(|| trace.verdict().name()),
-            quiet: is_known.then(|| trace.is_quiet()),
-            outcome: is_known.then(|| trace.worst().name()),
+            verdict: knows_verdict.then(|| trace.verdict().name()),
+            quiet: knows_outcome.then(|| trace.is_quiet()),
+            outcome: knows_outcome.then(|| trace.worst().name()),
             report: first_report.map(|(_, report)| report.to_string()),
             reported_at_ms: first_report.map(|(at, _)| at),
             others: agents.iter().skip(1).map(other_agent_json).collect(),
@@ -239,12 +248,6 @@ fn merge_non_null(parts: impl IntoIterator<Item = Value>) -> Value {
     members.flatten().filter(|(_, value)| !value.is_null()).collect()
 }
 
-/// Adds a field, even if it is null.
-fn with_nullable(mut form: Value, name: &str, value: impl Into<Value>) -> Value {
-    form[name] = value.into();
-    form
-}
-
 fn other_agent_json(agent: &AgentResult<'_>) -> Value {
     json!({
         "task": agent.task, "outcome": agent.kind.map(OutcomeKind::name),
@@ -278,7 +281,11 @@ fn charge_json(trace: &Trace, charge: &Charge) -> Value {
         "id": charge.id.to_string(), "atMs": charge.at, "customer": customer, "amountCents": cents,
         "args": (own_fields != args.map().len()).then_some(args), "task": several.then(|| &trace.task_of(charge.agent).id),
     });
-    with_nullable(merge_non_null([form]), "key", key_text(trace, charge.key))
+
+    // Unlike the other fields, the key is present even if it is null.
+    let mut form = merge_non_null([form]);
+    form["key"] = key_text(trace, charge.key).into();
+    form
 }
 
 /// One event. `message` is the message id and `text` is the narration.

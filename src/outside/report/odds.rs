@@ -123,7 +123,9 @@ pub fn text(odds: &OddsReport<'_>) -> String {
 pub(crate) fn text_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
     let contract = setup.map_or_else(|| service(odds.contract), |setup| format!("{} ({setup})", shown(odds.contract)));
     written(|out| {
-        odds.file.map_or(Ok(()), |file| write!(out, "{file}: "))?;
+        if let Some(file) = odds.file {
+            write!(out, "{file}: ")?;
+        }
         writeln!(out, "Contract {contract}, with these fault probabilities:")?;
         for line in odds.chances.describe().lines() {
             writeln!(out, "  {line}")?;
@@ -137,46 +139,55 @@ pub(crate) fn text_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String 
         if odds.partial {
             writeln!(out, "PARTIAL: interrupted.")?;
         }
+
         for row in odds.rows {
             writeln!(out)?;
-            let how = match row.error {
-                Some(error) => {
-                    let how = exactness(error);
-                    let how = how.as_deref().unwrap_or("INCONCLUSIVE: almost no run could be enumerated exactly");
-                    format!("{how}, {}", counted(row.runs, "run"))
-                }
-                None => format!("SAMPLED, {} runs, 99 % confidence intervals", thousands(row.runs)),
-            };
-            writeln!(out, "{} ({how})\n  {}", shown(&row.strategy), row.policy)?;
-            for (kind, interval) in OutcomeKind::ALL.iter().zip(&row.kinds) {
-                let Interval { share, low, high } = interval;
-                match row.error {
-                    Some(_) if *share == 0.0 => {}
-                    Some(_) => writeln!(out, "  {:<16}{:>14}", kind.words(), percent(*share))?,
-                    None => writeln!(
-                        out,
-                        "  {:<16}{:>14}   {} to {}",
-                        kind.words(),
-                        percent(*share),
-                        percent(*low),
-                        percent(*high)
-                    )?,
-                }
-            }
-            let messages = match (row.calls, row.lookups) {
-                (Some(calls), Some(lookups)) => format!("; calls {calls:.4}, lookups {lookups:.4}"),
-                _ => String::new(),
-            };
-            let after = mean(row.reported_after_ms);
-            let escalations = percent(row.escalations);
-            writeln!(out, "  on average: report after {after}{messages}; escalates {escalations}")?;
+            write_row(out, row)?;
         }
+
         legend(out, odds.rows)?;
         if odds.rows.iter().any(|row| row.error.is_some_and(|error| error > SAMPLING_ERROR)) {
             writeln!(out, "\nThere are too many combinations to enumerate. --samples 1000000 is more accurate.")?;
         }
         Ok(())
     })
+}
+
+/// One strategy: how it was computed, its outcomes and its averages.
+fn write_row(out: &mut String, row: &Row) -> std::fmt::Result {
+    let how = match row.error {
+        Some(error) => {
+            let how = exactness(error);
+            let how = how.as_deref().unwrap_or("INCONCLUSIVE: almost no run could be enumerated exactly");
+            format!("{how}, {}", counted(row.runs, "run"))
+        }
+        None => format!("SAMPLED, {} runs, 99 % confidence intervals", thousands(row.runs)),
+    };
+    writeln!(out, "{} ({how})\n  {}", shown(&row.strategy), row.policy)?;
+
+    for (kind, interval) in OutcomeKind::ALL.iter().zip(&row.kinds) {
+        let Interval { share, low, high } = interval;
+        match row.error {
+            Some(_) if *share == 0.0 => {}
+            Some(_) => writeln!(out, "  {:<16}{:>14}", kind.words(), percent(*share))?,
+            None => writeln!(
+                out,
+                "  {:<16}{:>14}   {} to {}",
+                kind.words(),
+                percent(*share),
+                percent(*low),
+                percent(*high)
+            )?,
+        }
+    }
+
+    let messages = match (row.calls, row.lookups) {
+        (Some(calls), Some(lookups)) => format!("; calls {calls:.4}, lookups {lookups:.4}"),
+        _ => String::new(),
+    };
+    let after = mean(row.reported_after_ms);
+    let escalations = percent(row.escalations);
+    writeln!(out, "  on average: report after {after}{messages}; escalates {escalations}")
 }
 
 /// Explains the outcomes that the rows list.
@@ -199,17 +210,6 @@ pub fn json(odds: &OddsReport<'_>) -> String {
 
 pub(crate) fn json_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
     let likely = |of_lookup| odds.chances.likely(of_lookup).map(|(kind, p)| (kind.name(), p)).collect::<Value>();
-    let row = |row: &Row| {
-        let outcomes = OutcomeKind::ALL.iter().zip(&row.kinds).map(|(kind, Interval { share, low, high })| {
-            (kind.name(), json!({ "probability": share, "low": low, "high": high }))
-        });
-        json!({
-            "strategy": row.strategy, "policy": row.policy, "runs": row.runs, "error": row.error,
-            "method": if row.error.is_some() { "enumeration" } else { "sampling" },
-            "outcomes": outcomes.collect::<Value>(), "reportedAfterMs": row.reported_after_ms,
-            "calls": row.calls, "lookups": row.lookups, "escalations": row.escalations,
-        })
-    };
     let mut document = json!({
         "contract": odds.contract,
         "chances": {
@@ -217,7 +217,7 @@ pub(crate) fn json_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String 
             "copiesApart": odds.chances.copies_apart,
         },
         "complete": !odds.partial,
-        "strategies": odds.rows.iter().map(row).collect::<Vec<_>>(),
+        "strategies": odds.rows.iter().map(row_json).collect::<Vec<_>>(),
     });
     if let Some(file) = odds.file {
         document["file"] = file.into();
@@ -226,4 +226,16 @@ pub(crate) fn json_with(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String 
         document["setup"] = json!(setup);
     }
     pretty(&document)
+}
+
+fn row_json(row: &Row) -> Value {
+    let outcomes = OutcomeKind::ALL.iter().zip(&row.kinds).map(|(kind, Interval { share, low, high })| {
+        (kind.name(), json!({ "probability": share, "low": low, "high": high }))
+    });
+    json!({
+        "strategy": row.strategy, "policy": row.policy, "runs": row.runs, "error": row.error,
+        "method": if row.error.is_some() { "enumeration" } else { "sampling" },
+        "outcomes": outcomes.collect::<Value>(), "reportedAfterMs": row.reported_after_ms,
+        "calls": row.calls, "lookups": row.lookups, "escalations": row.escalations,
+    })
 }

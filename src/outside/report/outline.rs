@@ -59,7 +59,8 @@ impl Part {
     }
 
     fn after(&self, cut: Option<Cut>) -> &[String] {
-        self.shorter.iter().rfind(|(own, _)| Some(*own) <= cut).map_or(&self.full, |(_, lines)| lines)
+        let Some(cut) = cut else { return &self.full };
+        self.shorter.iter().rfind(|(own, _)| *own <= cut).map_or(&self.full, |(_, lines)| lines)
     }
 }
 

@@ -11,7 +11,6 @@ use super::{shown, written};
 use crate::model::Time;
 use crate::model::task::Name;
 use crate::model::text::capital;
-use crate::trace::judgement::AgentResult;
 use crate::trace::story::Actor;
 use crate::trace::world::Charge;
 use crate::trace::{Event, OutcomeKind, Trace, Verdict};
@@ -41,7 +40,13 @@ pub(crate) fn text_with(run: &Trace, order: Order) -> String {
     written(|out| {
         parameters(out, run)?;
         events(out, run, order)?;
-        ending(out, run, order)
+        ledger(out, run, order)?;
+        reports(out, run, order)?;
+        if run.unknown_verdict_reason().is_some() {
+            return writeln!(out, "Verdict: not known.");
+        }
+        verdicts(out, run)?;
+        outcomes(out, run)
     })
 }
 
@@ -68,7 +73,9 @@ fn events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
     let mut steps = steps::all(run).iter().peekable();
     for (index, event) in run.events().iter().enumerate() {
         while let Some(step) = steps.next_if(|step| step.after_events as usize <= index) {
-            harness_step(run, step).map_or(Ok(()), |text| write(step.at, text))?;
+            if let Some(text) = harness_step(run, step) {
+                write(step.at, text)?;
+            }
         }
         write(event.at, narration(run, event))?;
     }
@@ -77,8 +84,11 @@ fn events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
 
 /// The actor and the sentence of a step. `None` if an event narrates it.
 fn harness_step(run: &Trace, step: &HarnessStep) -> Option<String> {
-    let is_narrated = matches!(step.what, StepKind::Answers(_));
-    let clause = step.clause(run).filter(|_| !is_narrated)?;
+    if matches!(step.what, StepKind::Answers(_)) {
+        return None;
+    }
+
+    let clause = step.clause(run)?;
     let sentence = if run.agents().len() > 1 { format!("For {}, {clause}", step.agent) } else { capital(&clause) };
     let is_person = matches!(step.what, StepKind::PersonWaits(_) | StepKind::PersonDecides { .. });
     Some(format!("{}: {sentence}.", if is_person { "person" } else { "agent" }))
@@ -99,10 +109,7 @@ fn narration(trace: &Trace, event: &Event) -> String {
     format!("{actor}: {sentence}")
 }
 
-fn ending(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
-    let effect = run.scenario().task.effect();
-    let agents = run.agent_results();
-    let tasks = run.task_results();
+fn ledger(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
     let counts = run.tally().charged_each(run.scenario()).into_iter().zip(run.scenario().tasks());
     let counts = counts.map(|(charges, task)| task.effect().counted(charges) + &whose(run, "for", &task.id));
     if run.knows_ledger() {
@@ -115,21 +122,29 @@ fn ending(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
     for charge in run.ledger() {
         writeln!(out, "{}", entry(run, charge, order))?;
     }
-    let name = |agent: &AgentResult<'_>| if agents.len() == 1 { "the agent".to_owned() } else { agent.whose() };
+    Ok(())
+}
+
+fn reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
+    let agents = run.agent_results();
     for agent in &agents {
+        let name = if agents.len() == 1 { "the agent".to_owned() } else { agent.whose() };
         match agent.report {
-            Some((at, report)) => writeln!(out, "{} reported{}: {report}.", capital(&name(agent)), order.at(at))?,
-            None if run.misses_report() => writeln!(out, "The status that {} reported is not known.", name(agent))?,
-            None => writeln!(out, "{} reported nothing.", capital(&name(agent)))?,
+            Some((at, report)) => writeln!(out, "{} reported{}: {report}.", capital(&name), order.at(at))?,
+            None if run.misses_report() => writeln!(out, "The status that {name} reported is not known.")?,
+            None => writeln!(out, "{} reported nothing.", capital(&name))?,
         }
     }
-    if run.unknown_verdict_reason().is_some() {
-        return writeln!(out, "Verdict: not known.");
-    }
+    Ok(())
+}
+
+/// A line for each task, which says how often it took effect.
+fn verdicts(out: &mut impl Write, run: &Trace) -> fmt::Result {
     let (each, one) = if run.has_more_tasks() { ("each", "a") } else { ("the", "the") };
     let altered = caveat::other_arguments(run).map(|id| run.task_of(run.ledger()[id.index()].agent));
     let is_altered = |id: &Name| altered.is_some_and(|task| task.id == *id);
-    for task in &tasks {
+
+    for task in run.task_results() {
         let meaning = match task.verdict() {
             Verdict::ExactlyOnce if caveat::late_request(run).is_some() => {
                 format!("{each} task took effect once so far")
@@ -145,11 +160,23 @@ fn ending(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
         };
         writeln!(out, "Verdict{}: {}: {meaning}.", whose(run, "of", task.id), task.verdict().name())?;
     }
+    Ok(())
+}
+
+/// A line for each agent, which compares its report with the ledger. A single agent that is right needs none.
+fn outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
     if let Some(outcome) = run.incomplete_outcome() {
         return writeln!(out, "Outcome: {outcome}.");
     }
-    let kinds = agents.iter().filter_map(|agent| Some((agent, agent.kind?)));
-    for (agent, kind) in kinds.filter(|(_, kind)| agents.len() > 1 || *kind != OutcomeKind::Right) {
+
+    let effect = run.scenario().task.effect();
+    let agents = run.agent_results();
+    for agent in &agents {
+        let Some(kind) = agent.kind else { continue };
+        if agents.len() == 1 && kind == OutcomeKind::Right {
+            continue;
+        }
+
         let whose = match agents.len() {
             1 if run.has_more_tasks() => " of the worst task".to_owned(),
             1 => String::new(),

@@ -20,10 +20,10 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
     let title = |run: &Trace| shown(&run.scenario().strategy.title());
     let columns = runs.iter().map(|run| width(&title(run))).max().unwrap_or(0).max(TITLE_MIN);
     let terms = terms(runs);
-    terms.iter().try_for_each(|line| writeln!(out, "{line}"))?;
     if !terms.is_empty() {
-        writeln!(out)?;
+        writeln!(out, "{}\n", terms.join("\n"))?;
     }
+
     for group in runs.chunk_by(|a, b| a.scenario().fault == b.scenario().fault) {
         let fault = &group[0].scenario().fault;
         writeln!(out, "{}: {}", shown(&fault.name), stable_wording::fault(&fault.plan))?;
@@ -37,7 +37,8 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
         }
         writeln!(out)?;
     }
-    totals(runs).iter().try_for_each(|line| writeln!(out, "{line}"))?;
+    writeln!(out, "{}", totals(runs).join("\n"))?;
+
     writeln!(out, "\nOne idempotency key, used for two amounts:")?;
     for (cents, answer) in key_reuse.amounts_cents.into_iter().zip([key_reuse.first, key_reuse.second]) {
         writeln!(out, "  {:<20} {}", money(cents), answered(answer))?;

@@ -30,8 +30,8 @@ fn ci_commands(search: Option<&CiSearch>, file: &str) -> Vec<String> {
     commands
 }
 
-/// The verdict with its assumptions, its example, the fix and the CI commands. The full text also has the checklist, the
-/// recipe and the answers.
+/// The verdict with its assumptions, its example, the fix and the CI commands. The full text also has the checklist,
+/// the recipe and the answers.
 pub fn text(advice: &SpecAdvice, file: &str, length: Length) -> String {
     let mut report = Outline::default();
     add_verdict(&mut report, advice);
