@@ -14,7 +14,8 @@ const ERROR_COLUMNS_MAX: usize = 200;
 
 const NO_ARGUMENTS: &str = "{}";
 
-/// A tool that returns a number or a list. Parsed from its name and optional JSON arguments: `list_orders {"all": true}`.
+/// A tool that returns a number or a list. Parsed from its name and optional JSON arguments:
+/// `list_orders {"all": true}`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CountTool {
     pub(crate) name: String,

@@ -1,7 +1,7 @@
 //! An HTTP/1.1 client with TLS, shared by the proxies, the counter and the probe.
 //!
-//! Every request gets its own connection. A pooled one could be closed by the server just as a request is sent, leaving it
-//! unknown whether the request arrived.
+//! Every request gets its own connection. A pooled one could be closed by the server just as a request is sent, leaving
+//! it unknown whether the request arrived.
 
 use std::fmt;
 use std::path::Path;
@@ -127,8 +127,8 @@ impl Client {
         timeout(CONNECT_TIMEOUT, connecting).await.unwrap_or(Err(ClientError::Unreachable))
     }
 
-    /// Sends a request whose URI is a path and query, adding `Host` if it is absent. The caller sets the timeout; dropping
-    /// the future closes the connection.
+    /// Sends a request whose URI is a path and query, adding `Host` if it is absent. The caller sets the timeout;
+    /// dropping the future closes the connection.
     pub async fn send_on(
         &self,
         stream: impl Stream + 'static,

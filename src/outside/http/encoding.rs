@@ -21,7 +21,8 @@ pub(crate) enum DecodeError {
     Corrupt,
 }
 
-/// Undoes `Content-Encoding`: gzip, deflate, br or zstd. `None` if the coding is unknown, or the body is corrupt or too large.
+/// Undoes `Content-Encoding`: gzip, deflate, br or zstd. `None` if the coding is unknown, or the body is corrupt or too
+/// large.
 pub fn decode(headers: &HeaderMap, body: &Bytes) -> Option<Bytes> {
     try_decode(headers, body).ok()
 }

@@ -84,7 +84,8 @@ impl AsyncRead for DeferredEof {
         let before = to.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(context, to);
         let ends = read.is_ready() && to.filled().len() == before;
-        if ends && !std::mem::replace(&mut self.has_ended, true) {
+        if ends && !self.has_ended {
+            self.has_ended = true;
             context.waker().wake_by_ref();
             return Poll::Pending;
         }

@@ -69,7 +69,8 @@ impl Parser {
     pub(crate) fn feed(&mut self, chunk: &[u8]) -> Vec<Event> {
         let mut events: Vec<Event> = Vec::new();
         for &byte in chunk {
-            let ends_crlf = mem::replace(&mut self.follows_cr, byte == b'\r') && byte == b'\n';
+            let ends_crlf = self.follows_cr && byte == b'\n';
+            self.follows_cr = byte == b'\r';
             if ends_crlf && self.event.raw.is_empty() {
                 // The CR ended an event. Some clients wait for this LF before they dispatch it.
                 match events.last_mut() {
@@ -80,7 +81,7 @@ impl Parser {
             }
             self.event.raw.push(byte);
             match byte {
-                _ if ends_crlf => {}
+                b'\n' if ends_crlf => {}
                 b'\r' | b'\n' => events.extend(self.end_line()),
                 _ => self.line.push(byte),
             }
@@ -98,12 +99,15 @@ impl Parser {
         let text = String::from_utf8_lossy(&bytes);
         let is_first = !mem::replace(&mut self.is_past_first_line, true);
         let line = if is_first { text.strip_prefix('\u{feff}').unwrap_or(&text) } else { &text };
+
         // A keep-alive comment need not be followed by a blank line, and must not be held back.
         if line.is_empty() || (line.starts_with(':') && !self.has_fields) {
             self.has_fields = false;
+            // The last line of data keeps no line feed.
             self.event.data.pop();
             return Some(mem::take(&mut self.event));
         }
+
         self.has_fields = true;
         let (field, value) = line.split_once(':').unwrap_or((line, ""));
         let value = value.strip_prefix(' ').unwrap_or(value);

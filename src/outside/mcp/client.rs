@@ -1,7 +1,7 @@
 //! The client side of MCP, for the probe, the lab's count and the guard.
 //!
-//! A [`Session`] builds requests and does no I/O, so a proxy can slip them into its own client's connection. [`initialize`]
-//! and [`list_tools`] run whole exchanges over any [`Channel`].
+//! A [`Session`] builds requests and does no I/O, so a proxy can slip them into its own client's connection.
+//! [`initialize`] and [`list_tools`] run whole exchanges over any [`Channel`].
 
 mod headers;
 
@@ -119,12 +119,16 @@ impl Session {
     fn message(&self, method: &'static str, id: Option<Value>, params: &str) -> Request {
         let id_member = id.as_ref().map_or_else(String::new, |id| format!(r#""id":{id},"#));
         let text = format!(r#"{{"jsonrpc":"2.0",{id_member}"method":"{method}","params":{params}}}"#);
-        let method_header = self.is_stateless().then(|| HeaderValue::from_static(method));
+
         let mut headers = HeaderMap::new();
-        for (name, value) in
-            [(VERSION_HEADER, self.version.clone()), (SESSION_HEADER, self.id.clone()), ("mcp-method", method_header)]
-        {
-            value.map(|value| headers.insert(name, value));
+        if let Some(version) = &self.version {
+            headers.insert(VERSION_HEADER, version.clone());
+        }
+        if let Some(session) = &self.id {
+            headers.insert(SESSION_HEADER, session.clone());
+        }
+        if self.is_stateless() {
+            headers.insert("mcp-method", HeaderValue::from_static(method));
         }
         Request { method, tool: None, id, text, headers }
     }

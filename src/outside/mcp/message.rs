@@ -23,12 +23,7 @@ pub(crate) struct Message {
 
 impl Message {
     pub(crate) fn parse(text: String) -> Self {
-        let parse = |text: &str| serde_json::from_str::<Value>(text.trim_start_matches('\u{feff}')).ok();
-        // JavaScript writes half a surrogate pair if it cuts a string in the middle of an emoji.
-        let repaired = || text.contains("\\u").then(|| parse(&payload::repair_unicode(text.as_bytes())))?;
-        // Deep nesting in the result must not hide the id.
-        let by_field = || Some(raw_fields(&text)?.into_iter().map(|(name, raw)| (name, parse(raw.get()))).collect());
-        Self { json: parse(&text).or_else(repaired).or_else(by_field).unwrap_or_default(), text }
+        Self { json: parse_leniently(&text), text }
     }
 
     pub(crate) fn from_bytes(bytes: &[u8]) -> Self {
@@ -41,13 +36,14 @@ impl Message {
 
     /// The text with another id. The other fields keep their bytes, so no number loses precision.
     pub(crate) fn with_id(&self, id: &Value) -> String {
-        let replace = || {
-            let id = to_raw_value(id).ok()?;
-            let mut fields = raw_fields(&self.text)?;
-            fields.insert("id".to_owned(), &id);
-            serde_json::to_string(&fields).ok()
-        };
-        (self.id() != id).then(replace).flatten().unwrap_or_else(|| self.text.clone())
+        if self.id() == id {
+            return self.text.clone();
+        }
+
+        let Ok(id) = to_raw_value(id) else { return self.text.clone() };
+        let Some(mut fields) = raw_fields(&self.text) else { return self.text.clone() };
+        fields.insert("id".to_owned(), &id);
+        serde_json::to_string(&fields).unwrap_or_else(|_| self.text.clone())
     }
 
     /// The message itself, or each message of a batch.
@@ -110,6 +106,27 @@ impl Message {
         };
         output.as_str().and_then(|text| payload::parse(text.as_bytes())).unwrap_or_else(|| output.clone())
     }
+}
+
+fn parse_leniently(text: &str) -> Value {
+    if let Some(json) = parse_json(text) {
+        return json;
+    }
+
+    // JavaScript writes half a surrogate pair if it cuts a string in the middle of an emoji.
+    if text.contains("\\u")
+        && let Some(json) = parse_json(&payload::repair_unicode(text.as_bytes()))
+    {
+        return json;
+    }
+
+    // Each field is parsed on its own, so that deep nesting in the result does not hide the id.
+    let Some(fields) = raw_fields(text) else { return Value::Null };
+    fields.into_iter().map(|(name, raw)| (name, parse_json(raw.get()))).collect()
+}
+
+fn parse_json(text: &str) -> Option<Value> {
+    serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()
 }
 
 /// The fields of a JSON object, each with its original text.

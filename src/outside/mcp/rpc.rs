@@ -78,6 +78,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<Message, Value> {
         let message = "expected one JSON-RPC object; batches are not supported";
         return Err(error(ErrorCode::InvalidRequest, &Value::Null, message));
     };
+
     let id = fields.remove("id");
     let valid_id = id.clone().filter(is_token).unwrap_or(Value::Null);
     let invalid = |message: &str| Err(error(ErrorCode::InvalidRequest, &valid_id, message));
@@ -87,6 +88,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<Message, Value> {
     if id.is_some() && valid_id.is_null() {
         return invalid(&format!("id {TOKEN_RULE}"));
     }
+
     let method = match fields.remove("method") {
         Some(Value::String(method)) => method,
         None if id.is_some() && (fields.contains_key("result") || fields.contains_key("error")) => {
