@@ -1,4 +1,5 @@
-# Runs rustfmt, Clippy and the README's test command on Linux. `.ci/run` has the remaining checks.
+# Runs rustfmt, Clippy, the README's test command and then every test in full, on Linux.
+# `.ci/run` has the remaining checks.
 name: Checks
 
 on:
@@ -12,7 +13,7 @@ permissions:
 jobs:
   check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     env:
       # A newer Clippy has new lints, so the version is pinned.
       RUSTUP_TOOLCHAIN: "1.95.0"
@@ -22,5 +23,6 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rustfmt,clippy
       - run: cargo fmt --all --check
-      - run: cargo clippy --all-targets --locked -- -D warnings
+      - run: cargo clippy --all-targets --all-features --locked -- -D warnings
       - run: cargo test
+      - run: cargo thorough --locked -- --include-ignored

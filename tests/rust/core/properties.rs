@@ -22,8 +22,6 @@ use retryscope::trace::{
     Divergence, Event, EventKind, Message, OutcomeKind, Payload, Recorder, Report, Snapshot, Tally, Trace, Verdict,
     cause, divergence,
 };
-use retryscope_core::internal::challenge::ChallengeSpec;
-use retryscope_core::internal::spec::schema_of_file;
 use serde_json::Value;
 
 pub(crate) use crate::support::generators::{contract, run, sensible, strategy, times};
@@ -396,24 +394,6 @@ fn all_presets_run_together() {
         }
     }
     assert!(ran > 2_000, "{ran}");
-}
-
-/// The published and the embedded schemas match the types.
-#[test]
-fn the_shipped_schemas_are_current() {
-    for (name, schema) in [("scenario", schema_of_file::<Scenario>()), ("challenge", ChallengeSpec::schema())] {
-        let now = serde_json::to_string_pretty(&schema).unwrap() + "\n";
-        for folder in ["assets", "src/core/assets"] {
-            let path = format!("{}/{folder}/{name}.schema.json", env!("CARGO_MANIFEST_DIR"));
-            if std::env::var_os("UPDATE_SCHEMA").is_some() {
-                std::fs::write(&path, &now).unwrap();
-            }
-            assert!(
-                std::fs::read_to_string(&path).unwrap().lines().eq(now.lines()),
-                "{path} is stale: run UPDATE_SCHEMA=1 cargo test --test rust schema"
-            );
-        }
-    }
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! How many cases the slow tests run. Plain `cargo test` runs a sample; `RETRYSCOPE_THOROUGH=1`, which CI sets, runs all.
+//! How many cases the slow tests run. `cargo test` runs a sample, and `cargo thorough` runs them all.
 
 use std::ops::Div;
 

@@ -133,6 +133,7 @@ fn suspending_resets_the_line_and_resuming_doubles_it_again() {
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "injecting a panic needs debug assertions, which `cargo thorough` has")]
 fn every_exit_resets_the_line() {
     type Exit = fn(&mut Session);
     let exits: [(Exit, u8); 4] = [

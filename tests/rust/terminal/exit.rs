@@ -28,7 +28,7 @@ fn termination_signals_restore_the_terminal() {
 }
 
 #[test]
-#[cfg_attr(not(debug_assertions), ignore = "only debug builds can inject this fault")]
+#[cfg_attr(not(debug_assertions), ignore = "injecting this fault needs debug assertions, which `cargo thorough` has")]
 fn a_signal_ends_it_even_while_the_loop_is_stuck() {
     let mut session = Session::new().start_with_fault("hang");
     let idle = session.cpu_ticks();
@@ -82,7 +82,7 @@ fn it_exits_when_the_terminal_closes_even_while_it_plays() {
 }
 
 #[test]
-#[cfg_attr(not(debug_assertions), ignore = "only debug builds can inject this fault")]
+#[cfg_attr(not(debug_assertions), ignore = "injecting this fault needs debug assertions, which `cargo thorough` has")]
 fn a_panic_message_stays_visible() {
     let mut session = Session::new().start_with_fault("panic");
     session.send(b"!");

@@ -196,12 +196,13 @@ fn named(schema: &Value, names: &mut BTreeSet<String>) {
 
 #[test]
 fn every_schema_field_has_a_row() {
-    let schema = schemars::schema_for!(Scenario).to_value();
+    let schema: Value = serde_json::from_str(Scenario::SCHEMA).unwrap();
     let mut names = BTreeSet::new();
     named(&schema, &mut names);
     // Insert every possible object, to reach its nested rows.
     let first = Edit::new(&Scenario::presets().next().expect("a run"));
-    let mut open: Vec<Value> = vec![json!(first.scenario())];
+    let pinned = json!({"strategy": {"key": "pinned"}, "fault": "none"});
+    let mut open: Vec<Value> = vec![json!(first.scenario()), pinned];
     let mut had = BTreeSet::new();
     for depth in 0..5 {
         let mut next = Vec::new();

@@ -188,6 +188,6 @@ fn every_case_is_explained() {
     }
     let all = include_str!("snapshots/rust__tui__why__cases.snap");
     for explanation in explanations {
-        assert!(all.contains(&explanation), "RETRYSCOPE_THOROUGH=1 updates the snapshot\n{explanation}");
+        assert!(all.contains(&explanation), "`cargo thorough` updates the snapshot\n{explanation}");
     }
 }

@@ -1,0 +1,25 @@
+//! The published and the embedded JSON Schemas match the Rust types.
+//!
+//! This is a program of its own, because it needs the core's feature `schema`. With that feature, a plain `cargo test`
+//! could not reuse the crates that `cargo run` has built. `cargo thorough` runs it.
+
+use retryscope::model::Scenario;
+use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::internal::spec::schema_of_file;
+
+#[test]
+fn the_shipped_schemas_are_current() {
+    for (name, schema) in [("scenario", schema_of_file::<Scenario>()), ("challenge", ChallengeSpec::schema())] {
+        let now = serde_json::to_string_pretty(&schema).unwrap() + "\n";
+        for folder in ["assets", "src/core/assets"] {
+            let path = format!("{}/{folder}/{name}.schema.json", env!("CARGO_MANIFEST_DIR"));
+            if std::env::var_os("UPDATE_SCHEMA").is_some() {
+                std::fs::write(&path, &now).unwrap();
+            }
+            assert!(
+                std::fs::read_to_string(&path).unwrap().lines().eq(now.lines()),
+                "{path} is stale: run UPDATE_SCHEMA=1 cargo thorough --test schemas"
+            );
+        }
+    }
+}
