@@ -3,9 +3,10 @@
 //!     rustc --edition 2024 examples/sixteen_runs.rs
 //!     ./sixteen_runs
 //!
-//! A model proposes a tool call, and a strategy sends it to a billing service. A request may carry
-//! an idempotency key, by which the service recognises a repeat. If no response comes, the agent
-//! cannot tell whether the customer was charged.
+//! An *operation* must happen once, such as charging invoice 7. A model writes a *tool call* for
+//! it, and may later write another. A *strategy* sends each call to a billing service, in up to
+//! three *attempts*. After a timeout, the agent cannot tell whether the customer was charged.
+//! A request may carry an idempotency *key*, by which the service recognises a repeat.
 //!
 //! This file leaves out crashes, concurrent workers, and services that ignore or forget keys.
 //! For code that handles those, see `once` in `assets/starter/python/solution/once.py`.
@@ -15,13 +16,16 @@ use std::collections::HashMap;
 const ATTEMPTS: u32 = 3;
 const TIMEOUT: Seconds = 30;
 const BACKOFF: Seconds = 1;
+const NO_KEY: Option<&str> = None;
 
 // ---- 1. The strategies ----
+//
+// `world` is everything around a strategy: the service, the network and the clock.
 
 /// Sends the request again until a response says "charged".
 fn naive_retry(world: &mut World, call: ToolCall) -> Report {
     for _ in 1..=ATTEMPTS {
-        if world.charge(None, call.args) == Answer::Charged {
+        if world.charge(NO_KEY, call.args) == Answer::Charged {
             return Report::Completed;
         }
         world.wait(BACKOFF);
@@ -32,11 +36,11 @@ fn naive_retry(world: &mut World, call: ToolCall) -> Report {
 /// Looks for the charge in the service's ledger before it retries.
 fn verify_then_retry(world: &mut World, call: ToolCall) -> Report {
     for _ in 1..=ATTEMPTS {
-        if world.charge(None, call.args) == Answer::Charged {
+        if world.charge(NO_KEY, call.args) == Answer::Charged {
             return Report::Completed;
         }
         world.wait(BACKOFF);
-        if world.look_up(call.args) {
+        if world.charge_exists(call.args) {
             return Report::Completed;
         }
     }
@@ -55,11 +59,11 @@ fn new_key_per_attempt(world: &mut World, call: ToolCall) -> Report {
     Report::Failed
 }
 
-/// Saves one key and the first arguments, and resends exactly those.
+/// Saves a key and the arguments before the first attempt, and resends exactly those.
 fn pinned_key(world: &mut World, call: ToolCall) -> Report {
     let saved = pin(world, call);
-    if call.args.terms() != saved.args.terms() {
-        return Report::AskAPerson; // Other words are a retry. Another amount is not.
+    if !same_customer_and_amount(call.args, saved.args) {
+        return Report::AskAPerson; // The model changed more than its wording.
     }
 
     for _ in 1..=ATTEMPTS {
@@ -108,11 +112,8 @@ struct Args {
     description: &'static str,
 }
 
-impl Args {
-    /// Who pays how much, whatever the wording.
-    fn terms(&self) -> (&str, u32) {
-        (self.customer, self.cents)
-    }
+fn same_customer_and_amount(one: Args, other: Args) -> bool {
+    one.customer == other.customer && one.cents == other.cents
 }
 
 #[derive(Clone)]
@@ -121,20 +122,20 @@ struct Record {
     args: Args,
 }
 
-/// What the agent learns from one attempt.
+/// The result of one attempt, as the agent sees it.
 #[derive(Clone, Copy, PartialEq)]
 enum Answer {
     Charged,
-    Refused,
+    Refused, // The service has seen this key with other arguments.
     TimedOut,
 }
 
-/// What the agent tells its user in the end.
+/// The agent's last word to its user.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Report {
     Completed,
     Failed,
-    AskAPerson,
+    AskAPerson, // The outcome is unknown, so a person must decide.
 }
 
 // ---- 2. The billing service ----
@@ -151,8 +152,11 @@ impl Billing {
     /// A known key never charges again. A new key, or no key, always does.
     fn handle(&mut self, key: Option<String>, args: Args) -> Answer {
         if let Some(key) = key {
-            if let Some(&first_args) = self.keys.get(&key) {
-                return if args == first_args { Answer::Charged } else { Answer::Refused };
+            if self.keys.get(&key) == Some(&args) {
+                return Answer::Charged; // Replay the first response, without a new charge.
+            }
+            if self.keys.contains_key(&key) {
+                return Answer::Refused;
             }
             self.keys.insert(key, args);
         }
@@ -169,6 +173,7 @@ type Seconds = u32;
 
 /// How long a message usually travels. It must be at least 1.
 const LATENCY: Seconds = 2;
+const LATE_DELAY: Seconds = 90;
 
 /// Requests are numbered from 1, and a response has the number of its request.
 #[derive(Clone)]
@@ -177,23 +182,26 @@ enum Message {
     Response { number: u32, answer: Answer },
 }
 
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Default, PartialEq)]
 enum Fault {
     #[default]
     None,
     LostAck,
     LateCommit,
     Redelivery,
-    Outage, // Only the last of the checks uses this one.
+    Outage, // This one is for a further check, after the 16 runs.
 }
 
 /// How long each copy of a message travels. A lost message has no copy.
 fn travel_times(fault: Fault, message: &Message) -> Vec<Seconds> {
+    if fault == Fault::Outage {
+        return vec![];
+    }
+
     match (fault, message) {
         (Fault::LostAck, Message::Response { number: 1, .. }) => vec![],
-        (Fault::LateCommit, Message::Request { number: 1, .. }) => vec![90],
+        (Fault::LateCommit, Message::Request { number: 1, .. }) => vec![LATE_DELAY],
         (Fault::Redelivery, Message::Request { number: 1, .. }) => vec![LATENCY, LATENCY + 1],
-        (Fault::Outage, Message::Request { .. }) => vec![],
         _ => vec![LATENCY],
     }
 }
@@ -229,10 +237,11 @@ impl World {
         Answer::TimedOut
     }
 
-    /// Asks whether the ledger has a charge with these terms. It cannot see a request in flight.
-    fn look_up(&mut self, args: Args) -> bool {
+    /// Looks in the ledger, which cannot show a request that is still on its way.
+    fn charge_exists(&mut self, args: Args) -> bool {
         self.wait(LATENCY);
-        let found = self.billing.ledger.iter().any(|charge| charge.terms() == args.terms());
+        let ledger = &self.billing.ledger;
+        let found = ledger.iter().any(|charge| same_customer_and_amount(*charge, args));
         self.wait(LATENCY);
         found
     }
@@ -251,7 +260,8 @@ impl World {
 
     fn send(&mut self, message: &Message) {
         for time in travel_times(self.fault, message) {
-            self.in_flight.entry(self.now + time).or_default().push(message.clone());
+            let arrival = self.now + time;
+            self.in_flight.entry(arrival).or_default().push(message.clone());
         }
     }
 
@@ -277,6 +287,9 @@ impl World {
 // ---- 4. The runs ----
 
 const ARGS: Args = Args { customer: "acme", cents: 4900, description: "March invoice" };
+const REWORDED: Args = Args { customer: "acme", cents: 4900, description: "Invoice for March" };
+const OTHER_AMOUNT: Args = Args { customer: "acme", cents: 9900, description: "March invoice" };
+
 const FIRST_CALL: ToolCall = ToolCall { operation_id: "invoice-7", args: ARGS };
 
 const FAULTS: &[(&str, Fault)] = &[
@@ -294,7 +307,7 @@ struct Case {
     expected: Outcome,
 }
 
-/// What the ledger shows, and what the agent said last.
+/// The truth from the ledger, beside the agent's last report.
 #[derive(Clone, Copy, PartialEq)]
 struct Outcome {
     charges: usize,
@@ -306,13 +319,13 @@ const CHECKS: &[Case] = &[
     Case {
         title: "The model calls again in other words",
         fault: Fault::None,
-        second_call: Some(ToolCall { args: Args { description: "Invoice for March", ..ARGS }, ..FIRST_CALL }),
+        second_call: Some(ToolCall { operation_id: "invoice-7", args: REWORDED }),
         expected: Outcome { charges: 1, report: Report::Completed },
     },
     Case {
         title: "The model calls again with another amount",
         fault: Fault::None,
-        second_call: Some(ToolCall { args: Args { cents: 9900, ..ARGS }, ..FIRST_CALL }),
+        second_call: Some(ToolCall { operation_id: "invoice-7", args: OTHER_AMOUNT }),
         expected: Outcome { charges: 1, report: Report::AskAPerson },
     },
     Case {
@@ -359,7 +372,8 @@ fn compare_strategies(case: &Case) -> Vec<Outcome> {
 }
 
 fn print_row(verdict: &str, name: &str, outcome: Outcome) {
-    println!("  {verdict:5}  {name:20}  charges: {}  report: {:?}", outcome.charges, outcome.report);
+    let Outcome { charges, report } = outcome;
+    println!("  {verdict:5}  {name:20}  charges: {charges}  report: {report:?}");
 }
 
 fn main() {
@@ -376,7 +390,8 @@ fn main() {
             }
         }
     }
-    println!("\n{quiet_duplicates} of {runs} runs are quiet duplicates: they charge again, and report Completed.");
+    println!("\n{quiet_duplicates} of {runs} runs are quiet duplicates.");
+    println!("They charge more than once, and still report Completed.");
 
     println!("\nTHE {} CHECKS", CHECKS.len());
     for case in CHECKS {

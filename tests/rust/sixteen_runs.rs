@@ -156,8 +156,8 @@ fn the_exercises_wait_and_lookup_passes_the_four_faults_but_explore_refutes_it()
     let (status, report) = support::run_on_file("explore", &file);
     assert!(status == 1 && report.contains("the request takes 122.001 s to arrive"), "{report}");
 
-    assert!(exercise().contains("`vec![90]` to `vec![200]`"));
-    let later = output_of("mine", &replace_once(&source, "vec![90]", "vec![200]"));
+    assert!(exercise().contains("`LATE_DELAY` to 200"));
+    let later = output_of("mine", &replace_once(&source, "DELAY: Seconds = 90", "DELAY: Seconds = 200"));
     assert!(failed_cases(&later, "mine")[0].starts_with("Late commit"), "{later}");
     assert!(failed_cases(&later, "pinned key").is_empty(), "{later}");
 }
@@ -197,7 +197,7 @@ fn always_reporting_completed_is_caught() {
 /// No printed case has a refusal, so this service refuses every repeat of a key.
 #[test]
 fn the_pinned_key_asks_a_person_about_a_refusal_after_a_timeout() {
-    let output = output_of("refusal", &replace_once(&source(), "args == first_args", "args != first_args"));
+    let output = output_of("refusal", &replace_once(&source(), "Answer::Charged; // Replay", "Answer::Refused; //"));
     let lost_ack = &rows(&output, "pinned key")[1];
     assert_eq!((lost_ack.charges, &*lost_ack.report), (1, "AskAPerson"));
 }
