@@ -101,6 +101,10 @@ impl ChallengeFile {
         }
         let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
         challenge.check_solution(rules.chosen_in(&spec).count())?;
+
+        // A rewording gives `pinned-intent-key` a record. It has that from the start, so that no move changes the past.
+        let with_every_move = spec.with(|parts| parts.circumstances.extend(rules.circumstances.iter().cloned()));
+        let spec = with_every_move.with(|parts| parts.circumstances = spec.circumstances().to_vec());
         Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::new(challenge, spec, rules) })
     }
 }

@@ -291,7 +291,7 @@ fn invalid_rules_are_rejected_with_their_position() {
         ("mend", json!({"goal": "duplicate"}), "rules.goal: this rule only applies if kind is \"break\""),
         ("read", json!({"circumstances": ["no-retry"]}), "found no fault"),
     ] {
-        let scenario = json!({"strategy": "pinned-intent-key", "fault": "none", "whatIf": ["second-worker"]});
+        let scenario = json!({"strategy": {"key": "per-intent"}, "fault": "none", "whatIf": ["second-worker"]});
         let text = json!({"name": "x", "kind": kind, "ask": "x", "rules": rules, "scenario": scenario}).to_string();
         let error = ChallengeSpec::from_json(&text).expect_err(&text).to_string();
         assert!(error.contains(expected) && error.contains("(line 1, column "), "{rules}: {error}");

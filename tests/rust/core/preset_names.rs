@@ -2,6 +2,7 @@
 
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Fault, Strategy};
+use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::{KeySource, RunSpec};
 use serde_json::{Value, json};
 
@@ -49,6 +50,17 @@ fn the_older_name_has_a_record_only_under_a_rewording() {
         let older = file("pinned-intent-key", &["model-rewords"]).simulate().unwrap();
         let newer = file("pinned-key", &["model-rewords"]).simulate().unwrap();
         assert_eq!(older.events(), newer.events(), "{}", fault.name);
+    }
+}
+
+#[test]
+fn the_older_name_has_a_record_from_the_start_of_a_challenge_that_offers_a_rewording() {
+    for (offered, has_record) in [("model-rewords", true), ("agent-restarts", false)] {
+        let scenario = json!({"strategy": "pinned-intent-key", "fault": "none"});
+        let rules = json!({"circumstances": [offered]});
+        let file = json!({"name": "x", "kind": "break", "ask": "x", "rules": rules, "scenario": scenario});
+        let start = ChallengeSpec::from_json(&file.to_string()).unwrap().start();
+        assert_eq!((start.key().pin().is_some(), start.circumstances().len()), (has_record, 0));
     }
 }
 
