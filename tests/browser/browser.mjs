@@ -229,3 +229,7 @@ export async function textWithoutScript(address) {
   await own.close();
   return text;
 }
+
+/** A strategy as pages name it. `summary` prints the pinned key under its older name.
+ * @type {(name: string) => string} */
+export const strategyTitle = (name) => (name === 'pinned-intent-key' ? 'pinned key' : name.replaceAll('-', ' '));

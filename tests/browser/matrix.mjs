@@ -1,5 +1,5 @@
 // All sixteen runs in one page.
-import { BYTES_MAX, DESKTOP, PHONE, audit, check, make, open, run, same, stageText, walk } from './browser.mjs';
+import { BYTES_MAX, DESKTOP, PHONE, audit, check, make, open, run, same, stageText, walk, strategyTitle } from './browser.mjs';
 
 export async function matrixPage() {
   const made = make('matrix.html', 'export', '--matrix', '--format', 'html');
@@ -14,7 +14,7 @@ export async function matrixPage() {
       await choose(page, n);
       const shown = await stageText(page);
       check(`run ${n} ends with ${charges} charges`, shown.includes(`${charges} charge`) && !shown.includes('…'), shown);
-      same(`the title of run ${n}`, await title(page), `${strategy.replaceAll('-', ' ')} under ${fault}`);
+      same(`the title of run ${n}`, await title(page), `${strategyTitle(strategy)} under ${fault}`);
       check(`run ${n} has its own link`, page.url().endsWith(`#${strategy}-${fault}`), page.url());
       check(`cell ${n}`, (await cells.nth(n).textContent()).includes(`${charges} charge`));
       await page.keyboard.press('Home');
@@ -47,7 +47,7 @@ async function keys(page) {
   await press('f', 'verify then retry', 'lost-ack');
   await press('f', 'verify then retry', 'late-commit');
   await press('F', 'verify then retry', 'lost-ack');
-  await press('4', 'pinned intent key', 'lost-ack');
+  await press('4', 'pinned key', 'lost-ack');
   // Single-key shortcuts can be turned off (WCAG 2.1.4).
   const turn = async () => {
     await page.click('#help');
@@ -55,7 +55,7 @@ async function keys(page) {
     await page.keyboard.press('Escape');
   };
   await turn();
-  await press('2', 'pinned intent key', 'lost-ack');
+  await press('2', 'pinned key', 'lost-ack');
   await turn();
   await press('2', 'verify then retry', 'lost-ack');
 }

@@ -1,5 +1,5 @@
 // The summary of the exported lesson: each cell opens its run, and a link leads back.
-import { DESKTOP, PHONE, SIZES, audit, check, make, open, run, same, shownId, stageText, walk } from './browser.mjs';
+import { DESKTOP, PHONE, SIZES, audit, check, make, open, run, same, shownId, stageText, walk, strategyTitle } from './browser.mjs';
 import { twoSummaries } from './talk.mjs';
 
 /** @type {(address: string) => Promise<void>} */
@@ -43,7 +43,7 @@ async function everyCell(address, size, runs) {
   for (const [n, { strategy, fault, charges }] of runs.entries()) {
     const name = `cell ${n} at ${size.width} px`;
     await openCell(page, n);
-    same(`${name}: its run`, await page.textContent('.shown h2'), `${strategy.replaceAll('-', ' ')} under ${fault}`);
+    same(`${name}: its run`, await page.textContent('.shown h2'), `${strategyTitle(strategy)} under ${fault}`);
     same(`${name}: it opens at its start`, await clock(page), '00:00');
     await page.keyboard.press('End');
     check(`${name}: the run ends as the cell says`, (await stageText(page)).includes(`${charges} charge`), await stageText(page));

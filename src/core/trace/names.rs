@@ -190,6 +190,11 @@ pub fn of_client(trace: &Trace) -> String {
     if trace.observed().is_some() { trace.client_name() } else { of_strategy(&trace.scenario().strategy) }
 }
 
+/// [`Trace::title`] on a screen or a page.
+pub fn of_run(trace: &Trace) -> String {
+    format!("{} under {}", of_client(trace), trace.scenario().fault.name)
+}
+
 /// The verb that takes an effect as its object: a retry `makes` a charge, and `sends` an e-mail.
 pub fn of_making(effect: &Effect) -> &str {
     if effect.is_charge() { "makes" } else { &effect.verb }

@@ -1,5 +1,6 @@
 //! A page of one run, and a page of all sixteen.
 
+use retryscope_core::internal::names;
 use retryscope_core::internal::spec::RunSpec;
 
 use super::{Keys, Page, outcomes};
@@ -28,7 +29,7 @@ const MATRIX_KEYS: Keys = &[("1 2 3 4", "Choose the strategy"), ("f F", "Next or
 pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
     let mut film = Film::new(Rows::ALONE);
     let name = &run.scenario().name;
-    let title = if name.is_empty() { run.title() } else { format!("{name}: {}", run.title()) };
+    let title = if name.is_empty() { names::of_run(run) } else { format!("{name}: {}", names::of_run(run)) };
     let sections = vec![section(&mut film, run, &title, ascii)?.attribute("id", "run")];
     let transcript = Some(transcript([run]));
     let description = "Step through the requests, the responses and the ledger of one run.";
@@ -45,7 +46,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let first_wrong = runs.iter().position(|run| run.worst() != OutcomeKind::Right);
     let mut sections = Vec::new();
     for (index, run) in runs.iter().enumerate() {
-        let section = section(&mut film, run, &run.title(), ascii)?.attribute("id", section_id(run.scenario()));
+        let section = section(&mut film, run, &names::of_run(run), ascii)?.attribute("id", section_id(run.scenario()));
         sections.push(if Some(index) == first_wrong { section.class("start") } else { section });
     }
 
@@ -84,7 +85,7 @@ pub(super) fn section(film: &mut Film, run: &Trace, title: &str, ascii: bool) ->
 }
 
 fn transcript<'a>(runs: impl IntoIterator<Item = &'a Trace>) -> Element {
-    let of_run = |run: &Trace| [element("h2").text(run.title()), element("pre").text(report::story::text(run))];
+    let of_run = |run: &Trace| [element("h2").text(names::of_run(run)), element("pre").text(report::story::text(run))];
     element("details")
         .child(element("summary").text("Settings and transcript"))
         .children(runs.into_iter().flat_map(of_run))

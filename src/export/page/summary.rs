@@ -1,5 +1,6 @@
 //! The summaries of a lesson, and the runs that their cells open.
 
+use retryscope_core::internal::names;
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_screen::internal::states_common_report;
@@ -43,7 +44,7 @@ impl Summaries {
     /// A run with too many events gets no section, so its cell is not a link.
     fn record(&mut self, film: &mut Film, grid: &Grid, cell: Cell, page: &str) {
         let Some(run) = grid.run(cell).filter(|run| self.index(run.spec()).is_none()) else { return };
-        let Ok(section) = runs::section(film, run, &run.title(), self.ascii) else { return };
+        let Ok(section) = runs::section(film, run, &names::of_run(run), self.ascii) else { return };
         let label = element("span").text("Back to the summary");
         let back = element("a").class("return").attribute("href", format!("#{page}")).child(label);
         self.sections.push(section.attribute("id", section_id(self.sections.len())).class("cell-run").child(back));

@@ -292,7 +292,7 @@ fn each_cell_of_the_summary_opens_every_tick_of_its_run_and_leads_back() {
     assert_eq!(sections.len(), 16);
     for (section, scenario) in sections.into_iter().zip(Scenario::presets()) {
         let run = run(&scenario);
-        assert!(shows(between(section, "<h2", "</h2>"), &run.title()), "{section}");
+        assert!(shows(between(section, "<h2", "</h2>"), &retryscope_core::internal::names::of_run(&run)), "{section}");
         assert_eq!(between(section, "class=\"return\" href=\"#", "\""), between(summary, "id=\"", "\""));
         let steps = LESSON.steps(section);
         let ticks = steps.iter().filter(|step| step.get("isBetweenTicks").is_none()).map(|step| step["atMs"].clone());
