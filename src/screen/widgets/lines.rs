@@ -214,9 +214,14 @@ pub(crate) fn lower(area: Rect, rows: usize) -> Rect {
     Rect { y: area.y + taken, height: area.height - taken, ..area }
 }
 
+/// The first of `texts` that fits in `columns`. Callers list the alternatives from the longest to the shortest.
+pub(crate) fn first_fitting<T: AsRef<str>>(texts: impl IntoIterator<Item = T>, columns: usize) -> Option<T> {
+    texts.into_iter().find(|text| width(text.as_ref()) <= columns)
+}
+
 /// The first of `texts` that fits in `columns`, or else the last one, truncated.
 pub(crate) fn best_fit(appearance: Appearance, texts: &[impl AsRef<str>], columns: usize) -> String {
-    let best = texts.iter().find(|text| width(text.as_ref()) <= columns).or(texts.last());
+    let best = first_fitting(texts, columns).or(texts.last());
     best.map_or_else(String::new, |text| cut(appearance, text.as_ref(), columns))
 }
 
