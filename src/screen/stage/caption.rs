@@ -1,4 +1,7 @@
 //! The caption: a headline and one more sentence about the current event or, at the end, about the outcome.
+//!
+//! For example: "The charge exists, but the agent does not know. The response is lost." A run is *recorded* if it comes
+//! from a real client, and not from the simulator.
 
 use retryscope_core::internal::Argument;
 use retryscope_core::internal::names::{Vocabulary, headline_in, of_report};
@@ -54,6 +57,7 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     } else {
         (StyleRole::Title, vec![event(scene), late(scene).unwrap_or_default()])
     };
+
     let mut sentences = text.iter().flat_map(|part| part.split_inclusive(". ")).map(|part| part.trim_end().to_owned());
     Caption { role, headline: sentences.next().unwrap_or_default(), details: sentences.collect() }
 }
@@ -85,40 +89,49 @@ fn turning_point(scene: &Scene<'_>) -> Option<String> {
     let Scene { trace, world, .. } = scene;
     let events = trace.events_at(world.at);
     let noun = &trace.scenario().task.effect().noun;
-    let has = |is_wanted: fn(EventKind) -> bool| events.iter().any(|event| is_wanted(event.what));
+    let has_commit = events.iter().any(|event| matches!(event.what, EventKind::Committed { .. }));
 
-    let replay = events.iter().find_map(|event| match event.what {
-        EventKind::Replayed { charge: Some(charge), request } => Some((charge, trace.message(request))),
-        _ => None,
-    });
-    if let Some((charge, request)) = replay.filter(|_| !has(|what| matches!(what, EventKind::Committed { .. }))) {
-        let (name, id) = (message_name(trace, request), trace.effect_id(charge));
-        return Some(format!(
-            "The service has seen the key of {name} before. It returns {id}, and makes no new {noun}."
-        ));
+    for event in events {
+        if !has_commit && let EventKind::Replayed { charge: Some(charge), request } = event.what {
+            let name = message_name(trace, trace.message(request));
+            let id = trace.effect_id(charge);
+            return Some(format!(
+                "The service has seen the key of {name} before. It returns {id}, and makes no new {noun}."
+            ));
+        }
     }
     if is_recorded(scene) || trace.agents().len() > 1 {
         return None;
     }
 
-    let is_response_lost = has(
-        |what| matches!(what, EventKind::Sent(sent) if sent.delivery == Delivery::Lost && matches!(sent.payload, Payload::Response { .. })),
-    );
-    if is_response_lost && world.charged() == 1 && has(|what| matches!(what, EventKind::Committed { .. })) {
+    let is_response_lost = events.iter().any(|event| match event.what {
+        EventKind::Sent(sent) => sent.delivery == Delivery::Lost && matches!(sent.payload, Payload::Response { .. }),
+        _ => false,
+    });
+    if has_commit && is_response_lost && world.charged() == 1 {
         return Some(format!("The {noun} exists, but the agent does not know. The response is lost."));
     }
+    starting_retry(scene)
+}
 
+/// Describes a retry that starts at the clock's time: `The agent tries again, with the same key.`
+fn starting_retry(scene: &Scene<'_>) -> Option<String> {
+    let Scene { trace, world, .. } = scene;
     let mut attempts = world.attempts().rev();
     let retry = attempts.next().filter(|attempt| attempt.started_at == world.at && attempt.ended.is_none())?;
-    let with_key = match (attempts.next()?.key, retry.key) {
+    let previous = attempts.next()?;
+    let with_key = match (previous.key, retry.key) {
         (_, None) => "",
         (Some(earlier), Some(key)) if trace.key_text(earlier) == trace.key_text(key) => ", with the same key",
         (_, Some(_)) => ", with a new key",
     };
-    let found_nothing = events.iter().any(|event| {
-        matches!(event.what, EventKind::Arrived(id) if matches!(trace.message(id).payload, Payload::Finding { found: None, .. }))
+
+    let events = trace.events_at(world.at);
+    let found_nothing = events.iter().any(|event| match event.what {
+        EventKind::Arrived(id) => matches!(trace.message(id).payload, Payload::Finding { found: None, .. }),
+        _ => false,
     });
-    let has_restarted = has(|what| matches!(what, EventKind::HarnessResumed { .. }));
+    let has_restarted = events.iter().any(|event| matches!(event.what, EventKind::HarnessResumed { .. }));
     let start = match (found_nothing, has_restarted) {
         (true, _) => "The lookup found nothing, so the agent",
         (false, true) => "The agent starts over, and",
@@ -138,11 +151,15 @@ fn event(scene: &Scene<'_>) -> String {
     if let Some(words) = turning_point(scene) {
         return words;
     }
+
     let happening = trace.events_at(world.at);
+    if happening.is_empty() {
+        return between_events(scene);
+    }
+
     // The client's last action is more informative than the end of the recording.
     let is_only_the_end = happening.iter().all(|event| matches!(event.what, EventKind::Ended { .. }));
     match trace.event_before(world.at) {
-        _ if happening.is_empty() => between_events(scene),
         Some(last) if is_only_the_end => headline_in(trace, last, scene),
         _ => headline_in(trace, world.at, scene),
     }
@@ -233,7 +250,11 @@ fn hidden(scene: &Scene<'_>) -> Option<String> {
 /// Describes the time from a single agent's report until the next event, if one of its requests is still in flight.
 fn outlived_report(scene: &Scene<'_>) -> Option<Vec<String>> {
     let Scene { trace, world, .. } = scene;
-    let (reported_at, report) = world.report.filter(|_| trace.agents().len() == 1)?;
+    if trace.agents().len() != 1 {
+        return None;
+    }
+
+    let (reported_at, report) = world.report?;
     let request = world.wire.iter().find(|in_flight| matches!(in_flight.message.payload, Payload::Request { .. }))?;
     let name = trace.message_label(request.message.id);
     if world.at == reported_at {

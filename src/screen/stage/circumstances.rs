@@ -12,7 +12,8 @@ use crate::runs::grid::Cell;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{LineBuilder, best_fit};
 
-/// The name of a run whose circumstances the screen states. The fault `none` would seem to deny those, so it is left out.
+/// The name of a run whose circumstances the screen states. The fault `none` would seem to deny those, so it is left
+/// out.
 pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
     if input.grid.has_circumstances() && input.spec().plain().fault.plan == FaultPlan::default() {
         names::of_client(input.trace())

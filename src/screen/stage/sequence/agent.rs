@@ -1,4 +1,7 @@
 //! The words of the Agent column. It shows only what the agent can know.
+//!
+//! Typical rows are `attempt 1`, `waits 30 s` and `timed out`. Each text is a [`Label`] with several *forms*, of which
+//! the longest that fits is drawn. A *chip* is a short text on a solid background, such as `key 25D8`.
 
 use ratatui::Frame;
 use ratatui::style::Style;
@@ -6,7 +9,7 @@ use retryscope_core::internal::{names, steps};
 use retryscope_core::lesson::Pane;
 
 use super::Stage;
-use super::diagram::{Activity, AgentEntry, Cell, Emphasis, Origin, Row, longest_pause};
+use super::diagram::{Activity, AgentEntry, Cell, Highlight, Origin, Row, longest_pause};
 use super::label::{Label, Rank};
 use crate::explain::wording::key_name;
 use crate::model::text::width;
@@ -43,10 +46,12 @@ impl Stage<'_> {
         let name = key_name(trace, key);
         // People know their own keys by sight.
         let is_own = trace.observed().is_some() && matches!(key, Key::Given(_));
-        let own = is_own.then(|| trace.key_text(key)).filter(|text| width(text) <= FULL_KEY_MAX);
-        let forms =
-            own.map(|text| format!(" key {text} ")).into_iter().chain([format!(" key {name} "), format!(" {name} ")]);
-        forms.chain(self.columns.is_for_phone.then_some(name))
+        let own_text = if is_own { Some(trace.key_text(key)) } else { None };
+        let full = own_text.filter(|text| width(text) <= FULL_KEY_MAX).map(|text| format!(" key {text} "));
+
+        let usual = [format!(" key {name} "), format!(" {name} ")];
+        let unpadded = if self.columns.is_for_phone { Some(name) } else { None };
+        full.into_iter().chain(usual).chain(unpadded)
     }
 
     pub(super) fn chip_style(&self, key: Key) -> Style {
@@ -57,7 +62,7 @@ impl Stage<'_> {
             Key::Given(id) => id.index(),
         };
         // The usual second colour is that of the operation IDs there.
-        let is_beside_ids = self.emphasis == Emphasis::Arguments && number % 2 == 1;
+        let is_beside_ids = self.highlight == Highlight::Arguments && number % 2 == 1;
         if is_beside_ids { self.scene.appearance.filled(StyleRole::Late) } else { self.scene.appearance.chip(number) }
     }
 

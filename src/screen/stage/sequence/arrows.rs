@@ -1,5 +1,14 @@
 //! Draws the In flight column: arrows across it, and lanes down it.
 //!
+//! A quick message is one horizontal arrow. A slow one runs down a vertical *lane* until it arrives:
+//!
+//! ```text
+//! ┝━━┓ req 1 no key   │   the departure
+//! │  ┃ 90 s in flight │   the lane, with a remark
+//! ├──┃─ req 2 no key ▶│   a quick message
+//! │  ┗━━ request 1 ━━▶│   the landing, at which the lane turns
+//! ```
+//!
 //! The lanes are on the left. Labels stay to the right of them, and a line that crosses one passes behind it.
 
 mod horizontal;
@@ -56,12 +65,21 @@ impl Stage<'_> {
             let line = self.line_of(self.columns.in_flight_rows(), index);
             let passing: Vec<&Track<'_>> = tracks.iter().filter(|track| track.passes(index)).collect();
             let label_area = beside_tracks(line, &passing);
+
             let row = self.diagram.rows.get(index);
-            let has_arrow = row.is_some_and(|row| self.draw_horizontal(frame, line, label_area, index, row));
+            let has_arrow = match row {
+                Some(row) => self.draw_horizontal(frame, line, label_area, index, row),
+                None => false,
+            };
             if !has_arrow && let Some(label) = self.remark(index, &passing) {
                 write(frame, label_area, &label.whole_or_nothing().fit(label_area.width).line());
             }
-            let turning = row.and_then(|row| row.wire).and_then(|wire| self.lane_of(wire)).filter(|_| has_arrow);
+
+            // If a lane starts or ends in this row, the arrow has drawn its corner.
+            let turning = match row.and_then(|row| row.wire) {
+                Some(wire) if has_arrow => self.lane_of(wire),
+                _ => None,
+            };
             let turn_x = turning.map(|lane| self.track_x(lane));
             for track in passing.iter().filter(|track| Some(track.x) != turn_x) {
                 self.draw_track(frame, line, index, track);
@@ -118,15 +136,20 @@ impl Stage<'_> {
             if !self.scene.shows_departure(message) || lane.bottom.is_some_and(|bottom| bottom < in_view.start) {
                 continue;
             }
+
             let has_turned = lane.bottom.is_some_and(|bottom| self.has_turned(message, bottom));
             let head = self.reach().max(lane.top.map_or(0, |top| top + 1));
-            let end = lane.bottom.filter(|_| has_turned).unwrap_or(head);
-            let track = Track { lane, x: x_of(lane), end, has_turned };
-            let is_covered = |other: &Track<'_>| {
-                other.x == track.x && other.passes(in_view.start) && other.end >= in_view.end.min(end + 1)
+            let end = match lane.bottom {
+                Some(bottom) if has_turned => bottom,
+                _ => head,
             };
-            if !tracks.last().is_some_and(is_covered) {
-                tracks.push(track);
+            let x = x_of(lane);
+
+            let is_covered = tracks.last().is_some_and(|previous| {
+                previous.x == x && previous.passes(in_view.start) && previous.end >= in_view.end.min(end + 1)
+            });
+            if !is_covered {
+                tracks.push(Track { lane, x, end, has_turned });
             }
         }
         tracks
@@ -161,29 +184,14 @@ impl Stage<'_> {
         put(frame, (track.x, line.y), symbol, 1, style);
     }
 
-    /// How long a delayed message has been in flight. The count stays in the first free row beside its lane.
+    /// How long a delayed message has been in flight.
     fn remark(&self, index: usize, passing: &[&Track<'_>]) -> Option<Label> {
-        let is_free = |row: &usize| self.diagram.rows.get(*row).is_none_or(|row| row.wire.is_none());
-        let mut taken = Vec::new();
-        // Copies that left together share one count.
-        let mut departures = Vec::new();
-        let mut has_own_count = |track: &Track<'_>| {
-            let sent_at = self.scene.trace.message(track.lane.message).sent_at;
-            let is_new = self.scene.is_game || !departures.contains(&sent_at);
-            departures.push(sent_at);
-            is_new
-        };
-        let track = passing.iter().filter(|track| track.lane.is_delayed && has_own_count(track)).find(|track| {
-            let below_top = track.lane.top.map_or(0, |top| top + 1).max(self.top);
-            let row = (below_top..=index).filter(is_free).find(|row| !taken.contains(row));
-            taken.extend(row);
-            row == Some(index)
-        })?;
-
+        let track = self.track_with_remark(index, passing)?;
         let message = self.scene.trace.message(track.lane.message);
         let now = self.scene.revealed();
         let duration = message.arrives_at().map_or(now, |arrival| arrival.min(now)).since(message.sent_at);
         let age = time_left(duration);
+
         let forms = match (self.scene.held.contains(&message.id), self.scene.is_game) {
             (true, _) if duration.is_zero() => vec!["held".to_owned()],
             (true, _) => vec![format!("held for {age}"), "held".to_owned()],
@@ -192,5 +200,30 @@ impl Stage<'_> {
             (false, false) => vec![format!("{age} in flight"), age],
         };
         Some(self.label().with(StyleRole::Late, forms))
+    }
+
+    /// The track whose remark is in this row. Each delayed message takes the first free row beside its lane.
+    fn track_with_remark<'t>(&self, index: usize, passing: &[&'t Track<'t>]) -> Option<&'t Track<'t>> {
+        let mut taken_rows = Vec::new();
+        let mut departures = Vec::new();
+        for track in passing.iter().filter(|track| track.lane.is_delayed) {
+            // Copies that left together share one remark, except in a game.
+            let sent_at = self.scene.trace.message(track.lane.message).sent_at;
+            if departures.contains(&sent_at) && !self.scene.is_game {
+                continue;
+            }
+            departures.push(sent_at);
+
+            let below_top = track.lane.top.map_or(0, |top| top + 1).max(self.top);
+            let free_row = (below_top..=index).find(|row| {
+                let has_arrow = self.diagram.rows.get(*row).is_some_and(|row| row.wire.is_some());
+                !has_arrow && !taken_rows.contains(row)
+            });
+            if free_row == Some(index) {
+                return Some(track);
+            }
+            taken_rows.extend(free_row);
+        }
+        None
     }
 }

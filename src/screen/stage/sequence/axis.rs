@@ -6,13 +6,15 @@
 //!  00:17   ●   the present
 //!          │   the future
 //! ```
+//!
+//! The *gutter* is the column that holds the times.
 
 use ratatui::Frame;
 use ratatui::style::Style;
 use retryscope_core::lesson::Pane;
 
 use super::Stage;
-use super::diagram::{Diagram, Row, RowKind};
+use super::diagram::{Diagram, RowKind};
 use crate::model::Time;
 use crate::stage::scene::Scene;
 use crate::theme::symbols::{DOWN, Stroke, UP};
@@ -36,20 +38,30 @@ pub(super) fn width(diagram: &Diagram, scene: &Scene<'_>, stage_columns: u16) ->
     if stage_columns < ROOMY_FROM {
         return seconds + 1;
     }
-    seconds + MARGINS + if has_fractions(diagram, scene) { FRACTION } else { 0 }
+    seconds + MARGINS + if needs_fractions(diagram, scene) { FRACTION } else { 0 }
 }
 
-fn has_fractions(diagram: &Diagram, scene: &Scene<'_>) -> bool {
-    let has_fraction = |at: Time| whole_seconds(at) != at;
+/// Whether the axis needs fractions of a second.
+fn needs_fractions(diagram: &Diagram, scene: &Scene<'_>) -> bool {
+    // A live run is about to have fractions, and its columns should not move then.
     if !scene.trace.has_ended() {
-        // A live run is about to have fractions, and its columns should not move then.
-        true
-    } else if diagram.earlier.is_some() || diagram.continues {
-        (0..EVENTS_SAMPLED).filter_map(|index| scene.trace.event(index)).any(|event| has_fraction(event.at))
-    } else {
-        let shown_time = |row: &Row| row.wait().map_or(row.is_event().then_some(row.at), |wait| wait.round_time);
-        diagram.rows.iter().filter_map(shown_time).any(has_fraction)
+        return true;
     }
+
+    let is_part_of_long_run = diagram.earlier.is_some() || diagram.continues;
+    if is_part_of_long_run {
+        return (0..EVENTS_SAMPLED).filter_map(|index| scene.trace.event(index)).any(|event| has_fraction(event.at));
+    }
+
+    diagram.rows.iter().any(|row| match row.kind {
+        RowKind::Event => has_fraction(row.at),
+        RowKind::Wait(wait) => wait.round_time.is_some_and(has_fraction),
+        RowKind::Filler => false,
+    })
+}
+
+fn has_fraction(at: Time) -> bool {
+    whole_seconds(at) != at
 }
 
 const fn whole_seconds(at: Time) -> Time {
@@ -128,7 +140,7 @@ impl Stage<'_> {
             return at.to_string();
         }
         let is_short = self.scene.until < SECONDS_ONLY_BELOW && at < SECONDS_ONLY_BELOW;
-        if is_short && has_fractions(&self.diagram, self.scene) {
+        if is_short && needs_fractions(&self.diagram, self.scene) {
             return format!("{}.{:03}", at.as_ms() / 1_000, at.as_ms() % 1_000);
         }
         whole_seconds(at).to_string()

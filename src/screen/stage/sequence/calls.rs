@@ -1,4 +1,7 @@
 //! The rows of a real client's tool call: its tool, and the arguments that it sent.
+//!
+//! A retry shows only the arguments that changed. Each text is a [`Label`] with several *forms*, of which the longest
+//! that fits is drawn.
 
 use retryscope_core::internal::Argument;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,6 +14,7 @@ use super::label::{Label, Rank, abbreviations, argument_forms};
 use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, Effect, Text};
 use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::widgets::lines::tail;
 
 /// The most arguments that a row lists.
 pub(super) const FIELDS_MAX: usize = 4;
@@ -90,7 +94,9 @@ fn flattened(args: &Args) -> BTreeMap<String, String> {
 
 /// A value as the stage shows it. An amount is in the currency of `call`.
 pub(super) fn quoted(name: &str, value: &Value, call: &Args) -> String {
-    if let Some(amount) = value.as_u64().filter(|_| name == "amountCents") {
+    if let Some(amount) = value.as_u64()
+        && name == "amountCents"
+    {
         return Currency::of(call).format(amount);
     }
     let text = Effect::whole(name, value);
@@ -101,16 +107,23 @@ pub(super) fn quoted(name: &str, value: &Value, call: &Args) -> String {
 pub(super) fn distinct(appearance: Appearance, text: &str, other: Option<&str>) -> Vec<String> {
     /// A difference within this many bytes of the start is visible in every form.
     const NEAR_START: usize = 6;
-    let same = text.char_indices().zip(other.unwrap_or_default().chars()).take_while(|((_, a), b)| a == b);
-    let difference = same.last().map_or(0, |((index, c), _)| index + c.len_utf8());
+
+    let pairs = text.chars().zip(other.unwrap_or_default().chars());
+    let common_bytes: usize = pairs.take_while(|(own, other)| own == other).map(|(own, _)| own.len_utf8()).sum();
     let mut forms = abbreviations(appearance, text);
-    if difference > NEAR_START && other != Some(text) {
-        let word = text[..difference].rfind(' ').filter(|space| difference - space <= NEAR_START);
-        let context = text[..difference].char_indices().rev().nth(2).map_or(0, |(index, _)| index);
-        let tail = format!("{}{}", appearance.glyph(Glyph::Ellipsis), &text[word.map_or(context, |space| space + 1)..]);
-        forms.retain(|form| form == text);
-        forms.extend(abbreviations(appearance, &tail));
+    if common_bytes <= NEAR_START || other == Some(text) {
+        return forms;
     }
+
+    // Start at the word that differs or, in a long word, three characters before the difference.
+    let common = &text[..common_bytes];
+    let start = match common.rfind(' ') {
+        Some(space) if common_bytes - space <= NEAR_START => space + 1,
+        _ => common_bytes - tail(common, 3).len(),
+    };
+    let ending = format!("{}{}", appearance.glyph(Glyph::Ellipsis), &text[start..]);
+    forms.retain(|form| form == text);
+    forms.extend(abbreviations(appearance, &ending));
     forms
 }
 

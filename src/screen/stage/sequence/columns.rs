@@ -1,4 +1,8 @@
 //! The positions of the stage's columns, and their borders and titles.
+//!
+//! From the left, they are the *gutter* with the times, Agent, In flight, Ledger and, in some runs, Person.
+//! [`Columns::new`] is the usual layout. Constants that end in `_COLUMNS` are widths in terminal cells, and those that
+//! end in `_FROM` are the widths from which a rule applies.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -11,7 +15,7 @@ use crate::theme::symbols::{DOWN, UP};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry::split;
 use crate::widgets::letters::{self, FULL, QUARTER};
-use crate::widgets::lines::{centered, extent, lower, put};
+use crate::widgets::lines::{centered, extent, first_fitting, lower, put};
 use crate::widgets::pane::Border;
 
 /// The width from which text keeps its distance from the right border too.
@@ -200,7 +204,7 @@ pub(crate) fn text_area(column: Rect) -> Rect {
 /// Writes the first form that fits at the right end of a column's top border.
 fn note(frame: &mut Frame<'_>, column: Rect, appearance: Appearance, forms: &[String]) {
     let room = usize::from(column.width.saturating_sub(TITLE_COLUMNS));
-    if let Some(text) = forms.iter().find(|text| width(text) <= room) {
+    if let Some(text) = first_fitting(forms, room) {
         let x = column.right() - 3 - extent(width(text));
         put(frame, (x, column.y), &format!(" {text} "), room + 2, appearance.style(StyleRole::Text));
     }

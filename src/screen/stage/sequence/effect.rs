@@ -5,6 +5,10 @@
 //! │▌                                  │      │▌ with key 6E9C           │
 //! │▌▌ch_2 acme $49.00 DUPLICATE 00:33 │      │▌▌ch_2 $49 DUPLICATE 00:33│
 //! ```
+//!
+//! An effect's *identity* is its ID and its *values*, here the name `acme` and the amount. The *flag* is the word
+//! `DUPLICATE`. `Charge::nth` is 0 for an effect from before the run, 1 for an operation's first, and more for a
+//! duplicate.
 
 use ratatui::style::Modifier;
 use retryscope_core::internal::Argument;
@@ -18,10 +22,12 @@ use crate::model::text::width;
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::world::Charge;
 use crate::trace::{EventKind, Key};
-use crate::widgets::lines::{cut, extent};
+use crate::widgets::lines::{cut, extent, first_fitting};
 
 const FLAG: &str = "DUPLICATE";
 const SHORT_FLAG: &str = "DUP";
+/// Three letters and an ellipsis. Fewer letters would not identify anyone.
+const CUT_NAME_COLUMNS_MIN: usize = 4;
 /// How many earlier effects are searched for one with the same key.
 const HISTORY: usize = 16;
 
@@ -69,7 +75,11 @@ impl Stage<'_> {
 
     /// An effect with its key beside it, if that still leaves room to say what the effect is.
     fn entry_in_one_line(&self, index: usize, charge: &Charge, columns: u16) -> Option<Entry> {
-        let key = charge.key.filter(|_| self.is_key_honoured())?;
+        let key = charge.key?;
+        if !self.is_key_honoured() {
+            return None;
+        }
+
         let key_columns = self.with_chip(self.label(), Rank::Required, key).fit(u16::MAX).width() + ", ".len();
         let room = columns.checked_sub(extent(key_columns))?;
         let id_columns = extent(width(&self.scene.trace.effect_id(charge.id))) + 1;
@@ -130,8 +140,8 @@ impl Stage<'_> {
 
         let amounts = &values[amount].forms;
         let whole = Some(self.identity(charge, room)).filter(|identity| identity.ends_with(&amounts[0]));
-        let mut identities = whole.into_iter().chain(amounts.iter().map(|amount| format!("{id} {amount}")));
-        identities.find(|identity| width(identity) <= room.into()).map(|identity| format!("{identity} {flag}"))
+        let identities = whole.into_iter().chain(amounts.iter().map(|amount| format!("{id} {amount}")));
+        first_fitting(identities, room.into()).map(|identity| format!("{identity} {flag}"))
     }
 
     /// A duplicate in too few `columns` for its ID and the whole flag.
@@ -188,17 +198,21 @@ impl Stage<'_> {
         let amount = amount_in(&values);
         let name = name_in(&values);
         let taken = amount.and_then(|index| values[index].forms.last()).map_or(0, |form| width(form) + 1);
-        let shortened = |(index, mut value): (usize, Value)| {
-            if Some(index) != name {
-                return (Some(index) == amount).then_some(value);
+        let name_room = usize::from(room).saturating_sub(taken);
+
+        let mut kept = Vec::new();
+        for (index, value) in values.into_iter().enumerate() {
+            if Some(index) == name {
+                let whole = &value.forms[0];
+                let short = cut(self.scene.appearance, whole, name_room);
+                if width(&short) >= CUT_NAME_COLUMNS_MIN || width(&short) == width(whole) {
+                    kept.push(Value { rank: value.rank, forms: vec![short] });
+                }
+            } else if Some(index) == amount {
+                kept.push(value);
             }
-            let whole = width(&value.forms[0]);
-            let short = cut(self.scene.appearance, &value.forms[0], usize::from(room).saturating_sub(taken));
-            value.forms = vec![short];
-            // Two letters name nobody.
-            (width(&value.forms[0]) > 3 || width(&value.forms[0]) == whole).then_some(value)
-        };
-        values.into_iter().enumerate().filter_map(shortened).collect()
+        }
+        kept
     }
 
     fn values(&self, shown: Vec<Argument>, args: &Args) -> Vec<Value> {

@@ -36,7 +36,9 @@ impl Bars {
         let role = if effect.nth > 1 { StyleRole::Bad } else { StyleRole::Good };
         if self.roles.len() < self.most {
             self.roles.push(role);
-        } else if let Some(last) = self.roles.last_mut().filter(|_| role == StyleRole::Bad) {
+        } else if let Some(last) = self.roles.last_mut()
+            && role == StyleRole::Bad
+        {
             *last = role;
         }
     }
@@ -45,8 +47,10 @@ impl Bars {
 impl Stage<'_> {
     /// The effect in a row, once the picture shows it.
     fn shown_effect(&self, row: &Row) -> Option<&Charge> {
-        let is_shown = row.ledger?.at <= self.scene.revealed();
-        self.scene.trace.ledger().get(row.effect().filter(|_| is_shown)?.index())
+        if row.ledger?.at > self.scene.revealed() {
+            return None;
+        }
+        self.scene.trace.ledger().get(row.effect()?.index())
     }
 
     /// The number of effects up to and including a row.
@@ -64,7 +68,9 @@ impl Stage<'_> {
         let above =
             &of_run[..self.diagram.earlier_than(self.top).map_or(0, |earlier| earlier.effects).min(of_run.len())];
         let (first, later) = above.split_at(above.len().min(bars.most));
-        first.iter().chain(later.iter().rev().take(HISTORY)).for_each(|effect| bars.add(effect));
+        for effect in first.iter().chain(later.iter().rev().take(HISTORY)) {
+            bars.add(effect);
+        }
 
         let reach = self.reach();
         let has_second_line = self.diagram.rows.get(reach).is_some_and(|row| row.has_long_entry);
@@ -92,7 +98,9 @@ impl Stage<'_> {
                 let [bars, rest] = split(self.ledger_line(index), extent(running.len().min(WORK_BARS_MAX)) + 1);
                 let cells = appearance.stroke_of(Stroke::Heavy, UP | DOWN).repeat(running.len().min(WORK_BARS_MAX));
                 put(frame, (bars.x, bars.y), &cells, bars.width.into(), appearance.line_style(StyleRole::Late));
-                if let Some(work) = running.iter().find(|work| !work.is_labelled).filter(|_| !rest.is_empty()) {
+                if let Some(work) = running.iter().find(|work| !work.is_labelled)
+                    && !rest.is_empty()
+                {
                     let label = self.label().with(StyleRole::Late, work.words(now)).whole_or_nothing();
                     write(frame, rest, &label.fit(rest.width).line());
 
@@ -104,9 +112,11 @@ impl Stage<'_> {
                 }
             }
 
-            let cell = row.ledger.filter(|cell| cell.at <= now);
-            if let Some((from, LedgerEntry::Event(EventKind::Began { until, .. }))) = cell.map(|it| (it.at, it.entry)) {
-                running.push(Work { from, until, is_labelled: false });
+            if let Some(cell) = row.ledger
+                && cell.at <= now
+                && let LedgerEntry::Event(EventKind::Began { until, .. }) = cell.entry
+            {
+                running.push(Work { from: cell.at, until, is_labelled: false });
             }
         }
     }

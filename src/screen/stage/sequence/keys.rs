@@ -17,7 +17,7 @@ use retryscope_core::lesson::Pane;
 
 use super::Stage;
 use super::columns::CARD_LANE_COLUMNS;
-use super::diagram::{CARD_MARGIN, Emphasis, Row, SIGN_ROWS};
+use super::diagram::{CARD_MARGIN, Highlight, Row, SIGN_ROWS};
 use super::label::{Label, Rank};
 use crate::explain::wording::key_name;
 use crate::model::text::width;
@@ -48,7 +48,7 @@ struct KeyRow<'a> {
 
 impl Stage<'_> {
     pub(super) fn compares_keys(&self) -> bool {
-        self.emphasis != Emphasis::None && self.shows(Pane::Wire)
+        self.highlight != Highlight::None && self.shows(Pane::Wire)
     }
 
     /// The key of a request on a page that compares keys.
@@ -90,7 +90,10 @@ impl Stage<'_> {
 
     /// How the harness makes the key of an attempt. The Agent column says this if the key itself is on the arrow.
     pub(super) fn source_of_key(&self, attempt: u32, key: Option<Key>) -> Option<&'static [&'static str]> {
-        match key.filter(|_| self.compares_keys())? {
+        if !self.compares_keys() {
+            return None;
+        }
+        match key? {
             Key::Attempt(..) if attempt == 1 => Some(&["makes a key", "new key"]),
             Key::Attempt(..) => Some(&["makes a new key", "new key"]),
             Key::Intent(_) | Key::Given(_) if self.scene.trace.spec().key().is_hashed() => {
@@ -102,7 +105,7 @@ impl Stage<'_> {
 
     /// The label of a request's arrow with its key. A card covers the arrow instead, and names the request itself.
     pub(super) fn keyed_label(&self, label: Label, message: &Message, key: Key, role: StyleRole) -> Label {
-        if self.emphasis == Emphasis::LargeKeys {
+        if self.highlight == Highlight::LargeKeys {
             return self.label();
         }
         let is_crowded = self.compares_keys() && self.columns.in_flight.width < KEYS_FROM;
@@ -112,10 +115,12 @@ impl Stage<'_> {
             name.retain(|form| form.contains("copy"));
             name.push("copy".to_owned());
         }
+
         // An abbreviation such as `1` says less than `req 1`, for which the chip can drop its word.
         let name_columns = name.iter().map(|form| width(form)).filter(|columns| *columns >= 4).min().unwrap_or(0);
         name.retain(|form| width(form) >= name_columns);
         let label = label.with_optional(Rank::High, role, name);
+
         // The key gets its room first, but only in its short form until the name is whole.
         let has_room = is_crowded || self.columns.in_flight.width >= NAME_BESIDE_KEY_FROM;
         let forms = self.chip_forms(key).skip(usize::from(!has_room));
@@ -141,7 +146,7 @@ impl Stage<'_> {
     pub(super) fn draw_keys(&self, frame: &mut Frame<'_>) {
         let mut previous: Option<KeyRow<'_>> = None;
         for row in self.key_rows().filter(|row| self.diagram.rows[row.index].at <= self.scene.revealed()) {
-            if self.emphasis == Emphasis::LargeKeys {
+            if self.highlight == Highlight::LargeKeys {
                 self.draw_card(frame, row);
             } else {
                 self.draw_withheld_key(frame, row);
@@ -151,7 +156,10 @@ impl Stage<'_> {
                 .key_rows()
                 .find(|first| first.message.id == row.message.id)
                 .is_some_and(|first| first.index == row.index);
-            if let Some(previous) = previous.filter(|_| is_new && !self.is_withheld(row.message)) {
+            if let Some(previous) = previous
+                && is_new
+                && !self.is_withheld(row.message)
+            {
                 self.draw_statement(frame, previous, row);
             }
             previous = Some(row);
@@ -232,13 +240,14 @@ impl Stage<'_> {
             .line_style(if is_same { StyleRole::Other } else { StyleRole::Title })
             .add_modifier(Modifier::BOLD);
 
-        let is_large = self.emphasis == Emphasis::LargeKeys;
+        let is_large = self.highlight == Highlight::LargeKeys;
         let between = if is_large {
             first.index + CARD_MARGIN + 1..second.index - CARD_MARGIN
         } else {
             first.index + 1..second.index
         };
         let free: Vec<Rect> = between.filter_map(|index| self.free_part(index)).collect();
+
         if is_large && let Some(rows) = middle(free.windows(SIGN_ROWS).filter(|rows| is_block(rows))) {
             let sign = if is_same { '=' } else { NOT_EQUAL }.to_string();
             let block = Rect { height: key_type::ROWS, ..self.line_of(self.columns.in_flight_rows(), 0) };

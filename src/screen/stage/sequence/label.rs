@@ -1,4 +1,7 @@
 //! A line of fields that adapts to its width by shortening or dropping whole fields.
+//!
+//! A *field* has alternative texts, its *forms*, and a *rank* that says how important it is. As room shrinks, `sm_1
+//! Your parcel arrives today +15550100` becomes `sm_1 Your parcel… +15550100`, then `sm_1 +15550100`, and then `sm_1`.
 
 use ratatui::style::Style;
 use retryscope_core::internal::Argument;
@@ -125,6 +128,7 @@ impl Label {
                 }
             }
         }
+
         let chosen = self.choose(columns);
         let mut line = LineBuilder::new(self.appearance);
         for (mut field, form) in self.fields.into_iter().zip(chosen) {
@@ -152,7 +156,8 @@ impl Label {
         let mut order: Vec<usize> = (0..self.fields.len()).collect();
         order.sort_by_key(|index| self.fields[*index].rank);
         let mut chosen = vec![None; self.fields.len()];
-        // Each field pays for a separator, which the first one does not have.
+
+        // First admit fields in their shortest forms. Each pays for a separator, which the first one does not have.
         let mut spare = columns + 1;
         for &index in &order {
             let Field { forms, rank, .. } = &self.fields[index];
@@ -163,6 +168,8 @@ impl Label {
                 spare = spare.saturating_sub(needed);
             }
         }
+
+        // Then lengthen them with the columns that are left.
         for &index in &order {
             let Some(form) = &mut chosen[index] else { continue };
             let forms = &self.fields[index].forms;

@@ -1,4 +1,8 @@
 //! The words of the Ledger column. It shows only what the service did.
+//!
+//! An entry is either an effect, such as `ch_1 acme $49.00`, or a decision that made none, such as `seen before`. Each
+//! text is a [`Label`] with several *forms*, of which the longest that fits is drawn. A *chip* is a short text on a
+//! solid background, such as `key 25D8`.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -9,10 +13,10 @@ use super::Stage;
 use super::diagram::{Cell, LedgerEntry, Row, Wire};
 use super::label::{Label, Rank};
 use super::numbers::NUMBER_COLUMNS;
-use crate::model::Time;
 use crate::model::contract::StoredOutcomes;
 use crate::model::number::counted;
 use crate::model::text::width;
+use crate::model::{SimDuration, Time};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::{ChargeId, EventKind, Expiry, Key, MessageId, Payload};
 use crate::widgets::lines::{extent, put, replacing, write};
@@ -134,7 +138,7 @@ impl Stage<'_> {
             return None;
         }
 
-        let number_columns = self.number_in(index, Pane::Ledger).map_or(0, |_| NUMBER_COLUMNS + 1);
+        let number_columns = if self.number_in(index, Pane::Ledger).is_some() { NUMBER_COLUMNS + 1 } else { 0 };
         let columns = self.columns.ledger_text(self.effects_until(index)).width.saturating_sub(number_columns);
         let time_columns = self.own_time(index).map_or(0, |time| extent(time.len()) + 1);
         match cell.entry {
@@ -196,9 +200,11 @@ impl Stage<'_> {
         let id = self.diagram.message_in(row)?;
         let message = trace.message(id);
         let is_unobserved = trace.is_unseen(id) || (message.arrives_at().is_some() && !trace.knows_ledger());
-        (is_unobserved && row.at <= self.scene.revealed() && matches!(message.payload, Payload::Request { .. })).then(
-            || self.label().with(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"])),
-        )
+        let is_shown_request = row.at <= self.scene.revealed() && matches!(message.payload, Payload::Request { .. });
+        if !is_unobserved || !is_shown_request {
+            return None;
+        }
+        Some(self.label().with(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"])))
     }
 
     pub(super) fn key_of(&self, request: MessageId) -> Option<Key> {
@@ -229,26 +235,26 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let contract = &trace.scenario().contract;
         let label = self.label();
-        let trouble = |label: Label, glyph, forms: &[&str]| {
-            label.with(StyleRole::Lost, self.with_glyph(glyph, forms.iter().copied()))
-        };
+
         match event {
             EventKind::Replayed { charge: Some(charge), request } => {
                 let is_tiny = self.columns.ledger.width < SEEN_BEFORE_COLUMNS;
-                self.label_with_key(request).with(
-                    self.replay_role(request, charge),
-                    if is_tiny { ["seen before", "seen"] } else { ["seen before"; 2] },
-                )
+                let forms: &[&str] = if is_tiny { &["seen before", "seen"] } else { &["seen before"] };
+                self.label_with_key(request).with(self.replay_role(request, charge), forms.iter().copied())
             }
-            EventKind::Replayed { charge: None, request } => {
-                trouble(self.label_with_key(request), Glyph::Trouble, &["returns a false success", "empty success"])
+            EventKind::Replayed { charge: None, request } => self.with_fault(
+                self.label_with_key(request),
+                Glyph::Trouble,
+                &["returns a false success", "empty success"],
+            ),
+            EventKind::Refused { refusal, .. } => {
+                self.with_fault(label, Glyph::Trouble, &names::of_refusal(refusal).forms())
             }
-            EventKind::Refused { refusal, .. } => trouble(label, Glyph::Trouble, &names::of_refusal(refusal).forms()),
-            EventKind::Began { request, .. } => match self.key_of(request).filter(|_| trace.knows_contract()) {
-                Some(key) if contract.locks_keys() => self
+            EventKind::Began { request, .. } => match self.key_of(request) {
+                Some(key) if trace.knows_contract() && contract.locks_keys() => self
                     .with_chip(label.with(StyleRole::Text, ["claims"]), Rank::High, key)
                     .with_optional(Rank::Medium, StyleRole::Text, ["and starts", "starts"]),
-                Some(key) if contract.stores_keys() => {
+                Some(key) if trace.knows_contract() && contract.stores_keys() => {
                     self.with_chip(label, Rank::High, key).with(StyleRole::Text, ["not found: starts", "starts"])
                 }
                 _ => label.with(StyleRole::Text, ["starts processing", "starts"]),
@@ -258,50 +264,31 @@ impl Stage<'_> {
                 self.label_with_key(request).with(StyleRole::Text, forms)
             }
             EventKind::Failed { request, replayed: true } => {
-                trouble(self.label_with_key(request), Glyph::Trouble, &["returns the old error", "old error"])
+                self.with_fault(self.label_with_key(request), Glyph::Trouble, &["returns the old error", "old error"])
             }
             EventKind::Failed { request, .. } => {
                 let is_stored =
                     trace.knows_contract() && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
-                let stored = (is_stored && self.key_of(request).is_some()).then_some("stored");
-                trouble(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]).with_optional(
-                    Rank::High,
-                    StyleRole::Text,
-                    stored,
-                )
+                let label = self.with_fault(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]);
+                if is_stored && self.key_of(request).is_some() {
+                    label.with_optional(Rank::High, StyleRole::Text, ["stored"])
+                } else {
+                    label
+                }
             }
             EventKind::ReadFailed { lookup, .. } => {
-                trouble(label, Glyph::Trouble, &names::of_message(Payload::LookupFailed { to: lookup }).forms())
+                self.with_fault(label, Glyph::Trouble, &names::of_message(Payload::LookupFailed { to: lookup }).forms())
             }
             EventKind::ServiceCrashed { request, key_recorded } => {
+                let label = self.with_fault(label, Glyph::Crashed, &["crashes"]);
+                if self.key_of(request).is_none() {
+                    return label;
+                }
                 let state = if key_recorded { "(key saved)" } else { "(key unsaved)" };
-                trouble(label, Glyph::Crashed, &["crashes"]).with_optional(
-                    Rank::High,
-                    StyleRole::Text,
-                    self.key_of(request).map(|_| state),
-                )
+                label.with_optional(Rank::High, StyleRole::Text, [state])
             }
-            EventKind::Unheard { .. } => trouble(label, Glyph::Lost, &["is down: dropped", "dropped"]),
-            EventKind::Read { found: Some(charge), .. } => label.with(
-                StyleRole::Text,
-                ["the lookup finds ", "finds "]
-                    .map(|verb| format!("{verb}{}", trace.effect_id(charge)))
-                    .into_iter()
-                    .chain(["match".to_owned()]),
-            ),
-            EventKind::Read { lag, .. } if !lag.is_zero() => {
-                let forms = [
-                    format!("no match in data {} old", lag.human()),
-                    "no match (stale)".to_owned(),
-                    "no match".to_owned(),
-                    "stale".to_owned(),
-                ];
-                label.with(StyleRole::Text, forms)
-            }
-            EventKind::Read { lookup, .. } => {
-                let noun = &trace.task_of(trace.message(lookup).agent).effect().noun;
-                label.with(StyleRole::Text, [&*format!("no {noun} yet"), "nothing yet", "no match", "nothing", "none"])
-            }
+            EventKind::Unheard { .. } => self.with_fault(label, Glyph::Lost, &["is down: dropped", "dropped"]),
+            EventKind::Read { lookup, found, lag, .. } => self.lookup_label(lookup, found, lag),
             EventKind::Ended { never_landed } => {
                 let messages = counted(never_landed, "message");
                 label.with(
@@ -311,5 +298,27 @@ impl Stage<'_> {
             }
             _ => label,
         }
+    }
+
+    /// The result of a lookup that read data which was `lag` old.
+    fn lookup_label(&self, lookup: MessageId, found: Option<ChargeId>, lag: SimDuration) -> Label {
+        let trace = self.scene.trace;
+        let forms: &[&str] = match found {
+            Some(charge) => {
+                let id = trace.effect_id(charge);
+                &[&format!("the lookup finds {id}"), &format!("finds {id}"), "match"]
+            }
+            None if lag.is_zero() => {
+                let noun = &trace.task_of(trace.message(lookup).agent).effect().noun;
+                &[&format!("no {noun} yet"), "nothing yet", "no match", "nothing", "none"]
+            }
+            None => &[&format!("no match in data {} old", lag.human()), "no match (stale)", "no match", "stale"],
+        };
+        self.label().with(StyleRole::Text, forms.iter().copied())
+    }
+
+    /// Adds a glyph and words in the colour of faults.
+    fn with_fault(&self, label: Label, glyph: Glyph, forms: &[&str]) -> Label {
+        label.with(StyleRole::Lost, self.with_glyph(glyph, forms.iter().copied()))
     }
 }

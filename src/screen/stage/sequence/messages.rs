@@ -1,4 +1,7 @@
 //! The labels and colours of arrows. The names in them come from [`names`].
+//!
+//! For example, a request reads `req 1 no key`, and its response `charged: ch_1`. Each text is a [`Label`] with several
+//! *forms*, of which the longest that fits is drawn.
 
 use retryscope_core::internal::names::{self, Names};
 
@@ -33,10 +36,15 @@ impl Stage<'_> {
     }
 
     fn own_role(&self, message: &Message) -> StyleRole {
+        if message.arrives_at().is_none() {
+            // If a log does not say what became of a message, it may not be lost.
+            return if self.scene.trace.is_unseen(message.id) { StyleRole::Request } else { StyleRole::Lost };
+        }
+        if self.is_unread(message) {
+            return StyleRole::Dim;
+        }
+
         match message.payload {
-            _ if self.scene.trace.is_unseen(message.id) && message.arrives_at().is_none() => StyleRole::Request,
-            _ if message.arrives_at().is_none() => StyleRole::Lost,
-            _ if self.is_unread(message) => StyleRole::Dim,
             Payload::Request { copy_of: Some(_), .. } => StyleRole::Late,
             Payload::Response { answer: Response::Success { .. }, .. } => StyleRole::Response,
             Payload::Response { .. } | Payload::LookupFailed { .. } => StyleRole::Lost,
@@ -63,6 +71,7 @@ impl Stage<'_> {
             Some(id) if has_sender => self.label().with_optional(Rank::High, StyleRole::Text, [id]),
             _ => self.label_of(message.agent),
         };
+
         if let Payload::Request { key: Some(key), .. } = message.payload
             && self.carries_key(message)
         {
@@ -71,6 +80,7 @@ impl Stage<'_> {
         if let Some(key) = self.key_in_place_of_name(message) {
             return self.with_chip(label, Rank::Required, key);
         }
+
         let words = if self.is_unread(message) && !matches!(wire, Wire::Departure(_)) {
             ["response unread", "unread"].map(str::to_owned).into()
         } else {

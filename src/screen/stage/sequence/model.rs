@@ -10,6 +10,8 @@
 //! ```
 //!
 //! The words come from the arguments of the call, unless the scene has a *script* with one text for each attempt.
+//!
+//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn.
 
 use ratatui::style::Modifier;
 use retryscope_core::internal::circumstance::Rewording;

@@ -16,8 +16,8 @@ const ID_COLUMNS: std::ops::RangeInclusive<usize> = 7..=24;
 const ID_ENDING_COLUMNS: [usize; 3] = [4, 3, 2];
 
 impl Stage<'_> {
-    /// Starts a label with the name of its agent, if there are several. The name is the same in every column, except that
-    /// an operation ID shrinks to its end, such as `…-42`, if the words after it would otherwise be cut.
+    /// Starts a label with the name of its agent, if there are several. The name is the same in every column, except
+    /// that an operation ID shrinks to its end, such as `…-42`, if the words after it would otherwise be cut.
     pub(super) fn label_of(&self, agent: AgentId) -> Label {
         if self.scene.trace.agents().len() == 1 {
             return self.label();

@@ -42,7 +42,7 @@ use crate::theme::symbols::UP;
 use crate::trace::OutcomeKind;
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{best_fit, centered, extent, lower, put};
-use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, bar, beside_report, is_wrong, outcome_style};
+use crate::widgets::outcome::{WITH_CAVEAT, bar, beside_report, is_wrong, outcome_style};
 use crate::widgets::pane::{Border, fill};
 
 /// The width of a run, with its borders.
@@ -99,8 +99,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     if height == 0 {
         return;
     }
+
     let Aligned { axis, runs: diagrams } = aligned(runs, height, longest.world.at);
     let top = first_row_in_view(&axis, height, longest.world.at);
+
     // In a small window, the runs need the margins of the times more.
     let gutter_columns = axis::width(&axis, longest, area.width);
     let gutter_columns = gutter_columns - if (ROOMY_FROM..WIDE_FROM).contains(&area.width) { 2 } else { 0 };
@@ -108,10 +110,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     if each < COLUMNS_MIN - 2 {
         return;
     }
+
     // A stage has one row above its diagram and one below. Here, they hold the names of the sides and the border.
     let band = Rect { y: area.y + 1, height: area.height - 2, ..area };
     let is_scrolled = top > 0 || axis.earlier.is_some();
     let shared = Stage::showing(axis, top, Columns::new(band, gutter_columns), longest);
+
     let [_, mut rest] = split(area, gutter_columns);
     for (run, diagram) in runs.iter().zip(diagrams) {
         let [own, others] = split(rest, each);
@@ -166,37 +170,57 @@ fn count_forms(scene: &Scene<'_>) -> Vec<String> {
     forms
 }
 
+/// The same, after the symbol of the run's outcome.
+fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String> {
+    let mut forms = count_forms(scene);
+    // The count alone does not tell these outcomes from a right one.
+    if kind != OutcomeKind::Right && !scene.world.is_duplicate() {
+        let labelled = outcome::words(kind).labels.map(|label| format!("{}: {label}", forms[0]));
+        forms.splice(..0, labelled);
+    }
+
+    let symbol = scene.appearance.glyph(outcome_style(beside_report(kind)).glyph);
+    forms.iter().map(|form| format!("{symbol} {form}")).collect()
+}
+
 /// The number of effects so far. It is on a solid colour, with the outcome's symbol, once the run can be judged.
 fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
     let Scene { trace, world, appearance, .. } = scene;
     if trace.unknown_verdict_reason().is_some() {
         return centered(frame, row, "unknown", appearance.style(StyleRole::Unknown));
     }
-    let mut texts = count_forms(scene);
-    // A duplicate is wrong as soon as it exists, whatever the agent reports later.
-    let kind = scene.outcome().or(world.is_duplicate().then_some(OutcomeKind::QuietDuplicate));
-    let mut style = appearance.style(StyleRole::Title);
-    if let Some(kind) = kind {
-        let OutcomeStyle { role, glyph } = outcome_style(beside_report(kind));
-        style = bar(*appearance, role, is_wrong(kind));
-        // The count alone does not tell these outcomes from a right one.
-        if kind != OutcomeKind::Right && !world.is_duplicate() {
-            let labelled = outcome::words(kind).labels.map(|label| format!("{}: {label}", texts[0]));
-            texts.splice(..0, labelled);
+
+    let kind = match scene.outcome() {
+        // A duplicate is wrong as soon as it exists, whatever the agent reports later.
+        None if world.is_duplicate() => Some(OutcomeKind::QuietDuplicate),
+        outcome => outcome,
+    };
+    let caveat = scene.caveat();
+    let style = match (caveat, kind) {
+        (Some(_), _) => appearance.style(WITH_CAVEAT.role),
+        (None, Some(kind)) => bar(*appearance, outcome_style(beside_report(kind)).role, is_wrong(kind)),
+        (None, None) => appearance.style(StyleRole::Title),
+    };
+
+    let counts = match kind {
+        Some(kind) => count_forms_with_outcome(scene, kind),
+        None => count_forms(scene),
+    };
+    let texts = match caveat {
+        None => counts,
+        Some(caveat) => {
+            let count = &counts[0];
+            let [long, short] = caveat.labels();
+            let forms = [
+                format!("{count}: {long}"),
+                format!("{count}: {short}"),
+                short.to_owned(),
+                world.charged().to_string(),
+            ];
+            forms.map(|text| format!("{} {text}", appearance.glyph(WITH_CAVEAT.glyph))).into()
         }
-        texts = texts.iter().map(|text| format!("{} {text}", appearance.glyph(glyph))).collect();
-    }
-    if let Some(caveat) = scene.caveat() {
-        style = appearance.style(WITH_CAVEAT.role);
-        let [long, short] = caveat.labels();
-        let forms = [
-            format!("{}: {long}", texts[0]),
-            format!("{}: {short}", texts[0]),
-            short.to_owned(),
-            world.charged().to_string(),
-        ];
-        texts = forms.map(|text| format!("{} {text}", appearance.glyph(WITH_CAVEAT.glyph))).into();
-    }
+    };
+
     // Adjacent bars of one colour would merge.
     let row = row.inner(Margin::new(1, 0));
     if kind.is_some() {

@@ -1,4 +1,7 @@
 //! The numbers of the causes, at the places on the stage where they happened.
+//!
+//! The Why screen lists the *causes* of an outcome. If the first is a lost response, the arrow of that response gets a
+//! `1`.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -7,11 +10,11 @@ use ratatui::text::Line;
 use retryscope_core::lesson::Pane;
 
 use super::Stage;
-use super::diagram::{AgentEntry, LedgerEntry, Row};
+use super::diagram::{AgentEntry, LedgerEntry};
 use super::label::{Label, Rank};
 use crate::explain::causes::Place;
 use crate::theme::StyleRole;
-use crate::trace::EventKind;
+use crate::trace::{Event, EventKind};
 use crate::widgets::lines::{extent, put};
 
 /// The columns of a number with its padding.
@@ -61,42 +64,49 @@ impl Stage<'_> {
 
     /// The row and the column of a place.
     pub(super) fn locate(&self, place: Place) -> Option<(usize, Pane)> {
-        let rows = &self.diagram.rows;
-        let entry = |row: &Row| row.ledger.map(|cell| cell.entry);
-        match place {
-            Place::Arrow(id) => {
-                Some((rows.iter().position(|row| self.diagram.message_in(row) == Some(id))?, Pane::Wire))
+        let mut rows = self.diagram.rows.iter();
+        let index = match place {
+            Place::Arrow(id) => rows.position(|row| self.diagram.message_in(row) == Some(id)),
+            Place::Agent(event) => self.row_of_agent_event(&event),
+            Place::Step(step) => rows.position(|row| match row.agent_entry() {
+                Some(AgentEntry::Step(other) | AgentEntry::PersonDecides { step: other, .. }) => other == step,
+                _ => false,
+            }),
+            Place::Sender(id) => rows.position(|row| row.agent.is_some() && self.diagram.message_in(row) == Some(id)),
+            Place::Service(id) => rows.rposition(|row| match row.ledger_entry() {
+                Some(LedgerEntry::Event(event)) => event.message() == Some(id),
+                _ => false,
+            }),
+            Place::Duplicate(id) => rows.position(|row| row.effect() == Some(id)),
+        };
+        let pane = match place {
+            Place::Arrow(_) => Pane::Wire,
+            Place::Agent(_) | Place::Step(_) | Place::Sender(_) => Pane::Agent,
+            Place::Service(_) | Place::Duplicate(_) => Pane::Ledger,
+        };
+        Some((index?, pane))
+    }
+
+    /// The event's own row, or else its agent's first row at that time. For example, an SDK's retry after an error
+    /// shares the row of that error.
+    fn row_of_agent_event(&self, event: &Event) -> Option<usize> {
+        let own_entry = match event.what {
+            EventKind::Arrived(id) => AgentEntry::Received(id),
+            what => AgentEntry::Event(what),
+        };
+
+        let mut shared_row = None;
+        for (index, row) in self.diagram.rows.iter().enumerate() {
+            if let Some(cell) = row.agent
+                && cell.agent == event.agent
+                && cell.at == event.at
+            {
+                if cell.entry == own_entry {
+                    return Some(index);
+                }
+                shared_row.get_or_insert(index);
             }
-            Place::Agent(event) => {
-                let entry = |row: &Row| {
-                    let cell = row.agent.filter(|cell| cell.agent == event.agent && cell.at == event.at);
-                    cell.map(|cell| cell.entry)
-                };
-                let own = match event.what {
-                    EventKind::Arrived(id) => AgentEntry::Received(id),
-                    what => AgentEntry::Event(what),
-                };
-                // An SDK's retry after an error shares the row of that error.
-                let shared = || rows.iter().position(|row| entry(row).is_some());
-                Some((rows.iter().position(|row| entry(row) == Some(own)).or_else(shared)?, Pane::Agent))
-            }
-            Place::Step(step) => {
-                let is_there = |row: &Row| match row.agent.map(|cell| cell.entry) {
-                    Some(AgentEntry::Step(other) | AgentEntry::PersonDecides { step: other, .. }) => other == step,
-                    _ => false,
-                };
-                Some((rows.iter().position(is_there)?, Pane::Agent))
-            }
-            Place::Sender(id) => {
-                let is_there = |row: &Row| row.agent.is_some() && self.diagram.message_in(row) == Some(id);
-                Some((rows.iter().position(is_there)?, Pane::Agent))
-            }
-            Place::Service(id) => {
-                let is_there =
-                    |row: &Row| matches!(entry(row), Some(LedgerEntry::Event(event)) if event.message() == Some(id));
-                Some((rows.iter().rposition(is_there)?, Pane::Ledger))
-            }
-            Place::Duplicate(id) => Some((rows.iter().position(|row| row.effect() == Some(id))?, Pane::Ledger)),
         }
+        shared_row
     }
 }

@@ -96,7 +96,7 @@ impl Stage<'_> {
                 continue;
             };
             write(frame, line, &self.numbered_for_person(label, index).fit(text.width).line());
-            let head = match row.agent.map(|cell| cell.entry) {
+            let head = match row.agent_entry() {
                 Some(AgentEntry::PersonLooks(_)) => self.columns.ledger.right(),
                 Some(AgentEntry::PersonDecides { runs_again: true, .. }) => self.columns.agent.right(),
                 _ => continue,
@@ -109,15 +109,7 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let now = self.scene.revealed();
         if let RowKind::Wait(wait) = row.kind {
-            // The person plans the wait, so its length reveals nothing.
-            let (asked_at, until) =
-                self.waits_of_person().find(|(asked_at, until)| (*asked_at..*until).contains(&wait.from))?;
-            let is_first = self
-                .rows()
-                .find(|(_, other)| matches!(other.kind, RowKind::Wait(it) if it.is_labelled && it.from >= asked_at));
-            let duration = time_left(until.since(asked_at));
-            let is_shown = asked_at <= now && row.at <= now && is_first.is_some_and(|(_, first)| first == row);
-            return is_shown.then(|| self.label().with(StyleRole::Title, [format!("waits {duration}"), duration]));
+            return self.person_wait_label(row, wait.from);
         }
 
         let cell = row.agent.filter(|cell| cell.at <= now)?;
@@ -135,6 +127,22 @@ impl Stage<'_> {
             }
             _ => None,
         }
+    }
+
+    /// `waits 10 s`, in the first row of a person's wait that can have a label. `from` is the start of the row's wait.
+    fn person_wait_label(&self, row: &Row, from: Time) -> Option<Label> {
+        let now = self.scene.revealed();
+        let (asked_at, until) = self.waits_of_person().find(|(asked_at, until)| (*asked_at..*until).contains(&from))?;
+        let (_, labelled_row) = self
+            .rows()
+            .find(|(_, other)| other.wait().is_some_and(|wait| wait.is_labelled && wait.from >= asked_at))?;
+        if row != labelled_row || asked_at > now || row.at > now {
+            return None;
+        }
+
+        // The person plans the wait, so its length reveals nothing.
+        let duration = time_left(until.since(asked_at));
+        Some(self.label().with(StyleRole::Title, [format!("waits {duration}"), duration]))
     }
 
     /// Whether the Person column shows a wait at this time.

@@ -24,7 +24,7 @@ use crate::model::{AgentId, ArgsId, Time};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{LineBuilder, extent, put, tail, write};
+use crate::widgets::lines::{extent, first_fitting, put, tail, write};
 use crate::widgets::pane::fill;
 
 /// The record has the colour of keys.
@@ -112,7 +112,7 @@ impl Stage<'_> {
         // The words are what the retry changes, so they give way only to the first argument, such as a recipient.
         let room = usize::from(self.columns.agent_text().width.min(COLUMNS_MAX)).saturating_sub(FRAME_COLUMNS);
         let beside_argument = words.iter().find(|form| width(form) + first_argument_columns.unwrap_or(0) <= room);
-        let alone = words.iter().find(|form| width(form) <= room);
+        let alone = first_fitting(&words, room);
         label.with(ROLE, beside_argument.or(alone).or(words.last()))
     }
 
@@ -125,28 +125,26 @@ impl Stage<'_> {
         let room = inside.width.saturating_sub(2);
         // A piece of line after the corner keeps the frame recognisable.
         let [_, on_edge] = split(inside, 1);
-        let padded = |words: LineBuilder| {
-            LineBuilder::new(appearance).text(StyleRole::Text, " ").append(words).text(StyleRole::Text, " ").line()
-        };
-        match row.agent.map(|cell| cell.entry) {
+
+        match row.agent_entry() {
             Some(AgentEntry::Record(RecordRow::Top(key))) => {
                 self.draw_record_edge(frame, line, DOWN);
                 let shortest_title = extent(label.required_columns());
                 let chip = key.map_or_else(|| self.label(), |key| self.with_chip(self.label(), Rank::High, key));
                 let chip = chip.fit(room.saturating_sub(shortest_title + 1));
                 let chip_columns = extent(chip.width());
-                write(frame, on_edge, &padded(label.clone().fit(room.saturating_sub(chip_columns + 1))));
+                write(frame, on_edge, &label.clone().fit(room.saturating_sub(chip_columns + 1)).padded().line());
                 write(frame, Rect { x: inside.right() - chip_columns, width: chip_columns, ..inside }, &chip.line());
             }
             Some(AgentEntry::Record(RecordRow::Saved(_))) => {
                 for x in [line.x, inside.right()] {
                     put(frame, (x, line.y), appearance.stroke_of(Stroke::Heavy, UP | DOWN), 1, appearance.style(ROLE));
                 }
-                write(frame, inside, &padded(label.clone().fit(room)));
+                write(frame, inside, &label.clone().fit(room).padded().line());
             }
             Some(AgentEntry::Record(RecordRow::Bottom)) => {
                 self.draw_record_edge(frame, line, UP);
-                write(frame, on_edge, &padded(label.clone().fit(room.saturating_sub(1))));
+                write(frame, on_edge, &label.clone().fit(room.saturating_sub(1)).padded().line());
             }
             _ => return false,
         }

@@ -75,7 +75,11 @@ impl Stage<'_> {
 
     /// The row in view from which an agent's pending attempt has left.
     fn row_of_countdown(&self, agent: AgentId) -> Option<usize> {
-        let (attempt, _) = self.running_attempt(agent).filter(|_| self.has_timers())?;
+        let (attempt, _) = self.running_attempt(agent)?;
+        if !self.has_timers() {
+            return None;
+        }
+
         let found = self.rows().find(|(_, row)| {
             let own = row.agent.filter(|cell| cell.agent == agent && cell.at == attempt.started_at);
             own.is_some_and(|cell| matches!(cell.entry, AgentEntry::Attempt { .. }))
@@ -111,6 +115,7 @@ impl Stage<'_> {
         let free = room.saturating_sub(line.width() + 1);
         let word = if free >= CELLS_WITH_WORD + " left".len() { " left" } else { "" };
         let cells = (free - word.len()).min(*COUNTDOWN_CELLS.end());
+
         let mut text = String::new();
         if COUNTDOWN_CELLS.contains(&cells) {
             let left_ms = deadline.since(self.scene.revealed_smoothly()).as_ms();
@@ -159,6 +164,7 @@ impl Stage<'_> {
         let agents = self.scene.trace.agents();
         let mut deadlines: Vec<_> = agents.filter_map(|agent| Some((self.running_attempt(agent)?.1, agent))).collect();
         deadlines.sort_by_key(|(at, _)| *at);
+
         let below_timers = first_free;
         let mut rows_of_deadlines = Vec::new();
         for (deadline, agent) in deadlines {

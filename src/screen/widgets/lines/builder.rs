@@ -41,6 +41,11 @@ impl LineBuilder {
         self.text(StyleRole::Text, " ".repeat(blanks))
     }
 
+    /// Adds a space on each side.
+    pub(crate) fn padded(self) -> Self {
+        Self::new(self.appearance).text(StyleRole::Text, " ").append(self).text(StyleRole::Text, " ")
+    }
+
     pub(crate) fn append(mut self, more: Self) -> Self {
         self.spans.extend(more.spans);
         self

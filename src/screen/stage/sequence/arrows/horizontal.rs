@@ -1,4 +1,8 @@
 //! The horizontal part of a message's path. It grows as the message travels, and carries its label along.
+//!
+//! A quick message crosses the *whole* column in one row. A slow one has two horizontal parts: its *departure* from the
+//! sender to a vertical lane, and its *landing* from that lane to the receiver. `span` is one row of the In flight
+//! column, and `label_area` is the part of it to the right of the lanes.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -10,6 +14,7 @@ use crate::model::{SimDuration, Time};
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{Row, RowKind, Wire};
 use crate::stage::sequence::messages::is_connection_refusal;
+use crate::stage::sequence::numbers::NUMBER_COLUMNS;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::{Message, MessageId, Payload};
@@ -18,6 +23,9 @@ use crate::widgets::pane::fill;
 
 /// The width of a label's area from which some of the line always stays visible beside the label.
 const LINE_BESIDE_LABEL_FROM: u16 = 20;
+
+/// The progress of a line that is fully drawn.
+const COMPLETE: u64 = 1_000;
 
 /// A line between two cells of a row, both included.
 struct Segment {
@@ -48,53 +56,43 @@ impl Stage<'_> {
         let message = self.scene.trace.message(id);
         let is_drawn = match wire {
             Wire::Landing(_) => self.has_turned(message, index),
-            Wire::Whole(_) | Wire::Departure(_) => true,
+            // It appears once it has moved, or the clock has reached its row.
+            Wire::Whole(_) => {
+                turns_at(self.scene.trace, message) < self.scene.revealed_smoothly() || row.at <= self.scene.revealed()
+            }
+            Wire::Departure(_) => true,
         };
         if !is_drawn || !self.scene.shows_departure(message) || self.is_withheld(message) {
             return false;
         }
+
         let segment = match wire {
-            // It appears once it has moved.
-            Wire::Whole(_)
-                if self.scene.revealed_smoothly() <= turns_at(self.scene.trace, message)
-                    && row.at > self.scene.revealed() =>
-            {
-                return false;
-            }
             Wire::Whole(_) => self.whole(span, label_area, message),
             Wire::Departure(lane) => self.departure(span, message, lane),
             Wire::Landing(lane) => self.landing(span, message, lane),
         };
+
         let has_sender = row.agent.is_some_and(|cell| cell.agent == message.agent);
         let is_lost = message.arrives_at().is_none();
         let is_beside = segment.from.max(segment.to) < label_area.x;
-        // A label inside its line needs a space on either side, and room for the head and for some of the line.
-        // The name of a resend or a copy needs all the room.
-        let has_long_name = names::is_repeat(self.scene.trace, id);
-        let line_columns = if label_area.width >= LINE_BESIDE_LABEL_FROM && !is_lost && !has_long_name { 2 } else { 0 };
-        // The head of a message to the agent is outside the label's area.
-        let head_columns = u16::from(message.is_outbound());
-        let mut taken = if is_beside { 0 } else { 2 + head_columns + line_columns };
-        if message.is_outbound() && !is_beside {
-            taken += (segment.from + 1).saturating_sub(label_area.x);
-        }
-        if is_connection_refusal(message) && !is_beside {
-            // Its line starts within the column.
-            taken += 1;
-        }
-        if is_lost && self.number_in(index, Pane::Wire).is_some() {
-            taken += 3;
-        }
-        let room = label_area.width.saturating_sub(taken);
+        let mut taken = if is_beside { 0 } else { self.columns_around_label(message, &segment, label_area) };
         let mut label = self.message_label(message, wire, segment.role, has_sender).whole_or_nothing();
         if !is_lost {
             label = self.numbered(label, index, Pane::Wire);
         } else if let Some(number) = self.number_in(index, Pane::Wire) {
             // The line stops short, which leaves room for the number.
-            let x = if message.is_outbound() { span.right() - 3 } else { span.x };
-            put(frame, (x, span.y), &format!(" {number} "), 3, self.scene.appearance.filled(StyleRole::Late));
+            let x = if message.is_outbound() { span.right() - NUMBER_COLUMNS } else { span.x };
+            put(
+                frame,
+                (x, span.y),
+                &format!(" {number} "),
+                NUMBER_COLUMNS.into(),
+                self.scene.appearance.filled(StyleRole::Late),
+            );
+            taken += NUMBER_COLUMNS;
         }
-        let label = label.fit(room);
+        let label = label.fit(label_area.width.saturating_sub(taken));
+
         if is_beside {
             self.draw_segment(frame, span.y, &segment, segment.to);
             write(frame, label_area, &label.line());
@@ -105,6 +103,28 @@ impl Stage<'_> {
             self.draw_branch(frame, index, original, &segment);
         }
         true
+    }
+
+    /// The columns of `label_area` that a label inside its line has to leave free.
+    fn columns_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
+        const PADDING: u16 = 2;
+        const VISIBLE_LINE: u16 = 2;
+
+        // The name of a lost message, a resend or a copy needs all the room.
+        let has_long_name = message.arrives_at().is_none() || names::is_repeat(self.scene.trace, message.id);
+        let mut columns = PADDING;
+        if label_area.width >= LINE_BESIDE_LABEL_FROM && !has_long_name {
+            columns += VISIBLE_LINE;
+        }
+        if message.is_outbound() {
+            // The head, and everything up to the tail. The head of a message to the agent is outside the area.
+            columns += 1 + (segment.from + 1).saturating_sub(label_area.x);
+        }
+        if is_connection_refusal(message) {
+            // Its line starts within the column.
+            columns += 1;
+        }
+        columns
     }
 
     fn whole(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
@@ -118,10 +138,11 @@ impl Stage<'_> {
             tail: appearance.tee(stroke, direction(message)),
             head: self.head(message),
             is_lost: message.arrives_at().is_none(),
-            progress: 1_000,
+            progress: COMPLETE,
             role: self.message_role(message),
             stroke,
         };
+
         if let Some(arrival) = message.arrives_at() {
             segment.progress = self.progress(turns_at(self.scene.trace, message), arrival);
             if is_unseen {
@@ -178,7 +199,7 @@ impl Stage<'_> {
             tail: if is_copy { appearance.glyph(Glyph::More) } else { appearance.tee(stroke, direction(message)) },
             head: appearance.stroke_of(stroke, DOWN | if message.is_outbound() { LEFT } else { RIGHT }),
             is_lost: false,
-            progress: 1_000,
+            progress: COMPLETE,
             role,
             stroke,
         }
@@ -213,16 +234,16 @@ impl Stage<'_> {
     }
 
     fn progress(&self, from: Time, until: Time) -> u64 {
-        (self.scene.revealed_smoothly().since(from).as_ms() * 1_000)
+        (self.scene.revealed_smoothly().since(from).as_ms() * COMPLETE)
             .checked_div(until.since(from).as_ms())
-            .unwrap_or(1_000)
-            .min(1_000)
+            .unwrap_or(COMPLETE)
+            .min(COMPLETE)
     }
 
     /// Draws as much of a segment as the message has covered, but always enough to hold the label.
     fn draw_labelled(&self, frame: &mut Frame<'_>, area: Rect, segment: &Segment, label: LineBuilder) {
         let length = if label.width() == 0 { 0 } else { extent(label.width()) + 2 };
-        let covered = |cells: u16| u16::try_from(u64::from(cells) * segment.progress / 1_000).unwrap_or(cells);
+        let covered = |cells: u16| u16::try_from(u64::from(cells) * segment.progress / COMPLETE).unwrap_or(cells);
         let (tip, left, right) = if segment.from < segment.to {
             let left = area.x.max(segment.from + 1);
             let nearest = (left + length).min(area.right() - 1);
@@ -235,10 +256,9 @@ impl Stage<'_> {
             (tip, area.x.max(tip + 1), right)
         };
         self.draw_segment(frame, area.y, segment, tip);
+
         let x = left + right.saturating_sub(left + length) / 2;
-        let padded =
-            LineBuilder::new(label.appearance).text(StyleRole::Text, " ").append(label).text(StyleRole::Text, " ");
-        write(frame, Rect { x, width: length.min(area.right().saturating_sub(x)), ..area }, &padded.line());
+        write(frame, Rect { x, width: length.min(area.right().saturating_sub(x)), ..area }, &label.padded().line());
     }
 
     fn draw_segment(&self, frame: &mut Frame<'_>, y: u16, segment: &Segment, tip: u16) {
@@ -248,7 +268,7 @@ impl Stage<'_> {
         fill(frame, body, appearance.stroke_of(segment.stroke, LEFT | RIGHT), style);
         put(frame, (segment.from, y), segment.tail, 1, style);
         let moving = appearance.arrowhead(if segment.from < segment.to { RIGHT } else { LEFT });
-        let is_under_way = segment.progress < 1_000 && !segment.is_lost;
+        let is_under_way = segment.progress < COMPLETE && !segment.is_lost;
         put(frame, (tip, y), if is_under_way { moving } else { segment.head }, 1, style);
     }
 }

@@ -1,4 +1,8 @@
 //! The diagrams of several runs on one time axis. A row has the same time in all of them.
+//!
+//! Each run is first laid out alone. The shared *axis* then gives each instant as many rows as the busiest run needs,
+//! and every run's rows move to their places on it. If one run has two rows at 00:31 and another has one, the second
+//! gets a blank row there.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -39,29 +43,38 @@ impl Aligned {
         let own: Vec<Diagram> = runs.iter().map(|(trace, script)| own_diagram(trace, *script, height, now)).collect();
         let period = common_period(&own);
         let pause = traces.iter().map(|trace| longest_pause(trace)).max().unwrap_or_default();
-        let select = |detail| {
-            let shown = traces.iter().zip(&own).map(|(trace, diagram)| shown_rows(trace, diagram, &period, detail));
-            let shown: Vec<Vec<usize>> = shown.collect();
-            (heights(&own, &shown), shown)
-        };
-        let fits = |heights: &Heights, spacing| axis(heights, spacing, pause).len() <= height;
         let is_whole = own.iter().all(|diagram| diagram.earlier.is_none() && !diagram.continues);
-        let details = [Detail::All, Detail::WithoutUnread, Detail::Bare].into_iter().filter(|_| is_whole);
-        let fitting = details.map(select).find(|(heights, _)| fits(heights, Spacing::COMPACT));
-        let spacing = fitting.as_ref().map_or(Spacing::COMPACT, |(heights, _)| {
-            let pauses = heights.keys().zip(heights.keys().skip(1)).map(|(from, until)| until.since(*from));
-            let longest_wait = pauses.max().filter(|longest| *longest > pause);
-            Spacing::filling(height, longest_wait, |spacing| axis(heights, spacing, pause).len())
-        });
-        let (heights, shown) = fitting.unwrap_or_else(|| select(Detail::Bare));
+
+        if is_whole {
+            for detail in [Detail::All, Detail::WithoutUnread, Detail::Bare] {
+                let shown = shown_rows(&traces, &own, &period, detail);
+                let heights = heights(&own, &shown);
+                if axis(&heights, Spacing::COMPACT, pause).len() <= height {
+                    let longest_wait = longest_interval(&heights).filter(|interval| *interval > pause);
+                    let spacing =
+                        Spacing::filling(height, longest_wait, |spacing| axis(&heights, spacing, pause).len());
+                    return Self::new(own, &shown, axis(&heights, spacing, pause), spacing);
+                }
+            }
+        }
+
+        // The runs have to scroll.
+        let shown = shown_rows(&traces, &own, &period, Detail::Bare);
+        let axis_rows = axis(&heights(&own, &shown), Spacing::COMPACT, pause);
+        Self::new(own, &shown, axis_rows, Spacing::COMPACT)
+    }
+
+    /// Puts the `shown` rows of each run's own diagram on one axis.
+    fn new(own: Vec<Diagram>, shown: &[Vec<usize>], axis_rows: Vec<Row>, spacing: Spacing) -> Self {
+        let period = common_period(&own);
         let axis = Diagram {
-            rows: axis(&heights, spacing, pause),
+            rows: axis_rows,
             spacing,
             earlier: own.iter().find_map(|diagram| diagram.earlier),
             continues: own.iter().any(|diagram| diagram.continues),
             ..Diagram::default()
         };
-        let runs = own.into_iter().zip(&shown).map(|(diagram, shown)| on_axis(diagram, shown, &axis, &period));
+        let runs = own.into_iter().zip(shown).map(|(diagram, shown)| on_axis(diagram, shown, &axis, &period));
         Self { runs: runs.collect(), axis }
     }
 }
@@ -87,9 +100,23 @@ fn common_period(diagrams: &[Diagram]) -> RangeInclusive<Time> {
     start..=ends.map(|row| row.at).min().unwrap_or(Time::from_ms(u64::MAX))
 }
 
-/// The indices of the rows that a narrow run shows.
-fn shown_rows(trace: &Trace, diagram: &Diagram, period: &RangeInclusive<Time>, detail: Detail) -> Vec<usize> {
-    let is_shown = |row: &Row| match (row.agent.map(|cell| cell.entry), row.wire) {
+/// For each run, the indices of the rows that it shows.
+fn shown_rows(
+    traces: &[&Trace],
+    diagrams: &[Diagram],
+    period: &RangeInclusive<Time>,
+    detail: Detail,
+) -> Vec<Vec<usize>> {
+    let mut shown = Vec::new();
+    for (trace, diagram) in traces.iter().zip(diagrams) {
+        let in_period = (0..diagram.rows.len()).filter(|index| period.contains(&diagram.rows[*index].at));
+        shown.push(in_period.filter(|index| is_kept(trace, diagram, &diagram.rows[*index], detail)).collect());
+    }
+    shown
+}
+
+fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool {
+    match (row.agent_entry(), row.wire) {
         (Some(AgentEntry::Call { .. }), _) => detail != Detail::Bare,
         // The ledger's side has already given the lookup's result.
         (Some(AgentEntry::Received(id)), Some(Wire::Whole(_))) => {
@@ -97,9 +124,12 @@ fn shown_rows(trace: &Trace, diagram: &Diagram, period: &RangeInclusive<Time>, d
         }
         (None, Some(Wire::Whole(id))) if diagram.ignored.contains(&id) => detail == Detail::All,
         _ => true,
-    };
-    let is_shown = |row: &Row| period.contains(&row.at) && is_shown(row);
-    (0..diagram.rows.len()).filter(|index| is_shown(&diagram.rows[*index])).collect()
+    }
+}
+
+/// The longest time between two successive instants.
+fn longest_interval(heights: &Heights) -> Option<SimDuration> {
+    heights.keys().zip(heights.keys().skip(1)).map(|(from, until)| until.since(*from)).max()
 }
 
 fn heights(diagrams: &[Diagram], shown: &[Vec<usize>]) -> Heights {
@@ -149,13 +179,14 @@ fn on_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period: &Range
         places[index] = Some(place);
         place += 1;
     }
+
     for row in rows.iter_mut().filter(|row| row.agent.is_none()) {
         row.agents = agents_after(&diagram, row.at);
     }
+
     for lane in &mut diagram.lanes {
-        let time_of = |index: Option<usize>| index.map(|index| diagram.rows[index].at);
-        let has_landed = time_of(lane.bottom).is_some_and(|at| at < *period.start());
-        let has_not_left = time_of(lane.top).is_some_and(|at| at > *period.end());
+        let has_landed = lane.bottom.is_some_and(|bottom| diagram.rows[bottom].at < *period.start());
+        let has_not_left = lane.top.is_some_and(|top| diagram.rows[top].at > *period.end());
         // A lane outside the period starts below the last row, and so is never drawn.
         lane.top = if has_landed || has_not_left { Some(rows.len()) } else { lane.top.and_then(|top| places[top]) };
         lane.bottom = lane.bottom.and_then(|bottom| places[bottom]);

@@ -1,4 +1,8 @@
 //! Turns events into rows.
+//!
+//! Three sources are merged in time order: the trace's events, the *steps* of a harness with a pinned key (such as
+//! saving its record), and *changes* in the service that no event records (a key expires, or an outage starts). Related
+//! events share a row: an attempt, its prompt request and the resulting charge are one row.
 
 mod calls;
 mod rows;
@@ -10,7 +14,7 @@ use calls::Caller;
 use retryscope_core::internal::steps;
 use rows::Rows;
 
-use super::{Activity, AgentEntry, Cell, Diagram, Earlier, Emphasis, LedgerEntry, Request};
+use super::{Activity, AgentEntry, Cell, Diagram, Earlier, Highlight, LedgerEntry, Request};
 use crate::model::{AgentId, SimDuration, Time};
 use crate::trace::event::any_event;
 use crate::trace::{Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
@@ -38,6 +42,7 @@ impl<'a> Builder<'a> {
         let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(request.until) };
         let continues = time_of(range.end).is_some_and(|next| next <= request.until);
         let end = if continues { time_of(range.end - 1).unwrap_or(start) } else { request.until };
+
         let mut builder = Self {
             request,
             trace,
@@ -48,16 +53,20 @@ impl<'a> Builder<'a> {
             changes: changes(trace, start, end),
             ignored: BTreeSet::new(),
         };
-        let earlier = (range.start > 0).then(|| builder.resume(start));
+        let earlier = if range.start > 0 { Some(builder.resume(start)) } else { None };
+
         for (event, index) in trace.during(start, end).iter().zip(range.clone()) {
             builder.add_steps(index, end);
             builder.add_unsent(|started| started < event.at);
             builder.add_changes(event.at);
             builder.add(event);
         }
+
+        // These come after the last event.
         builder.add_steps(range.end, end);
         builder.add_unsent(|_| true);
         builder.add_changes(end);
+
         Diagram { earlier, continues, ignored: builder.ignored, ..builder.rows.finish(end) }.without(request.hidden)
     }
 
@@ -105,7 +114,7 @@ impl<'a> Builder<'a> {
             EventKind::AttemptStarted { .. } => self.unsent.push(*event),
             // The harness's own step has said it.
             EventKind::Remembered if steps::unsent_call(self.trace, agent, at).is_some() => {}
-            EventKind::Remembered if self.request.script.emphasis == Emphasis::Arguments => {
+            EventKind::Remembered if self.request.script.highlight == Highlight::Arguments => {
                 self.rows.push_action(Cell { entry: AgentEntry::SkippedOperation, ..own });
                 self.rows.push_agent(own);
             }

@@ -34,11 +34,15 @@ impl Diagram {
                 postpone(&mut row.at);
                 postpone(&mut row.until);
             }
-            if is_past_cut || has_pending_agent {
-                row.agent.iter_mut().for_each(|cell| postpone(&mut cell.at));
+            if let Some(cell) = &mut row.agent
+                && (is_past_cut || has_pending_agent)
+            {
+                postpone(&mut cell.at);
             }
-            if is_past_cut || has_pending_ledger {
-                row.ledger.iter_mut().for_each(|cell| postpone(&mut cell.at));
+            if let Some(cell) = &mut row.ledger
+                && (is_past_cut || has_pending_ledger)
+            {
+                postpone(&mut cell.at);
             }
             is_past_cut |= reaches_cut;
         }

@@ -2,6 +2,8 @@
 //!
 //! All waits of a run have one *scale*: a row for each multiple of a round duration. At 10 s, the wait from 00:02 to
 //! 00:30 has two rows, for 00:10 and 00:20. Every wait has at least one row.
+//!
+//! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it.
 
 use super::{Row, RowKind, Wait};
 use crate::model::{SimDuration, Time};
@@ -66,25 +68,16 @@ impl Spacing {
     pub(super) fn filling(height: usize, longest_wait: Option<SimDuration>, rows: impl Fn(Self) -> usize) -> Self {
         let fits = |spacing: Self| rows(spacing) + spacing.margin <= height;
         let or_wider = |spacing: Self, wider: Self| if fits(wider) { wider } else { spacing };
-        let finest = |spacing: Self, rows_max: usize| {
-            let Some(longest) = longest_wait else { return spacing };
-            let scaled = |scale_ms: &u64| Self { scale_ms: Some(*scale_ms), ..spacing };
-            let is_too_fine = |scale_ms: &u64| {
-                let splits_seconds = *scale_ms < SECOND && longest > SimDuration::secs(3);
-                splits_seconds || scaled(scale_ms).wait_rows(longest) > rows_max || !fits(scaled(scale_ms))
-            };
-            SCALES_MS.get(SCALES_MS.partition_point(is_too_fine)).map_or(spacing, scaled)
-        };
 
-        // A page may stop before a wait of days.
-        let bounded = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
-        let mut spacing = finest(bounded, BASIC_WAIT_ROWS);
+        // A page may stop before a wait of days, so no wait may be taller than the stage.
+        let mut spacing = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
+        spacing = spacing.with_finest_scale(longest_wait, BASIC_WAIT_ROWS, fits);
         spacing = or_wider(spacing, Self { before_exchange: 1, ..spacing });
         if height >= GAPS_FROM && longest_wait.is_some() {
-            spacing = finest(spacing, height / 3);
+            spacing = spacing.with_finest_scale(longest_wait, height / 3, fits);
             spacing = or_wider(spacing, Self { before_event: 1, before_exchange: 2, ..spacing });
         }
-        spacing = finest(spacing, height);
+        spacing = spacing.with_finest_scale(longest_wait, height, fits);
         spacing = or_wider(spacing, Self { margin: 1, ..spacing });
 
         let gap_max = if longest_wait.is_some() { 1 } else { height / 2 };
@@ -98,11 +91,30 @@ impl Spacing {
         spacing
     }
 
+    /// Takes the finest scale that fits and gives the longest wait at most `rows_max` rows, if there is one.
+    fn with_finest_scale(
+        self,
+        longest_wait: Option<SimDuration>,
+        rows_max: usize,
+        fits: impl Fn(Self) -> bool,
+    ) -> Self {
+        let Some(longest) = longest_wait else { return self };
+        let first_usable = SCALES_MS.partition_point(|&scale_ms| {
+            let scaled = Self { scale_ms: Some(scale_ms), ..self };
+            let splits_seconds = scale_ms < SECOND && longest > SimDuration::secs(3);
+            splits_seconds || scaled.wait_rows(longest) > rows_max || !fits(scaled)
+        });
+        match SCALES_MS.get(first_usable) {
+            Some(&scale_ms) => Self { scale_ms: Some(scale_ms), ..self },
+            None => self,
+        }
+    }
+
     /// The rows of a wait. The clock enters the first as soon as the wait begins.
     pub(in crate::stage::sequence) fn wait(self, from: Time, until: Time) -> impl Iterator<Item = Row> {
         let duration = until.since(from);
         let count = self.wait_rows(duration) as u64;
-        let scale_ms = self.scale_ms.filter(|_| self.rows_to_scale(duration) == count);
+        let scale_ms = if self.rows_to_scale(duration) == count { self.scale_ms } else { None };
         (0..count).map(move |index| {
             let multiple = scale_ms.map(|scale_ms| (from.as_ms() / scale_ms + index + 1) * scale_ms);
             let round_time = multiple.filter(|ms| ms.is_multiple_of(self.label_interval_ms())).map(Time::from_ms);

@@ -1,7 +1,10 @@
 //! Inserts the waits, the blank rows and the second lines between the rows of the events.
+//!
+//! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. A *card* is an
+//! idempotency key in large type, which needs free rows above and below its arrow.
 
 use super::spacing::{Spacing, longest_pause};
-use super::{Agents, CARD_MARGIN, Diagram, Emphasis, Gap, Request, Row, RowKind, SIGN_ROWS};
+use super::{Agents, CARD_MARGIN, Diagram, Gap, Highlight, Request, Row, RowKind, SIGN_ROWS};
 use crate::model::{SimDuration, Time};
 use crate::trace::Payload;
 
@@ -20,8 +23,10 @@ struct Spreader {
 impl Diagram {
     /// Spreads a diagram that has only the rows of its events.
     pub(super) fn spread(&self, request: Request<'_>, spacing: Spacing) -> Self {
-        let is_start = self.earlier.is_none();
-        let start = self.rows.first().filter(|_| !is_start).map_or(Time::ZERO, |row| row.at);
+        let start = match self.rows.first() {
+            Some(first) if self.earlier.is_some() => first.at,
+            _ => Time::ZERO,
+        };
         let mut spreader = Spreader {
             spacing,
             longest_pause: longest_pause(request.trace),
@@ -32,7 +37,7 @@ impl Diagram {
         };
 
         // Cards would hide a lane.
-        let has_cards = request.script.emphasis == Emphasis::LargeKeys && self.lanes.is_empty();
+        let has_cards = request.script.highlight == Highlight::LargeKeys && self.lanes.is_empty();
         for row in &self.rows {
             spreader.add(row);
             let payload = self.message_in(row).map(|id| request.trace.message(id).payload);
@@ -60,13 +65,16 @@ impl Diagram {
 impl Spreader {
     fn add(&mut self, row: &Row) {
         let is_first = self.rows.len() == self.spacing.margin;
-        if !self.add_wait(row.at, row.agents) && !is_first {
+        let follows_wait = self.add_wait(row.at, row.agents);
+        if !follows_wait && !is_first {
             let blank_rows = match row.gap {
                 Gap::None => 0,
                 Gap::BeforeEvent => self.spacing.before_event,
                 Gap::BeforeExchange => self.spacing.before_exchange,
             };
-            (0..blank_rows).for_each(|_| self.add_filler(row.agents));
+            for _ in 0..blank_rows {
+                self.add_filler(row.agents);
+            }
         }
         if row.wire.is_some() {
             self.finish_card(row.agents);
@@ -116,7 +124,8 @@ impl Spreader {
         self.rows.push(*row);
     }
 
-    /// Moves the latest exchange down until no arrow crosses its card, and a sign fits between that and the card before.
+    /// Moves the latest exchange down until no arrow crosses its card, and a sign fits between that and the card
+    /// before.
     fn make_room_for_card(&mut self) {
         let request = self.rows.len() - 1;
         let below_arrow = self.rows[..request].iter().rposition(|row| row.wire.is_some()).map_or(0, |index| index + 1);

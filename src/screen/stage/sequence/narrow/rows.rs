@@ -1,4 +1,8 @@
-//! Draws the rows of a narrow run. The agent is at the left edge, the lanes follow, and the ledger is at the right edge.
+//! Draws the rows of a narrow run. The agent is at the left edge, the lanes follow, and the ledger is at the right
+//! edge.
+//!
+//! A *narrow run* is one of several that are drawn side by side. [`narrow`](super) has a sketch. A *lane* is the
+//! vertical path of a message in flight.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -45,6 +49,7 @@ impl Stage<'_> {
         if padding(inside) > 0 {
             self.draw_effect_bars(frame, Rect { x: inside.right() - 1, width: 1, ..inside });
         }
+
         for index in self.in_view() {
             let full = self.line_of(inside, index);
             let text = full.inner(Margin::new(padding(inside), 0));
@@ -52,13 +57,13 @@ impl Stage<'_> {
             let x = passing.iter().map(|track| track.x).fold(text.x, u16::max) + 2;
             let right = if text.width >= WIDE_FROM { text.right() } else { full.right() };
             let areas = Areas { text, words: Rect { x, width: right.saturating_sub(x), ..full }, index };
+
             let row = self.diagram.rows.get(index).filter(|row| row.is_event() && row.at <= now);
-            let has_words = row.is_some_and(|row| self.draw_narrow_row(frame, &areas, row));
-            let is_copy = |track: &&Track<'_>| {
-                let payload = self.scene.trace.message(track.lane.message).payload;
-                track.lane.top == index.checked_sub(1) && matches!(payload, Payload::Request { copy_of: Some(_), .. })
+            let has_words = match row {
+                Some(row) => self.draw_narrow_row(frame, &areas, row),
+                None => false,
             };
-            if !has_words && passing.iter().filter(|track| track.lane.is_delayed).any(is_copy) {
+            if !has_words && passing.iter().any(|track| self.is_below_start_of_late_copy(index, track.lane)) {
                 let label = self.label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
                 write(frame, areas.words, &label.fit(areas.words.width).line());
             }
@@ -66,6 +71,12 @@ impl Stage<'_> {
             self.draw_narrow_lanes(frame, text.y, index, row, &passing);
         }
         self.draw_note_on_end(frame, &tracks);
+    }
+
+    fn is_below_start_of_late_copy(&self, index: usize, lane: &Lane) -> bool {
+        let is_copy =
+            matches!(self.scene.trace.message(lane.message).payload, Payload::Request { copy_of: Some(_), .. });
+        is_copy && lane.is_delayed && lane.top == index.checked_sub(1)
     }
 
     /// Says when the run ended, if its attempts and effects have all scrolled out of view.
@@ -116,6 +127,7 @@ impl Stage<'_> {
             Some(Wire::Whole(_)) | None => None,
         };
         let is_departure = matches!(row.wire, Some(Wire::Departure(_)));
+
         match (message, lane) {
             (Some(message), _) if message.is_outbound() && !is_departure && row.agent.is_none() => {
                 self.draw_arrival(frame, areas, row, message, lane);
@@ -134,6 +146,7 @@ impl Stage<'_> {
                     self.draw_line(frame, areas.text, areas.text.x..end, role, stroke);
                 }
                 put(frame, (areas.text.x, areas.text.y), words.symbol, 1, self.scene.appearance.line_style(words.role));
+
                 // A chip brings its own space, so it may start in the gap after the lanes.
                 let area = Rect { x: areas.words.x - 1, width: areas.words.width + 1, ..areas.words };
                 let with_gap = words.label.clone().whole_or_nothing().fit(area.width).line();
@@ -166,6 +179,7 @@ impl Stage<'_> {
         if lane.is_none() {
             put(frame, (from, areas.text.y), appearance.glyph(Glyph::More), 1, style);
         }
+
         let room = tip.saturating_sub(free_x + 3);
         // An abbreviated name would say less than the line, which leads back to the request.
         let name = self.scene.trace.message_label(message.id);

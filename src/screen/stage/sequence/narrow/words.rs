@@ -1,4 +1,7 @@
 //! The words of a narrow run: the stage's own, in their shortest forms.
+//!
+//! A *narrow run* is one of several that are drawn side by side. [`narrow`](super) has a sketch. Each text is a
+//! [`Label`] with several *forms*, of which the longest that fits is drawn.
 
 use std::cmp::Reverse;
 
@@ -43,24 +46,25 @@ impl Stage<'_> {
     pub(super) fn narrow_words(&self, row: &Row, message: Option<&Message>) -> Option<Words> {
         let agent = row.agent.map(|cell| cell.agent).or(message.map(|message| message.agent))?;
         let label = self.label_of(agent);
+        if let Some(lost) = message.filter(|sent| is_lost(self.scene.trace, sent)) {
+            let label = label.with(StyleRole::Lost, names::lost(self.scene.trace, lost));
+            return Some(Words { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
+        }
+
         let simple = |glyph, role, forms: &[&str]| Words {
             symbol: self.scene.appearance.glyph(glyph),
             role,
             label: label.clone().with(role, forms.iter().copied()),
         };
-        if let Some(lost) = message.filter(|sent| is_lost(self.scene.trace, sent)) {
-            let label = label.with(StyleRole::Lost, names::lost(self.scene.trace, lost));
-            return Some(Words { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
-        }
-        Some(match (row.agent.map(|cell| cell.entry), message) {
-            (Some(AgentEntry::Call { call, .. }), _) if !self.is_reworded(agent, call) => {
-                simple(Glyph::More, StyleRole::Title, &["model retries", "retries"])
-            }
-            (Some(AgentEntry::Call { call, .. }), _) if self.has_words(agent, call) => {
-                simple(Glyph::Differs, StyleRole::Title, &["model rewords", "rewords"])
-            }
-            (Some(AgentEntry::Call { .. }), _) => {
-                simple(Glyph::Differs, StyleRole::Title, &["model changes it", "changes"])
+        Some(match (row.agent_entry(), message) {
+            (Some(AgentEntry::Call { call, .. }), _) => {
+                if !self.is_reworded(agent, call) {
+                    simple(Glyph::More, StyleRole::Title, &["model retries", "retries"])
+                } else if self.has_words(agent, call) {
+                    simple(Glyph::Differs, StyleRole::Title, &["model rewords", "rewords"])
+                } else {
+                    simple(Glyph::Differs, StyleRole::Title, &["model changes it", "changes"])
+                }
             }
             (Some(AgentEntry::Wording(sent)), _) => self.sent_words(label, agent, sent),
             (Some(AgentEntry::Step(step)), _) => simple(Glyph::More, StyleRole::Other, step_words(step.what)),
@@ -141,18 +145,14 @@ impl Stage<'_> {
     pub(super) fn narrow_entry(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
         let label = self.label();
-        Some(match row.ledger.map(|cell| cell.entry) {
+        Some(match row.ledger_entry() {
             Some(LedgerEntry::Event(EventKind::Stood { charge })) => label
                 .with(StyleRole::Text, [trace.effect_id(charge)])
                 .with_optional(Rank::High, StyleRole::Text, ["(old)"]),
             Some(LedgerEntry::Event(EventKind::Committed { charge, .. })) => {
+                let label = label.with(StyleRole::Good, [trace.effect_id(charge)]);
                 let flags = ["DUPLICATE", "DUP", self.scene.appearance.glyph(Glyph::Failed)];
-                let flags = flags.into_iter().filter(|_| self.is_duplicate(row));
-                label.with(StyleRole::Good, [trace.effect_id(charge)]).with_optional(
-                    Rank::High,
-                    StyleRole::Alarm,
-                    flags,
-                )
+                if self.is_duplicate(row) { label.with_optional(Rank::High, StyleRole::Alarm, flags) } else { label }
             }
             Some(LedgerEntry::Event(EventKind::Replayed { charge: Some(charge), request })) => {
                 label.with(self.replay_role(request, charge), ["seen before", "seen"])

@@ -1,4 +1,8 @@
 //! The rows for the model's calls, and for what the harness does with each.
+//!
+//! The model writes a tool call, and the *harness* is the code that sends it. With a pinned key, the harness keeps a
+//! *record* of the key and the first arguments, and may resend that or send nothing. A call gets rows of its own only
+//! if it explains the run, as a reworded retry does.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Pin};
@@ -114,31 +118,27 @@ impl Builder<'_> {
         let call = state.written.take().map(|args| ModelCall { attempt: state.attempt + 1, args });
         let previous = call.and_then(|call| state.last_args.replace(call.args));
 
-        let mut entries = Vec::new();
-        match call {
-            Some(call)
-                if self.has_news(agent, call, previous)
-                    && self.request.script.has_record
-                    && !self.request.is_narrow =>
-            {
-                entries.push(AgentEntry::Record(RecordRow::Call(call)));
+        let is_narrow = self.request.is_narrow;
+        let mut entries = match call {
+            Some(call) if self.shows_words(agent, call, previous) => {
+                if is_narrow {
+                    vec![AgentEntry::Call { call, previous }]
+                } else if self.request.script.has_record {
+                    vec![AgentEntry::Record(RecordRow::Call(call))]
+                } else {
+                    vec![AgentEntry::Call { call, previous }, AgentEntry::Wording(call)]
+                }
             }
-            Some(call) if self.has_news(agent, call, previous) => {
-                entries.push(AgentEntry::Call { call, previous });
-                entries.extend((!self.request.is_narrow).then_some(AgentEntry::Wording(call)));
-            }
-            Some(_) if !self.request.is_narrow && self.trace.agents().len() == 1 => {
-                entries.push(AgentEntry::Asks { is_repeat: true });
-            }
-            _ => {}
-        }
+            Some(_) if !is_narrow && self.trace.agents().len() == 1 => vec![AgentEntry::Asks { is_repeat: true }],
+            _ => Vec::new(),
+        };
         entries.push(AgentEntry::Step(*step));
         self.rows.push_actions(entries.into_iter().map(place));
         self.rows.set_activity(agent, Activity::Idle);
     }
 
     /// Whether the words of a call are part of the story.
-    fn has_news(&self, agent: AgentId, call: ModelCall, previous: Option<ArgsId>) -> bool {
+    fn shows_words(&self, agent: AgentId, call: ModelCall, previous: Option<ArgsId>) -> bool {
         let is_scripted = agent.index() == 0 && (1..=self.request.script.calls).contains(&(call.attempt as usize));
         let can_change = self.trace.observed().is_some() || changes_arguments(self.trace, agent);
         is_scripted || (can_change && previous != Some(call.args))
@@ -176,11 +176,13 @@ impl Builder<'_> {
         let written = state.written.take().or(pin.is_none().then_some(sent));
         let call = written.map(|args| ModelCall { attempt, args });
         let previous = call.and_then(|call| state.last_args.replace(call.args));
-        let call = call.filter(|call| self.has_news(agent, *call, previous));
+        let call = call.filter(|call| self.shows_words(agent, *call, previous));
 
         let is_narrow = self.request.is_narrow;
         let without_words = if shows_record(trace, agent) { Origin::Pinned { is_new } } else { Origin::Unstated };
-        if let Some(pin) = pin.filter(|_| !is_narrow) {
+        if let Some(pin) = pin
+            && !is_narrow
+        {
             if self.request.script.has_record && (call.is_some() || written.is_none()) {
                 let record = [RecordRow::Top(key), RecordRow::Saved(sent), RecordRow::Bottom];
                 let rows = call.map(RecordRow::Call).into_iter().chain(is_new.then_some(record).into_iter().flatten());
@@ -211,10 +213,10 @@ impl Builder<'_> {
         } else if trace.args(sent).map().keys().any(|name| name != "tool") {
             self.rows.continue_action(place(AgentEntry::Arguments { args: sent, previous }));
         }
-        match without_words {
-            Origin::Pinned { .. } => without_words,
-            _ if previous != Some(sent) || is_narrow => Origin::Call,
-            _ => Origin::SavedCall,
+
+        if matches!(without_words, Origin::Pinned { .. }) {
+            return without_words;
         }
+        if previous == Some(sent) && !is_narrow { Origin::SavedCall } else { Origin::Call }
     }
 }

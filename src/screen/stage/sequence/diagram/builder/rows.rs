@@ -1,4 +1,7 @@
 //! The growing list of the events' rows. It routes messages, and notes what the agents do meanwhile.
+//!
+//! A quick message crosses in one row. A slow one leaves in one row, runs down a vertical *lane*, and lands in a later
+//! row. A *track* is the horizontal position of a lane, and is reused once its message has landed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
