@@ -1,3 +1,5 @@
+//! Checks the styles and the glyphs of every theme.
+
 use ratatui::style::{Color, Modifier, Style};
 use strum::IntoEnumIterator as _;
 

@@ -1,4 +1,7 @@
 //! A listing behind a vertical rule, with the current line highlighted, and changed and faulty lines marked.
+//!
+//! A listing can be a diff, with `+` and `-` before its lines. A *flaw* is a short note beside a faulty line. If rows
+//! are short, the least important lines are left out before the listing scrolls.
 
 use std::cmp::Reverse;
 
@@ -175,7 +178,7 @@ fn with_flaw(words: LineBuilder, line: &CodeLine) -> LineBuilder {
 }
 
 /// Appends the line, with the key, keywords and comments set apart.
-fn highlight(words: LineBuilder, line: &CodeLine) -> LineBuilder {
+fn highlight(mut words: LineBuilder, line: &CodeLine) -> LineBuilder {
     let appearance = words.appearance;
     if line.change == Change::Removed {
         let style = appearance.style(StyleRole::Lost).add_modifier(Modifier::CROSSED_OUT);
@@ -183,28 +186,33 @@ fn highlight(words: LineBuilder, line: &CodeLine) -> LineBuilder {
         let indent = width(&line.text) - width(code);
         return words.text(StyleRole::Text, " ".repeat(indent)).styled_text(code.to_owned(), style);
     }
-    let (code, comment) = split_comment(&line.text);
-    let role = match line.change {
-        _ if line.flaw.is_some() => StyleRole::Bad,
-        Change::Added => StyleRole::Good,
-        _ if line.is_current => StyleRole::Title,
-        Change::Same | Change::Removed => StyleRole::Text,
+
+    let role = if line.flaw.is_some() {
+        StyleRole::Bad
+    } else if line.change == Change::Added {
+        StyleRole::Good
+    } else if line.is_current {
+        StyleRole::Title
+    } else {
+        StyleRole::Text
     };
-    let mut quotes = 0;
-    let tokens = code.split_inclusive(' ').map(|token| {
-        let is_in_string = quotes % 2 == 1;
+
+    let (code, comment) = split_comment(&line.text);
+    let mut quotes = 0_usize;
+    for token in code.split_inclusive(' ') {
+        let is_outside_string = quotes.is_multiple_of(2);
         quotes += token.matches('"').count();
-        (token, is_in_string)
-    });
-    let words = tokens.fold(words, |words, (token, is_in_string)| match token {
-        _ if line.is_marked => words.styled_text(token.to_owned(), appearance.code()),
-        _ if is_in_string => words.text(role, token.to_owned()),
-        "key " | "key, " | "op " => words.styled_text(token.to_owned(), appearance.code()),
-        _ if role == StyleRole::Text && KEYWORDS.contains(&token.trim_end()) => {
-            words.text(StyleRole::Request, token.to_owned())
-        }
-        _ => words.text(role, token.to_owned()),
-    });
+
+        let is_key = is_outside_string && matches!(token, "key " | "key, " | "op ");
+        let style = if line.is_marked || is_key {
+            appearance.code()
+        } else if is_outside_string && role == StyleRole::Text && KEYWORDS.contains(&token.trim_end()) {
+            appearance.style(StyleRole::Request)
+        } else {
+            appearance.style(role)
+        };
+        words = words.styled_text(token.to_owned(), style);
+    }
     words.text(StyleRole::Dim, comment.to_owned())
 }
 

@@ -1,7 +1,7 @@
 //! Large type for the short name of a key, and for the signs that compare two keys.
 //!
-//! The block letters of [`letters`](super::letters) are narrow, so that words fit. These have square pixels, two in each
-//! cell, because a key must be read character by character. Serifs tell B from 8, and D from 0.
+//! The block letters of [`letters`](super::letters) are narrow, so that words fit. These have square pixels, two in
+//! each cell, because a key must be read character by character. Serifs tell B from 8, and D from 0.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -40,6 +40,10 @@ fn pixels(character: char) -> &'static str {
 
 pub(crate) const NOT_EQUAL: char = '\u{2260}';
 
+fn has_pixel(character: char, x: usize, y: usize) -> bool {
+    pixels(character).split(' ').nth(y).is_some_and(|row| row.chars().nth(x) == Some('#'))
+}
+
 fn columns_of(character: char) -> u16 {
     extent(pixels(character).find(' ').unwrap_or(0))
 }
@@ -57,13 +61,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, te
     for (row, line) in area.rows().take(ROWS.into()).enumerate() {
         let mut cells = String::new();
         for character in text.chars() {
-            let half = |offset, column, bits| {
-                let pixel =
-                    pixels(character).split(' ').nth(2 * row + offset).and_then(|pixels| pixels.chars().nth(column));
-                if pixel == Some('#') { bits } else { 0 }
-            };
-            let cell = |column| appearance.quarters(half(0, column, UPPER_HALF) | half(1, column, LOWER_HALF));
-            cells.extend((0..=usize::from(columns_of(character))).map(cell));
+            // The last column is the gap after the character.
+            for x in 0..=usize::from(columns_of(character)) {
+                let top = if has_pixel(character, x, 2 * row) { UPPER_HALF } else { 0 };
+                let bottom = if has_pixel(character, x, 2 * row + 1) { LOWER_HALF } else { 0 };
+                cells.push(appearance.quarters(top | bottom));
+            }
         }
         put(frame, (line.x, line.y), &cells, line.width.min(columns(text)).into(), style);
     }

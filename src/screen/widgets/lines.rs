@@ -56,6 +56,7 @@ pub(crate) fn cut(appearance: Appearance, text: &str, columns: usize) -> String 
     }
 }
 
+/// The last `chars` characters of a text.
 pub(crate) fn tail(text: &str, chars: usize) -> &str {
     let start = text.char_indices().rev().take(chars).last();
     start.map_or("", |(at, _)| &text[at..])
@@ -115,8 +116,14 @@ pub(crate) fn flow(appearance: Appearance, pieces: Vec<LineBuilder>, columns: us
     let places = flow_places(&pieces, columns);
     let mut lines: Vec<LineBuilder> = Vec::new();
     for (piece, place) in pieces.into_iter().zip(places) {
-        let line = lines.pop_if(|_| place.x > 0).unwrap_or_else(|| LineBuilder::new(appearance));
-        lines.push(if place.x > 0 { line.pad_to(place.x.into()) } else { line }.append(piece));
+        let start = if place.x > 0
+            && let Some(line) = lines.pop()
+        {
+            line.pad_to(place.x.into())
+        } else {
+            LineBuilder::new(appearance)
+        };
+        lines.push(start.append(piece));
     }
     lines.into_iter().map(LineBuilder::line).collect()
 }
