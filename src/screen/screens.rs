@@ -1,8 +1,8 @@
 //! One folder for each screen, with its `state`, `actions` and `view`.
 //!
-//! A screen is given what it needs, and returns its effects as a [`Reply`](reply::Reply). It has no `state` if that is a
-//! single index, or belongs to a lower layer. Screens do not import each other, except that a challenge uses the editor
-//! and the game.
+//! A screen is given what it needs, and returns its effects as a [`Reply`](reply::Reply). It has no `state` if that is
+//! a single index, or belongs to a lower layer. Screens do not import each other, except that a challenge uses the
+//! editor and the game.
 
 pub(crate) mod reply;
 

@@ -35,6 +35,7 @@ pub(crate) fn bar(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut 
         left = head;
     }
     rule(frame, row, appearance, &[(0, &cut(appearance, left, room))], Glyph::TeeDown);
+
     if !right.is_empty() {
         let right = Line::styled(format!(" {right} "), appearance.style(StyleRole::Title));
         let columns = [Constraint::Fill(1), Constraint::Length(extent(right.width() + 1))];
@@ -73,7 +74,7 @@ pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>) {
     }
 }
 
-/// Draws a screen's point at the top of an area, and returns the rest. There is a blank row below it, and one above it,
+/// Draws the headline at the top of an area, and returns the rest. There is a blank row below it, and one above it,
 /// as far as that leaves `needed` rows.
 pub(crate) fn headline(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str, needed: usize) -> Rect {
     let columns = columns_in(area);
@@ -139,8 +140,9 @@ pub(crate) fn list_and_description(frame: &mut Frame<'_>, area: Rect, appearance
         let list = Constraint::Length((area.width * 9 / 20).min(LIST_MAX));
         return Layout::horizontal([list, Constraint::Fill(1)]).spacing(1).areas(area);
     }
+
     let list_rows = area.height.saturating_sub(1 + DESCRIPTION_ROWS).max(LIST_ROWS);
-    let rows = [list_rows, 1].map(Constraint::Length).into_iter().chain([Constraint::Fill(1)]);
+    let rows = [Constraint::Length(list_rows), Constraint::Length(1), Constraint::Fill(1)];
     let [list, line, words] = Layout::vertical(rows).areas(area);
     rule(frame, line, appearance, &[], Glyph::TeeUp);
     [list, words]

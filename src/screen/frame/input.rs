@@ -1,4 +1,7 @@
 //! The input of every view, apart from the state of its own screen.
+//!
+//! A frame is drawn for the local terminal or for a *seat*, which is an audience member's browser. A *target* is an
+//! area that can be clicked or tapped.
 
 use std::cell::RefCell;
 use std::time::Duration;
@@ -92,7 +95,9 @@ impl<'a> ViewInput<'a> {
     /// Announces text that is already wrapped.
     pub(crate) fn announce_lines<'l>(&self, topic: Topic, lines: impl IntoIterator<Item = &'l Line<'static>>) {
         if self.is_seat() {
-            lines.into_iter().for_each(|line| self.announce(topic, line.to_string().trim()));
+            for line in lines {
+                self.announce(topic, line.to_string().trim());
+            }
         }
     }
 

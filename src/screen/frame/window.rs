@@ -27,7 +27,10 @@ pub(crate) fn replace_non_ascii(frame: &mut Frame<'_>, appearance: Appearance) {
     let glyphs = [("\u{d7}", appearance.glyph(Glyph::Times)), ("\u{2026}", appearance.glyph(Glyph::Ellipsis))];
     let currencies = [("\u{20ac}", "E"), ("\u{a3}", "L"), ("\u{a5}", "Y")];
     for (symbol, fallback) in glyphs.into_iter().chain(currencies) {
-        let cells = frame.buffer_mut().content.iter_mut().filter(|cell| cell.symbol() == symbol);
-        cells.for_each(|cell| _ = cell.set_symbol(fallback));
+        for cell in &mut frame.buffer_mut().content {
+            if cell.symbol() == symbol {
+                cell.set_symbol(fallback);
+            }
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! The state of the Compare screen.
+//! The state of the Compare screen: the runs of one row or column of the grid of strategies and faults.
 
 use rayon::prelude::*;
 use retryscope_core::internal::names;
@@ -32,25 +32,15 @@ impl Compare {
             CompareBy::Strategies => (0..grid.strategies.len()).map(|strategy| Cell { strategy, ..base }).collect(),
             CompareBy::Faults => (0..grid.faults.len()).map(|fault| Cell { fault, ..base }).collect(),
         };
-        let row = if grid.shows_seen { 0 } else { cells.iter().position(|cell| *cell == base).unwrap_or(0) };
-        let recorded = grid.shows_seen.then(|| Row::of("as recorded", "the recorded run", grid.open()));
+        let selected = if grid.shows_seen { 0 } else { cells.iter().position(|cell| *cell == base).unwrap_or(0) };
+
+        let mut rows = Vec::new();
+        if grid.shows_seen {
+            rows.push(Row::of("as recorded", "the recorded run", grid.open()));
+        }
         // Simulating long runs is slow enough to do in parallel.
-        let simulated = cells.into_par_iter().map(|cell| {
-            let strategy = &grid.strategies[cell.strategy];
-            let fault = &grid.faults[cell.fault];
-            let (name, note) = match by {
-                CompareBy::Strategies => {
-                    let lookup = if strategy.verify == Verify::None { "no lookup" } else { "with lookup" };
-                    (names::of_strategy(strategy), format!("{}, {lookup}", grid.policy(cell.strategy).key.phrase()))
-                }
-                CompareBy::Faults => (fault.name.to_string(), String::new()),
-            };
-            // Unquoted, "none" would negate the sentence.
-            let is_none = by == CompareBy::Faults && fault.plan.is_empty();
-            let subject = if is_none { format!("\"{name}\"") } else { name.clone() };
-            Row { name, subject, note, cell: Some(cell), trace: grid.run(cell).cloned() }
-        });
-        Self { by, base, runs: Runs::new(recorded.into_iter().chain(simulated.collect::<Vec<Row>>()).collect(), row) }
+        rows.par_extend(cells.into_par_iter().map(|cell| simulated_row(grid, cell, by)));
+        Self { by, base, runs: Runs::new(rows, selected) }
     }
 
     /// The cell of the selected row, or the original cell if that row is a recorded run.
@@ -66,4 +56,22 @@ impl Compare {
             CompareBy::Faults => Cell { strategy: wrapping_step(cell.strategy, grid.strategies.len(), way), ..cell },
         }
     }
+}
+
+/// The run of one cell, named after the strategy or the fault that sets it apart.
+fn simulated_row(grid: &Grid, cell: Cell, by: CompareBy) -> Row {
+    let strategy = &grid.strategies[cell.strategy];
+    let fault = &grid.faults[cell.fault];
+    let (name, note) = match by {
+        CompareBy::Strategies => {
+            let lookup = if strategy.verify == Verify::None { "no lookup" } else { "with lookup" };
+            (names::of_strategy(strategy), format!("{}, {lookup}", grid.policy(cell.strategy).key.phrase()))
+        }
+        CompareBy::Faults => (fault.name.to_string(), String::new()),
+    };
+
+    // Unquoted, "none" would negate the sentence.
+    let is_none = by == CompareBy::Faults && fault.plan.is_empty();
+    let subject = if is_none { format!("\"{name}\"") } else { name.clone() };
+    Row { name, subject, note, cell: Some(cell), trace: grid.run(cell).cloned() }
 }

@@ -7,6 +7,7 @@ use crate::trace::{Report, Snapshot, Trace};
 pub(crate) enum Agreement {
     /// Every agent has reported "completed", and every task took effect once.
     Agree,
+    /// The ledger contradicts a report: "completed" with a duplicate or no effect, or "failed" with an effect.
     Disagree,
     /// Every agent has reported, and one has said that the outcome is unknown.
     Unknown,
@@ -15,10 +16,12 @@ pub(crate) enum Agreement {
 }
 
 impl Agreement {
+    /// With several agents, `Disagree` takes precedence over `Open`, `Open` over `Unknown`, and that over `Agree`.
     pub(super) fn at(trace: &Trace, at: Time) -> Self {
         if trace.unknown_verdict_reason().is_some() {
             return Self::Open;
         }
+
         let world = Snapshot::at(trace, at);
         let mut agreement = Self::Agree;
         for agent in trace.agents() {

@@ -9,6 +9,7 @@ use crate::trace::{OutcomeKind, Trace};
 /// The strategies that a digit selects.
 const NUMBERED: usize = 9;
 
+/// Whether the run has a duplicate.
 pub(crate) fn is_needed(run: &Trace) -> bool {
     run.ledger().iter().rev().any(|effect| effect.nth > 1)
 }

@@ -1,7 +1,8 @@
 //! The fixes that the lesson has tried so far, for the title row: `× naive retry  × hashed key  ✓ pinned key`.
 //!
 //! A page names its fix, and the runs decide the mark. A fix has a cross once the room has seen it go wrong, and a tick
-//! if it has only been right so far. While a page is still testing it, it has no tick. Only the page's own fix has a colour.
+//! if it has only been right so far. While a page is still testing it, it has no tick. Only the page's own fix has a
+//! colour.
 
 use retryscope_core::internal::lesson::tried_fix;
 use retryscope_core::lesson::Pane;
@@ -43,25 +44,27 @@ impl Trail {
         let current = tried_fix(staging)?;
         let is_hidden = staging.hide.contains(&Pane::Ledger);
         let is_undecided = page.lesson.page().kind == PageKind::Question || page.view.clock.at < page.page_time();
-        let seen = match Agreement::at(page.view.trace(), page.view.clock.at) {
-            _ if is_hidden => Agreement::Open,
-            Agreement::Agree if is_undecided => Agreement::Open,
-            seen => seen,
-        };
+        let agreement = Agreement::at(page.view.trace(), page.view.clock.at);
+        let is_tick_too_early = agreement == Agreement::Agree && is_undecided;
+        let seen = if is_hidden || is_tick_too_early { Agreement::Open } else { agreement };
         let mut trail = self.clone();
         trail.add(current, seen);
 
-        let add = |line: LineBuilder, (name, agreement): &(Text, Agreement)| {
-            let (role, glyph) = match agreement {
-                Agreement::Disagree => (StyleRole::Bad, Glyph::Failed),
-                Agreement::Agree => (StyleRole::Good, Glyph::Done),
-                Agreement::Unknown | Agreement::Open => (StyleRole::Title, Glyph::Chosen),
-            };
-            let role = if name == current { role } else { StyleRole::Dim };
-            line.text(StyleRole::Text, " ").glyph(role, glyph).text(role, format!(" {name} "))
-        };
-        let mut lines =
-            (0..trail.0.len()).map(|first| trail.0[first..].iter().fold(LineBuilder::new(page.view.appearance), add));
-        lines.find(|line| line.width() <= columns)
+        for first in 0..trail.0.len() {
+            let mut line = LineBuilder::new(page.view.appearance);
+            for (name, agreement) in &trail.0[first..] {
+                let (role, glyph) = match agreement {
+                    Agreement::Disagree => (StyleRole::Bad, Glyph::Failed),
+                    Agreement::Agree => (StyleRole::Good, Glyph::Done),
+                    Agreement::Unknown | Agreement::Open => (StyleRole::Title, Glyph::Chosen),
+                };
+                let role = if name == current { role } else { StyleRole::Dim };
+                line = line.text(StyleRole::Text, " ").glyph(role, glyph).text(role, format!(" {name} "));
+            }
+            if line.width() <= columns {
+                return Some(line);
+            }
+        }
+        None
     }
 }

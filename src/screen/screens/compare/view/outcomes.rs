@@ -1,4 +1,7 @@
 //! Compare's headline, which says which runs are right.
+//!
+//! For example: `Under late-commit, only "pinned key" ends with exactly one charge.` The functions share two phrases:
+//! `all` is like "4 runs", and `once` is like "exactly one charge".
 
 use retryscope_core::internal::judgement::{self, Judgement};
 
@@ -35,6 +38,7 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
             _ => format!("{duplicated} of the {all} runs have a duplicate so far."),
         };
     }
+
     let judged: Vec<Judged<'_>> = (1..)
         .zip(&runs.rows)
         .filter_map(|(number, row)| Some(Judged { number, row, kind: judgement::of_run(row.trace.as_deref()?)? }))
@@ -47,6 +51,7 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
     if compare.by == CompareBy::Faults {
         return of_faults(&judged, &all, &once);
     }
+
     let fault = &input.grid.faults[compare.base().fault];
     let condition = match (fault.plan.is_empty(), input.grid.has_circumstances()) {
         (true, false) => "Without a fault".to_owned(),
@@ -54,6 +59,7 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
         (true, true) => "In this case".to_owned(),
         (false, _) => format!("Under {}", name_of(fault)),
     };
+
     // A false failure and an honest unknown can end with one effect too.
     let is_count_enough = |run: &Judged<'_>| run.kind == OutcomeKind::Right || is_unsafe(run.kind);
     if judged.len() == runs.rows.len() && judged.iter().all(is_count_enough) {
@@ -103,14 +109,15 @@ fn which_are_right(runs: &[Judged<'_>], all: &str, once: &str) -> String {
 
 fn which_go_wrong(runs: &[Judged<'_>], all: &str, once: &str) -> String {
     let wrong = with_judgement(runs, Judgement::Wrong);
-    let honest = [(OutcomeKind::HonestUnknown, "unknown"), (OutcomeKind::HonestFailure, "failed")];
-    let honest =
-        honest.into_iter().filter_map(|(kind, report)| match runs.iter().filter(|run| run.kind == kind).count() {
-            0 => None,
-            1 => Some(format!("1 reports \"{report}\"")),
-            count => Some(format!("{count} report \"{report}\"")),
-        });
-    let honest: Vec<String> = honest.collect();
+    let mut honest = Vec::new();
+    for (kind, report) in [(OutcomeKind::HonestUnknown, "unknown"), (OutcomeKind::HonestFailure, "failed")] {
+        match runs.iter().filter(|run| run.kind == kind).count() {
+            0 => {}
+            1 => honest.push(format!("1 reports \"{report}\"")),
+            count => honest.push(format!("{count} report \"{report}\"")),
+        }
+    }
+
     let failures = runs.iter().filter(|run| run.kind == OutcomeKind::HonestFailure).count();
     match wrong[..] {
         [] if runs.is_empty() => "no run can be judged".to_owned(),

@@ -35,16 +35,12 @@ impl Text {
     /// `usual_rows` is the height of the band if the text does not exceed it.
     pub(super) fn new(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>, usual_rows: u16) -> Self {
         let is_page = input.view.is_lesson_page();
-        let is_asked_for = input.page.shows_code && !input.page.is_playing_answer;
-        let mut code =
-            is_asked_for.then(|| input.state.code(input.page.open_lesson(), input.view.grid, &scene.world)).flatten();
-        if let Some(code) = code.as_mut().filter(|code| is_page && code.lines.len() <= FOLDED_LINES_MAX) {
-            let columns = columns_in(content(screen)).saturating_sub(code::MARKER_COLUMNS);
-            code.lines = code.lines.iter().flat_map(|line| code::fold(line, columns)).collect();
-        }
+        let code = code_to_show(screen, input, scene);
         let code_size = code.as_ref().map_or(Size::ZERO, |code| code::size(code, !is_page));
+
         // A page's short listing goes below the text, even if it would fit beside it.
-        let is_short = usize::from(code_size.height) <= if is_page { FOLDED_LINES_MAX } else { 0 };
+        let short_rows_max = if is_page { FOLDED_LINES_MAX } else { 0 };
+        let is_short = usize::from(code_size.height) <= short_rows_max;
         let is_code_beside = !is_short && TEXT_COLUMNS_MIN + code_size.width <= content(screen).width;
         let beside = if is_code_beside { code_size.width + 1 } else { 0 };
         let columns = content(screen).width.saturating_sub(beside + 2).into();
@@ -52,7 +48,7 @@ impl Text {
         let rows = if is_code_beside { usual_rows.max(code_size.height) } else { usual_rows };
         let block = narration::text(input, scene, narration::Room { columns, rows, screen });
 
-        let voting = input.page.open_lesson().and_then(|_| page::voting_line(input.page, columns));
+        let voting = if input.page.open_lesson().is_some() { page::voting_line(input.page, columns) } else { None };
         let is_voting_required = voting.is_some() && input.page.lesson.room;
         Self { block, columns, code, code_size, is_code_beside, voting, is_voting_required }
     }
@@ -93,4 +89,18 @@ impl Text {
             code::draw(frame, Rect { height, width, ..area }, scene.appearance, code);
         }
     }
+}
+
+/// The code listing, if one is asked for. In a lesson page's short listing, long lines are folded to fit the window.
+fn code_to_show(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>) -> Option<CodeView> {
+    if !input.page.shows_code || input.page.is_playing_answer {
+        return None;
+    }
+
+    let mut code = input.state.code(input.page.open_lesson(), input.view.grid, &scene.world)?;
+    if input.view.is_lesson_page() && code.lines.len() <= FOLDED_LINES_MAX {
+        let columns = columns_in(content(screen)).saturating_sub(code::MARKER_COLUMNS);
+        code.lines = code.lines.iter().flat_map(|line| code::fold(line, columns)).collect();
+    }
+    Some(code)
 }

@@ -39,7 +39,8 @@ fn of_page(moment: Time, scene: &Scene<'_>) -> Time {
     if scene.world.at > end && scene.staging.hide.is_empty() { scene.until } else { end.max(scene.world.at) }
 }
 
-/// The runs of the other strategies under the chosen fault. With one scale, choosing one of them changes only what differs.
+/// The runs of the other strategies under the chosen fault. With one scale, choosing one of them changes only what
+/// differs.
 pub(super) fn peers<'a>(input: &RunInput<'a>) -> Vec<&'a Trace> {
     let grid = input.view.grid;
     if input.view.is_lesson_page() || input.view.is_observed() || grid.strategies.len() > SHARED_MAX {

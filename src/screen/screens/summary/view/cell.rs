@@ -1,4 +1,7 @@
 //! One cell of the summary: the count in the ledger and, if there is room, the reported status.
+//!
+//! Usually all runs have the same report, and a cell stresses its count ([`draw_count`]). Otherwise it also names the
+//! outcome ([`draw_outcome`]). A *caveat* is a problem that a right count hides, such as a request still in flight.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -14,9 +17,9 @@ use crate::runs::grid::Cell;
 use crate::stage::pending::Pending;
 use crate::theme::{Appearance, StyleRole, Theme};
 use crate::trace::world::Activity;
-use crate::trace::{OutcomeKind, Report, Snapshot, Trace};
+use crate::trace::{OutcomeKind, Report, Snapshot, Tally, Trace};
 use crate::widgets::letters::{self, FULL, QUARTER};
-use crate::widgets::lines::{best_fit, centered, extent, join_values, lower, write};
+use crate::widgets::lines::{best_fit, centered, columns_in, extent, first_fitting, join_values, lower, write};
 use crate::widgets::outcome::{WITH_CAVEAT, is_wrong, outcome_style};
 use crate::widgets::{geometry, pane};
 
@@ -25,33 +28,57 @@ const TEXT_MIN: u16 = 9;
 /// The width of `"completed"`.
 const REPORT_COLUMNS: u16 = 11;
 
-pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, input: &PageInput<'_>, cell: Cell) {
-    let appearance = input.view.appearance;
-    let Some(((tally, kind), run)) = input.view.grid.outcome(cell).zip(input.view.grid.run(cell)) else {
-        return centered(frame, area, "too long", appearance.style(StyleRole::Bad));
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cell: Cell) {
+    let grid = input.view.grid;
+    let (Some((tally, kind)), Some(run)) = (grid.outcome(cell), grid.run(cell)) else {
+        return centered(frame, area, "too long", input.view.appearance.style(StyleRole::Bad));
     };
-    if let Some(now) = input.view.clock.summary.filter(|now| *now < run.end()) {
+    if let Some(now) = input.view.clock.summary
+        && now < run.end()
+    {
+        // The run is still playing, so it has no outcome yet.
         return draw_count(frame, area, input, run, now);
     }
-    let scenario = run.scenario();
-    let caveat = caveat::of_run(run);
-    let is_plain = matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate) && caveat.is_none();
-    if is_plain && super::states_report(input) {
-        return draw_count(frame, area, input, run, run.end());
-    }
 
+    let caveat = caveat::of_run(run);
+    if is_count_enough(kind, caveat) && super::states_report(input) {
+        draw_count(frame, area, input, run, run.end());
+    } else {
+        draw_outcome(frame, area, input, run, &tally, kind, caveat);
+    }
+}
+
+/// Whether the count alone tells the outcome.
+fn is_count_enough(kind: OutcomeKind, caveat: Option<Caveat>) -> bool {
+    matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate) && caveat.is_none()
+}
+
+/// Draws a finished run in up to three rows: the verdict, the count and the report.
+fn draw_outcome(
+    frame: &mut Frame<'_>,
+    mut area: Rect,
+    input: &PageInput<'_>,
+    run: &Trace,
+    tally: &Tally,
+    kind: OutcomeKind,
+    caveat: Option<Caveat>,
+) {
+    let appearance = input.view.appearance;
+    let scenario = run.scenario();
     let outcome = if caveat.is_some() { WITH_CAVEAT } else { outcome_style(kind) };
     let counts = tally.charged_each(scenario);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
+    let counted = scenario.task.effect().counted_each(&counts);
     let labels = caveat.map_or(words(kind).labels, Caveat::labels);
+
     // Without colours, the fill is all that sets a wrong outcome apart.
     let is_alarm = outcome.role == StyleRole::Bad || (appearance.theme == Theme::Mono && is_wrong(kind));
     let style = |role| appearance.style(if is_alarm { StyleRole::Alarm } else { role });
     if is_alarm {
         pane::fill(frame, area, " ", style(outcome.role));
     }
-    let counted = scenario.task.effect().counted_each(&counts);
 
+    // In large type, the number stands to the left of the text.
     let [figure, rest] = geometry::split(area, QUARTER.width * extent(number.len()) + 2);
     if super::is_large(input) && area.height >= QUARTER.height && rest.width >= TEXT_MIN {
         let figure = lower(figure, usize::from((area.height - QUARTER.height).div_ceil(2)));
@@ -61,21 +88,19 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, input: &PageInput<'_>,
 
     let columns = usize::from(area.width);
     let glyph = appearance.glyph(outcome.glyph);
-    let mut ledger = if is_plain {
+    let mut ledger = if is_count_enough(kind, caveat) {
         [&counted, &number].map(|count| count_label(appearance, kind, count)).to_vec()
     } else {
         vec![format!("{glyph} {counted}"), format!("{glyph}{counted}"), format!("{glyph} {number}")]
     };
+
+    // Three rows can be centred only in an odd height. Otherwise the verdict follows the count, if it fits there.
     let has_verdict_row = area.height >= 3 && area.height % 2 == 1;
     if (kind != OutcomeKind::Right || caveat.is_some()) && !has_verdict_row {
         let count = ledger[0].clone();
         ledger.splice(..0, labels.map(|word| format!("{count}: {word}")));
     }
-    let describe = |report: &Option<Report>| report.map_or_else(|| "nothing".to_owned(), |report| report.to_string());
-    let reports = tally.said(scenario);
-    let short = join_values(reports.iter().map(|report| report.map_or("nothing", names::of_report).to_owned()));
-    let full = join_values(reports.iter().map(describe));
-    let report = [format!("reported: {full}"), full, short];
+    let report = report_labels(run, tally);
 
     area = lower(area, usize::from(area.height.saturating_sub(2) / 2));
     if has_verdict_row {
@@ -84,6 +109,17 @@ pub(super) fn draw(frame: &mut Frame<'_>, mut area: Rect, input: &PageInput<'_>,
     }
     centered(frame, area, &best_fit(appearance, &ledger, columns), style(outcome.role));
     centered(frame, lower(area, 1), &best_fit(appearance, &report, columns), style(StyleRole::Text));
+}
+
+/// The reports of a run's agents, longest form first.
+fn report_labels(run: &Trace, tally: &Tally) -> [String; 3] {
+    let reports = tally.said(run.scenario());
+    let short = join_values(reports.iter().map(|report| report.map_or("nothing", names::of_report).to_owned()));
+    let full = join_values(reports.iter().map(|report| match report {
+        Some(report) => report.to_string(),
+        None => "nothing".to_owned(),
+    }));
+    [format!("reported: {full}"), full, short]
 }
 
 /// `✓ 1 charge`, or `2 CHARGES`. A duplicate has capitals instead of its glyph, which would read as "times".
@@ -152,39 +188,45 @@ fn draw_count(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run: &Tr
     let world = Snapshot::at(run, now);
     let Count { number, noun, labels, role } = Count::of(appearance, run, &world);
     let style = appearance.line_style(role);
-    let mut agent_style = appearance.style(StyleRole::Dim);
-    if role == StyleRole::Alarm {
-        pane::fill(frame, area, " ", style);
-        agent_style = appearance.quiet(role);
-    }
     let agent = agent_words(run, &world);
-    let agent = |room: u16| agent.iter().find(|words| width(words) <= room.into()).map_or("", String::as_str);
+    let is_alarm = role == StyleRole::Alarm;
+    let agent_style = if is_alarm { appearance.quiet(role) } else { appearance.style(StyleRole::Dim) };
+    if is_alarm {
+        pane::fill(frame, area, " ", style);
+    }
 
     // Every noun gets the same columns, so that the number stays in place.
     let effect = run.scenario().task.effect();
     let noun_columns = extent(width(&effect.plural).max(width(&effect.noun)) + 2).max(TEXT_MIN);
-    let fonts = [FULL, QUARTER].into_iter().filter(|_| super::is_large(input));
-    let mut fonts = fonts.map(|font| (font, font.width * extent(number.len())));
-    let Some((font, columns)) =
-        fonts.find(|(font, columns)| font.height <= area.height && columns + 1 + noun_columns <= area.width)
-    else {
+    let digits = extent(number.len());
+    let fonts: &[_] = if super::is_large(input) { &[FULL, QUARTER] } else { &[] };
+    let largest =
+        fonts.iter().find(|font| font.height <= area.height && font.width * digits + 1 + noun_columns <= area.width);
+
+    let Some(&font) = largest else {
+        // Normal type: the count above the agent's status.
         let row = lower(area, usize::from(area.height.saturating_sub(1) / 2));
         centered(frame, row, &best_fit(appearance, &labels, area.width.into()), style);
+
         // A phone has room for the noun only below the number.
         let unit = if role == StyleRole::Good && world.charged() == 1 { effect.noun.as_str() } else { &noun };
         if area.width <= TEXT_MIN && width(&labels[0]) > area.width.into() && width(unit) <= area.width.into() {
             return centered(frame, lower(row, 1), unit, style);
         }
-        return centered(frame, lower(row, 1), agent(area.width.saturating_sub(2)), agent_style);
+        let status = first_fitting(&agent, columns_in(area)).map_or("", String::as_str);
+        return centered(frame, lower(row, 1), status, agent_style);
     };
 
+    // Large type: the number on the left, and its noun above the agent's status on the right.
+    let columns = font.width * digits;
     let both = lower(
         geometry::centered_columns(area, columns + 1 + noun_columns.max(REPORT_COLUMNS)),
         usize::from((area.height - font.height).div_ceil(2)),
     );
     let [figure, rest] = geometry::split(both, columns + 1);
     let rest = lower(Rect { width: area.right() - rest.x, ..rest }, usize::from(font.height / 2 - 1));
+    let status = first_fitting(&agent, rest.width.into()).map_or("", String::as_str);
     letters::draw_centered(frame, figure, appearance, font, &number, style);
     write(frame, rest, &Line::styled(noun, style));
-    write(frame, lower(rest, 1), &Line::styled(agent(rest.width), agent_style));
+    write(frame, lower(rest, 1), &Line::styled(status, agent_style));
 }

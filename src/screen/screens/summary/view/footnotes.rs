@@ -12,7 +12,7 @@ use crate::lesson::state::LessonState;
 use crate::model::Fault;
 use crate::model::contract::StoredOutcomes;
 use crate::model::strategy::KeyPolicy;
-use crate::runs::grid::Cell;
+use crate::runs::grid::{Cell, Grid};
 use crate::sim::details::{key_reuse, sources};
 use crate::theme::StyleRole;
 use crate::trace::OutcomeKind;
@@ -36,11 +36,13 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     let grid = input.view.grid;
     let mut text = TextBlock::default();
     text.add(Priority::Low, [Line::default()]);
+
     // A page's own headline gives the totals.
     if let Some(lesson) = input.open_lesson().filter(|lesson| lesson.staging().headline.is_none()) {
         let priority = if lesson.is_at_end() { Priority::High } else { Priority::Required };
         text.add(priority, wrapped(appearance, StyleRole::Title, &totals(input, columns), columns));
     }
+
     if !input.view.is_lesson_page() || input.is_final_pane() {
         text.add(Priority::High, other_outcomes(input, columns));
         let score = page::score(appearance, input.lesson, columns);
@@ -49,6 +51,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
         add_stored_errors(&mut text, input, columns);
         text.add(Priority::Required, page::handout_notice(input, columns));
     }
+
     if !grid.has_own_contract() {
         let rows = if screen_rows < TALL { 4 } else { 8 };
         text.add(Priority::Required, contract(input, columns, rows));
@@ -57,6 +60,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
             text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, &reuse, columns));
         }
     }
+
     text.add(Priority::Required, page::notes(input, columns, page::NOTE_ROWS));
     if text.rows() > 1 {
         text.add(Priority::Low, [Line::default()]);
@@ -67,40 +71,49 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
 /// The recipe and where to get it, unless the table shows that a fixed key is not enough with this service.
 fn add_fix(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
     let appearance = input.view.appearance;
-    let grid = input.view.grid;
-    let has_duplicate = |strategy| {
-        (0..grid.faults.len())
-            .filter_map(|fault| grid.outcome(Cell { strategy, fault }))
-            .any(|(tally, _)| is_duplicate(&tally.by_task))
-    };
-    let mut with_key =
-        (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();
-    if !grid.scenario(grid.chosen).contract.stores_keys() || (with_key.peek().is_some() && with_key.all(has_duplicate))
-    {
+    if !is_key_enough(input.view.grid) {
         let warning = "With this service, a key alone does not prevent every duplicate.";
         return text.add(Priority::High, wrapped(appearance, StyleRole::Late, warning, columns));
     }
-    if let Some(rewording) = rewording::line(input, columns) {
-        text.add(Priority::Required, [rewording]);
-        text.add_space();
-        let closing = best_fit(appearance, &CLOSING, columns);
-        text.add(Priority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
-        // A lesson's recipe has named the command already.
-        if !input.open_lesson().is_some_and(LessonState::has_recipe) {
-            let yields_to_gaps = screen_rows >= GAPS_FROM && !input.view.is_lesson_page();
-            let priority = if yields_to_gaps { Priority::Spacing } else { Priority::Required };
-            text.add(priority, prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
-        }
-        return;
+
+    let Some(rewording) = rewording::line(input, columns) else {
+        // Only the standard table ends with the talk's closing words.
+        let mut lines = wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns);
+        lines.extend(prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
+        let priority = if input.view.is_lesson_page() { Priority::Required } else { Priority::High };
+        return text.add(priority, lines);
+    };
+
+    text.add(Priority::Required, [rewording]);
+    text.add_space();
+    let closing = best_fit(appearance, &CLOSING, columns);
+    text.add(Priority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
+
+    // A lesson's recipe has named the command already.
+    if !input.open_lesson().is_some_and(LessonState::has_recipe) {
+        let yields_to_gaps = screen_rows >= GAPS_FROM && !input.view.is_lesson_page();
+        let priority = if yields_to_gaps { Priority::Spacing } else { Priority::Required };
+        text.add(priority, prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
     }
-    let lines = [
-        wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns),
-        prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns),
-    ];
-    text.add(if input.view.is_lesson_page() { Priority::Required } else { Priority::High }, lines.concat());
 }
 
-/// What if has a service that stores its 500, and so another result than this table's.
+/// Whether the service stores keys and, if the table has strategies with a fixed key, one of them has no duplicate.
+fn is_key_enough(grid: &Grid) -> bool {
+    if !grid.scenario(grid.chosen).contract.stores_keys() {
+        return false;
+    }
+
+    let mut with_key =
+        (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();
+    with_key.peek().is_none() || with_key.any(|strategy| !has_duplicate(grid, strategy))
+}
+
+fn has_duplicate(grid: &Grid, strategy: usize) -> bool {
+    let mut outcomes = (0..grid.faults.len()).filter_map(|fault| grid.outcome(Cell { strategy, fault }));
+    outcomes.any(|(tally, _)| is_duplicate(&tally.by_task))
+}
+
+/// Notes that this service stores no errors. The What if screen has one that does, with a different result.
 fn add_stored_errors(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let grid = input.view.grid;
     let has_error_row = grid.faults.iter().any(|fault| Fault::preset("error-after").is_some_and(|one| one == *fault));
@@ -123,12 +136,14 @@ fn contract(input: &PageInput<'_>, columns: usize, rows: usize) -> Vec<Line<'sta
         cut(appearance, &wording::service(contract), CONTRACT_NAME_MAX),
         grid.base.task.effect().reword(&contract.brief()),
     );
+
     let (source, assumptions) = sources(contract);
     let mut sources: Vec<_> = [source, assumptions]
         .iter()
         .flatten()
         .flat_map(|text| wrapped(appearance, StyleRole::Dim, text, columns))
         .collect();
+
     let guarantees = wrap_to_rows(appearance, &text, columns, rows - sources.len().min(1));
     if guarantees.len() + sources.len() > rows {
         let details = if input.view.is_seat() { "Details" } else { "d" };

@@ -50,6 +50,7 @@ pub(super) fn sole_survivor(grid: &Grid) -> Option<usize> {
     if grid.has_circumstances() || !grid.has_standard_strategies() || grid.faults != Fault::presets() {
         return None;
     }
+
     let is_right = |cell| {
         grid.outcome(cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right) && caveat_of(grid, cell).is_none()
     };
@@ -83,26 +84,24 @@ pub(super) fn count(grid: &Grid) -> (Counts, u64) {
 pub(super) fn totals(input: &PageInput<'_>, columns: usize) -> String {
     let (counts, duplicates) = count(input.view.grid);
     let runs = counts.all();
-    if let Some(report) = input.view.grid.common_report().filter(|_| super::states_report(input)) {
-        let is_open = input
-            .view
-            .grid
-            .cells()
-            .any(|cell| matches!(caveat_of(input.view.grid, cell), Some(Caveat::LateRequest(_))));
+
+    if let Some(report) = input.view.grid.common_report()
+        && super::states_report(input)
+    {
         let duplicates = match duplicates {
-            0 if is_open => "none has a duplicate so far".to_owned(),
+            0 if has_late_request(input.view.grid) => "none has a duplicate so far".to_owned(),
             0 => "none ends in a duplicate".to_owned(),
             1 => "1 ends in a duplicate".to_owned(),
             several => format!("{several} end in a duplicate"),
         };
         return format!("All {runs} runs report \"{report}\", and {duplicates}.");
     }
+
     if duplicates == 0 {
-        let grid = input.view.grid;
-        let is_open = grid.cells().any(|cell| matches!(caveat_of(grid, cell), Some(Caveat::LateRequest(_))));
-        let claim = if is_open { "has a duplicate so far" } else { "ends in a duplicate" };
+        let claim = if has_late_request(input.view.grid) { "has a duplicate so far" } else { "ends in a duplicate" };
         return format!("None of {runs} runs {claim}.");
     }
+
     let start = format!("{duplicates} of {runs} runs {} in a duplicate", if duplicates == 1 { "ends" } else { "end" });
     let report = match counts.of(OutcomeKind::QuietDuplicate) {
         0 => String::new(),
@@ -112,4 +111,9 @@ pub(super) fn totals(input: &PageInput<'_>, columns: usize) -> String {
         hidden => format!(", and {hidden} of them report \"completed\""),
     };
     best_fit(input.view.appearance, &[format!("{start}{report}."), format!("{start}.")], columns)
+}
+
+/// Whether a run ends with a request in flight, which could still become a duplicate.
+fn has_late_request(grid: &Grid) -> bool {
+    grid.cells().any(|cell| matches!(caveat_of(grid, cell), Some(Caveat::LateRequest(_))))
 }

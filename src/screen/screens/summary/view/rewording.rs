@@ -19,11 +19,16 @@ const FORMS: [[&str; 2]; 5] = [
     ["Reworded: hash ", " pin "],
 ];
 
+/// The width from which a duplicate has a fill. In a smaller window, the fill would run into the cell above it.
 const FILLED_FROM: usize = 76;
 
-/// The results of the hashed and the pinned key. `None` unless the table shows the standard runs with their usual result.
+/// The results of the hashed and the pinned key. `None` unless the table shows the standard runs with their usual
+/// result.
 fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> {
-    sole_survivor(input.view.grid).filter(|_| !input.view.is_lesson_page() || input.is_final_pane())?;
+    sole_survivor(input.view.grid)?;
+    if input.view.is_lesson_page() && !input.is_final_pane() {
+        return None;
+    }
     input.view.grid.reworded_retry()
 }
 
@@ -34,26 +39,36 @@ pub(super) fn sentence(input: &PageInput<'_>) -> Option<String> {
     Some(format!("If the model rewords its retry, a hashed key gives {hashed}, and the pinned key gives {pinned}."))
 }
 
+/// The longest form that fits. The counts lose their noun only if no form fits with it.
 pub(super) fn line(input: &PageInput<'_>, columns: usize) -> Option<Line<'static>> {
     let appearance = input.view.appearance;
     let grid = input.view.grid;
     let outcomes = outcomes(input)?;
 
-    let in_form = |form: [&'static str; 2], is_short: bool| {
-        form.into_iter().zip(outcomes).fold(LineBuilder::new(appearance), |line, (words, (tally, kind))| {
-            let count = tally.by_task[0];
-            let counted = if is_short { count.to_string() } else { grid.base.task.effect().counted(count) };
-            let label = count_label(appearance, *kind, &counted);
-            let line = line.text(StyleRole::Text, words);
-            match outcome_style(*kind).role {
-                // In a small window, a fill would run into the cell above it.
-                StyleRole::Bad if columns >= FILLED_FROM => {
-                    line.styled_text(format!(" {label} "), appearance.style(StyleRole::Alarm))
-                }
-                role => line.text(role, label),
+    for has_noun in [true, false] {
+        for form in FORMS {
+            let mut line = LineBuilder::new(appearance);
+            for (words, (tally, kind)) in form.into_iter().zip(outcomes) {
+                let count = tally.by_task[0];
+                let counted = if has_noun { grid.base.task.effect().counted(count) } else { count.to_string() };
+                line = with_result(line.text(StyleRole::Text, words), *kind, &counted, columns);
             }
-        })
-    };
-    let mut lines = [false, true].into_iter().flat_map(|is_short| FORMS.map(|form| in_form(form, is_short)));
-    lines.find(|line| line.width() <= columns).map(LineBuilder::line)
+            if line.width() <= columns {
+                return Some(line.line());
+            }
+        }
+    }
+    None
+}
+
+/// Appends a count in the style of its outcome.
+fn with_result(line: LineBuilder, kind: OutcomeKind, counted: &str, columns: usize) -> LineBuilder {
+    let appearance = line.appearance;
+    let label = count_label(appearance, kind, counted);
+    let role = outcome_style(kind).role;
+    if role == StyleRole::Bad && columns >= FILLED_FROM {
+        line.styled_text(format!(" {label} "), appearance.style(StyleRole::Alarm))
+    } else {
+        line.text(role, label)
+    }
 }
