@@ -5,7 +5,8 @@ use retryscope_core::internal::recipe;
 
 use super::state::AdviceState;
 
-/// The verdict, the changes, the checklist and the answers, in the words of `advise`. `None` until the search has ended.
+/// The verdict, the changes, the checklist and the answers, in the words of `advise`. `None` until the search has
+/// ended.
 pub(crate) fn of(advising: &AdviceState) -> Option<String> {
     let advice = advising.about_answers(advising.completed_advice()?);
     let spec = advising.spec();

@@ -27,12 +27,14 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     let chapters = &lesson.lesson.chapters[lesson.advanced_chapters()];
     let body = chrome::page(frame, area, input, lesson.advanced_label(), "");
     let body = geometry::centered_columns(body, COLUMNS);
+
     let mut heading = TextBlock::for_screen(area.height);
     heading.add_space();
     headline::add(&mut heading, appearance, lesson.advanced_heading(), columns_in(body));
     heading.add_space();
     heading.fit(body.height.saturating_sub(extent(chapters.len())));
     let body = paragraph(frame, body, &heading.lines().cloned().collect::<Vec<_>>());
+
     let row = |index: usize, room: usize| {
         let key = format!(" {}  ", keys::of_question(index));
         LineBuilder::new(appearance).text(StyleRole::Key, key).cut(StyleRole::Title, &chapters[index].title, room)
@@ -42,9 +44,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
         list::draw(frame, indented(body), appearance, (selected, chapters.len()), row);
         return;
     }
+
     // There is room to spread the list out, which makes it easier to read from a distance.
     for (index, area) in indented(body).rows().step_by(pitch.into()).enumerate().take(chapters.len()) {
-        let is_selected = (index == selected).then_some(0);
-        list::draw_optional(frame, area, appearance, (is_selected, 1), |_, room| row(index, room));
+        let selection = (index == selected).then_some(0);
+        list::draw_optional(frame, area, appearance, (selection, 1), |_, room| row(index, room));
     }
 }

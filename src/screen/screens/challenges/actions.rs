@@ -90,7 +90,9 @@ pub(crate) fn collect(challenges: &mut Challenges, edit: &mut Edit, finished: Fi
     if let Some(moves) = &counterexample {
         edit.show_as(challenges.chosen_spec().under(edit.spec(), moves));
     }
-    if let Some(state) = challenges.game_mut().filter(|_| grade.score.is_some()) {
+    if let Some(state) = challenges.game_mut()
+        && grade.score.is_some()
+    {
         state.accept_claim();
     }
     // A fix from the field editor wins like any other.

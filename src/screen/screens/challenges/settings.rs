@@ -69,17 +69,25 @@ impl Setting {
     pub(crate) fn values(self, challenge: &ChallengeSpec, current: &RunSpec) -> Vec<Value> {
         let mut values = match self {
             Self::Key => {
+                let mut keys = vec![Value::Key(KeyPolicy::None), Value::Key(KeyPolicy::PerAttempt)];
                 // Without a rewording, a hashed key would pass for a fix.
-                let hashed = challenge.has_rewording().then_some(Value::HashedKey);
-                let others = [KeyPolicy::None, KeyPolicy::PerAttempt].map(Value::Key);
-                let once = offers_send_once(challenge).then_some(Value::SendOnce);
-                others.into_iter().chain(hashed).chain([Value::PinnedKey]).chain(once).collect()
+                if challenge.has_rewording() {
+                    keys.push(Value::HashedKey);
+                }
+                keys.push(Value::PinnedKey);
+                if offers_send_once(challenge) {
+                    keys.push(Value::SendOnce);
+                }
+                keys
             }
             Self::KeyLifetime => return lifetimes(challenge, current).into_iter().map(Value::KeyLifetime).collect(),
             Self::Lookup => {
-                // Any other service answers such a lookup with an error.
-                let by_key = challenge.spec().settings().contract.reads.by_key.then_some(Verify::ByKey);
-                [Verify::None, Verify::LookAlike].into_iter().chain(by_key).map(Value::Lookup).collect()
+                let mut lookups = vec![Value::Lookup(Verify::None), Value::Lookup(Verify::LookAlike)];
+                // Any other service answers a lookup by key with an error.
+                if challenge.spec().settings().contract.reads.by_key {
+                    lookups.push(Value::Lookup(Verify::ByKey));
+                }
+                lookups
             }
             Self::Attempts => [1, 2, 3].map(Attempts::new).map(Value::Attempts).to_vec(),
             Self::Exhausted => [OnExhausted::Failed, OnExhausted::Escalate].map(Value::Exhausted).to_vec(),

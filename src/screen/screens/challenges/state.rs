@@ -24,7 +24,8 @@ use crate::trace::{MessageId, Trace};
 /// The solved challenges, each with whether the solution was optimal. Keys of user files start with `own: `.
 pub type Progress = BTreeMap<String, bool>;
 
-/// Built-in challenges whose progress key differs from their title. Saved files use these keys, so they must not change.
+/// Built-in challenges whose progress key differs from their title. Saved files use these keys, so they must not
+/// change.
 const PROGRESS_KEYS: &[(&str, &str)] = &[
     ("Break naive retry", "One answer too few"),
     ("Break the lookup", "It looks first"),
@@ -241,7 +242,7 @@ impl Challenges {
 
     /// The game, if it is on screen.
     pub(crate) fn game(&self) -> Option<&GameState> {
-        self.games.get(&self.choice).filter(|_| self.open.is_some() && !self.shows_all_fields)
+        if self.open.is_some() && !self.shows_all_fields { self.games.get(&self.choice) } else { None }
     }
 
     pub(crate) fn game_mut(&mut self) -> Option<&mut GameState> {

@@ -102,23 +102,11 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenge
     let is_heading = |n: usize| matches!(rows[n], Row::Heading(_));
     let drawn =
         list::draw_with_headings(frame, area, appearance, (Some(selected), rows.len()), is_heading, |n, room| {
-            let words = LineBuilder::new(appearance);
-            let (index, challenge, done) = match rows[n] {
-                Row::Heading(heading) => return words.text(StyleRole::Title, heading),
-                Row::Challenge { index, challenge, done } => (index, challenge, done),
-            };
-            let words = match done {
-                Some(true) => words.glyph(StyleRole::Good, Glyph::Done),
-                Some(false) => words.glyph(StyleRole::Good, Glyph::Fresh),
-                None => words.text(StyleRole::Text, " "),
-            };
-            let words = words.text(StyleRole::Key, format!("{:>3} ", index + 1));
-            let has_kinds = words.width() + name_columns + 1 + KIND_COLUMNS <= room;
-            let words = words.cut(StyleRole::Text, &challenge.name, room);
-            let kind = challenge.kind.word();
-            if has_kinds { words.pad_to(room - kind.len()).text(StyleRole::Dim, kind) } else { words }
+            list_row(appearance, &rows[n], name_columns, room)
         });
-    if let Some((last_row, last)) = drawn.last().filter(|_| drawn.len() < rows.len()) {
+
+    let has_hidden_rows = drawn.len() < rows.len();
+    if has_hidden_rows && let Some((last_row, last)) = drawn.last() {
         // The count of hidden rows turns the page.
         let direction = if last + 1 < rows.len() { Direction::Right } else { Direction::Left };
         input.add_target(Rect { y: last_row.bottom(), ..*last_row }.intersection(area), Action::Move(direction));
@@ -128,6 +116,26 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenge
             input.add_target(row, if n == selected { Action::Open } else { Action::Nth(index) });
         }
     }
+}
+
+/// A heading, or a challenge with its mark, number and name. The kind follows if it fits beside the longest name.
+fn list_row(appearance: Appearance, row: &Row<'_>, name_columns: usize, room: usize) -> LineBuilder {
+    let words = LineBuilder::new(appearance);
+    let (index, challenge, done) = match *row {
+        Row::Heading(heading) => return words.text(StyleRole::Title, heading),
+        Row::Challenge { index, challenge, done } => (index, challenge, done),
+    };
+
+    let words = match done {
+        Some(true) => words.glyph(StyleRole::Good, Glyph::Done),
+        Some(false) => words.glyph(StyleRole::Good, Glyph::Fresh),
+        None => words.text(StyleRole::Text, " "),
+    };
+    let words = words.text(StyleRole::Key, format!("{:>3} ", index + 1));
+    let has_kinds = words.width() + name_columns + 1 + KIND_COLUMNS <= room;
+    let words = words.cut(StyleRole::Text, &challenge.name, room);
+    let kind = challenge.kind.word();
+    if has_kinds { words.pad_to(room - kind.len()).text(StyleRole::Dim, kind) } else { words }
 }
 
 /// The task and its rules, with blank lines if there is room.
@@ -189,7 +197,8 @@ fn given(spec: &ChallengeSpec) -> Option<String> {
     Some(format!("Target: {}.", facts.join(", ")))
 }
 
-/// Whether the player has solved the challenge. The run's own verdict would read backwards: here a duplicate can be a win.
+/// Whether the player has solved the challenge. The run's own verdict would read backwards: here a duplicate can be a
+/// win.
 fn status(input: &ChallengeInput<'_>, open: &OpenChallenge, columns: usize) -> Line<'static> {
     let spec = input.challenges.chosen_spec();
     let is_fix = spec.challenge().kind == Kind::Mend;

@@ -33,24 +33,21 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
     let service = trace.knows_contract().then(|| format!("service: {}", wording::service(&trace.scenario().contract)));
     let title = format!("Details  {}  {}", titles::run_name(appearance, trace), service.unwrap_or_default());
     let body = chrome::page(frame, area, input, title.trim_end(), "");
+
     let columns = columns_in(body).min(COLUMNS_MAX);
     let all = &content.paragraphs;
     // Scrolling stops at the last paragraph.
     let visible = &all[first.min(all.len().saturating_sub(1))..];
-    let wrap = |(topic, text): &details::Paragraph| {
+    let mut paragraphs = Vec::new();
+    for (topic, text) in visible {
+        let heading = LineBuilder::new(appearance).text(StyleRole::Title, topic.heading());
         let role = if *topic == Topic::Warning { StyleRole::Late } else { StyleRole::Text };
-        beside(
-            LineBuilder::new(appearance).text(StyleRole::Title, topic.heading()),
-            HEADING_COLUMNS,
-            role,
-            text,
-            columns,
-        )
-    };
-    let paragraphs: Vec<Vec<Line<'static>>> = visible.iter().map(wrap).collect();
+        paragraphs.push(beside(heading, HEADING_COLUMNS, role, text, columns));
+    }
     let needed: usize = paragraphs.iter().map(Vec::len).sum();
     let body = chrome::headline(frame, body, appearance, &details::headline(trace), needed);
 
+    // Spare rows separate the subjects, from the top down.
     let mut spare = usize::from(body.height).saturating_sub(needed);
     let mut lines = Vec::new();
     for ((topic, _), paragraph) in visible.iter().zip(paragraphs) {
@@ -60,6 +57,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
         }
         lines.extend(paragraph);
     }
+
     let hidden = lines.len().saturating_sub(body.height.into());
     if hidden > 0 {
         lines.truncate(usize::from(body.height) - 1);

@@ -38,7 +38,7 @@ pub(crate) const fn context(edit: &Edit) -> Context {
 /// Handles a key as text input. A digit starts typing in a field that takes numbers.
 pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> Reply {
     let is_plain = !key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT | KeyModifiers::SUPER);
-    let character = key.code.as_char().filter(|_| is_plain);
+    let character = if is_plain { key.code.as_char() } else { None };
     let takes_digits = takes_digits(edit.row());
     let Some(typed) = &mut edit.typed else {
         edit.is_selected = false;

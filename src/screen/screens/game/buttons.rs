@@ -28,14 +28,24 @@ pub(crate) fn of(state: &GameState) -> Vec<Button> {
                 buttons.push(control("]", "skip ahead", Action::Event(Forward)));
             }
         }
-        Phase::Lost => buttons.extend(state.can_undo().then(|| control("Home", "try again", Action::Start))),
+        Phase::Lost => {
+            if state.can_undo() {
+                buttons.push(control("Home", "try again", Action::Start));
+            }
+        }
         Phase::Won | Phase::Proved => {
             buttons.push(next());
-            buttons.extend(state.fix().map(|_| control("space", "watch the fix", Action::Play)));
-            buttons.extend(state.can_undo().then(|| control("Home", "play again", Action::Start)));
+            if state.fix().is_some() {
+                buttons.push(control("space", "watch the fix", Action::Play));
+            }
+            if state.can_undo() {
+                buttons.push(control("Home", "play again", Action::Start));
+            }
         }
     }
-    buttons.extend(state.can_undo().then(|| control("u", "undo", Action::Undo)));
+    if state.can_undo() {
+        buttons.push(control("u", "undo", Action::Undo));
+    }
     buttons
 }
 

@@ -102,8 +102,8 @@ pub(super) fn deadline(trace: &Trace, kind: DeadlineKind) -> String {
     format!("{} {predicate}", agent_name(trace, agent))
 }
 
-/// Explains a trick that the player meets for the first time. `None` if its button says enough, and pointing at it would
-/// give the solution away.
+/// Explains a trick that the player meets for the first time. `None` if its button says enough, and pointing at it
+/// would give the solution away.
 pub(super) const fn introduction(trick: Trick) -> Option<&'static str> {
     match trick {
         Trick::Lose => Some("New trick: a message that you lose never arrives."),
@@ -135,25 +135,26 @@ pub(super) fn moves(game: &Game) -> String {
 pub(super) fn cause(trace: &Trace) -> String {
     let world = Snapshot::at(trace, trace.end());
     let explanation = History { trace, world: &world }.explain();
-    let is_cause = |wanted: &dyn Fn(Place) -> bool| explanation.causes.iter().any(|cause| wanted(cause.place));
     let mut sentences = vec![explanation.headline.clone()];
 
-    let is_restart =
-        |place| matches!(place, Place::Agent(Event { what: any_event!(HarnessCrashed | HarnessResumed), .. }));
-    if !is_cause(&is_restart) {
-        sentences.extend(trace.events().iter().find_map(|event| {
-            let EventKind::HarnessCrashed { until } = event.what else { return None };
-            Some(format!(
-                "{} crashed at {}, and restarted at {until}.",
-                capital(&agent_name(trace, event.agent)),
-                event.at
-            ))
-        }));
+    let mentions_crash = explanation.causes.iter().any(|cause| {
+        matches!(cause.place, Place::Agent(Event { what: any_event!(HarnessCrashed | HarnessResumed), .. }))
+    });
+    if !mentions_crash {
+        for event in trace.events() {
+            if let EventKind::HarnessCrashed { until } = event.what {
+                let agent = capital(&agent_name(trace, event.agent));
+                sentences.push(format!("{agent} crashed at {}, and restarted at {until}.", event.at));
+                break;
+            }
+        }
     }
+
     let duplicate = world.ledger.iter().rfind(|charge| charge.nth > 1);
     if let Some(request) = duplicate.and_then(|charge| charge.request).map(|id| trace.message(id))
-        && let Some(arrival) = request.arrives_at().filter(|_| !trace.is_on_time(request))
-        && !is_cause(&|place| place == Place::Arrow(request.id))
+        && let Some(arrival) = request.arrives_at()
+        && !trace.is_on_time(request)
+        && !explanation.causes.iter().any(|cause| cause.place == Place::Arrow(request.id))
     {
         let took = arrival.since(request.sent_at).human();
         sentences.push(format!("{} took {took} to arrive.", capital(&message_name(trace, request))));

@@ -88,13 +88,16 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
     let starts_group = |index: usize| index == 0 || entries[index - 1].group != entries[index].group;
     let mut rows = Vec::new();
     for index in 0..entries.len() {
-        rows.extend((index > 0 && starts_group(index)).then_some(Row::Blank));
+        if index > 0 && starts_group(index) {
+            rows.push(Row::Blank);
+        }
         rows.push(Row::Entry(index));
     }
     rows.extend(last);
     if extent(rows.len()) > area.height {
         rows.retain(|row| *row != Row::Blank);
     }
+
     let position = rows.iter().position(|row| *row == Row::Entry(selected)).unwrap_or(0);
     let area = Rect { width: area.width.min(SCREEN_COLUMNS), ..area };
     for (row, row_area) in rows[list::window(position, rows.len(), area.height)].iter().zip(area.rows()) {
@@ -109,6 +112,7 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
                 (group, entry_row(input, entries[index], index == selected, columns))
             }
         };
+
         write(frame, indented(margin), &LineBuilder::new(appearance).text(StyleRole::Dim, group).line());
         write(frame, row_area, &line.line());
         if *row == Row::Entry(selected) {

@@ -49,16 +49,19 @@ fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes
     } else {
         [list, picture]
     };
+
     let hidden = scenes.len().saturating_sub(narrow::capacity(picture.width).into());
     let titled = scenes.into_iter().zip(TITLES).skip(hidden);
     let runs: Vec<_> = titled
         .map(|(scene, title)| narrow::Run { titles: vec![title.to_owned()], is_selected: false, scene })
         .collect();
+
     // These runs may scroll, so that the list keeps its rows under a finger.
     if is_stacked {
         narrow::draw(frame, picture, &runs);
         return list;
     }
+
     let mut choices = (0..runs.len()).map(|first| &runs[first..]);
     let Some(runs @ [first, ..]) = choices.find(|runs| narrow::shows_every_effect(picture.height, runs)) else {
         return area;

@@ -97,7 +97,7 @@ fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, c
         let (role, mark) = if is_chosen { (StyleRole::Key, "(x)") } else { (StyleRole::Text, "( )") };
         LineBuilder::new(input.appearance).cut(role, &format!("{mark} {text}"), columns)
     };
-    let typed = advising.typed().filter(|_| question.id == RETENTION);
+    let typed = if question.id == RETENTION { advising.typed() } else { None };
 
     let texts = question.answers.iter().map(|answer| advising.scenario().task.effect().reword(&answer.say));
     let mut choices: Vec<_> = texts.map(|text| choice(&text, text == current && typed.is_none())).collect();
@@ -107,7 +107,8 @@ fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, c
             (Some(typed), _) => Some(choice(&format!("a time such as 5m: {typed}_"), true)),
             (None, None) if input.is_seat() => Some(choice(&current, true)),
             (None, None) => Some(choice(&format!("{current} (Tab to change)"), true)),
-            (None, Some(_)) => (!input.is_seat()).then(|| choice("another time: Tab on a keyboard", false)),
+            (None, Some(_)) if input.is_seat() => None,
+            (None, Some(_)) => Some(choice("another time: Tab on a keyboard", false)),
         });
     }
     choices

@@ -54,6 +54,8 @@ pub(super) fn draw(
     let needed = reasons.len() + PICTURE_ROWS + actions(ACTIONS_MAX).len() + 1;
     let rest = chrome::headline(frame, area, appearance, &headline, needed);
     let rest = paragraph(frame, rest, &reasons);
+
+    // List as many changes as leave room for the picture, but at least one.
     let fits = |count: &usize| PICTURE_ROWS + actions(*count).len() < rest.height.into();
     let count = (1..=ACTIONS_MAX).rev().find(fits).unwrap_or(1);
     let control = input.control("Enter", "next page");
@@ -68,7 +70,9 @@ pub(super) fn draw(
     let heights = [Constraint::Length(0), Constraint::Max(PICTURE_ROWS_MAX), Constraint::Min(extent(actions.len()))];
     let [_, picture, below] = Layout::vertical(heights).spacing(spacing).areas(rest);
     let run = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
-    if let Some(run) = run.filter(|_| picture.height >= PICTURE_ROWS_MIN) {
+    if let Some(run) = run
+        && picture.height >= PICTURE_ROWS_MIN
+    {
         preview::draw_current(frame, picture, &Scene::whole(appearance, run));
     }
     paragraph(frame, below, &actions);

@@ -73,8 +73,12 @@ impl Grading {
 
     /// Blocks until both searches have ended.
     pub(crate) fn wait(&mut self) {
-        self.par_search.iter_mut().for_each(|search| search.task.finish());
-        self.submission.iter_mut().for_each(|search| search.task.finish());
+        if let Some(search) = &mut self.par_search {
+            search.task.finish();
+        }
+        if let Some(search) = &mut self.submission {
+            search.task.finish();
+        }
     }
 
     /// Takes the result of a search that has ended.

@@ -8,7 +8,8 @@ use parking_lot::Mutex;
 /// The number of results that are kept. The one that was asked for longest ago goes first.
 const CAPACITY: usize = 256;
 
-/// The place of one result. A search holds its lock, so an equal search waits for the result instead of repeating the work.
+/// The place of one result. A search holds its lock, so an equal search waits for the result instead of repeating the
+/// work.
 pub(super) type Slot<T> = Arc<Mutex<Option<T>>>;
 
 #[derive(Debug)]

@@ -61,16 +61,19 @@ pub fn rows(document: &Value) -> Vec<Row> {
     key_options::with_their_rows(fields(&SCHEMA, document.as_object(), "", 0), document)
 }
 
+/// A row for each property in the schema of an object, followed by the rows of its own items or fields.
 fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: &str, depth: usize) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut properties: Vec<_> = schema["properties"].as_object().into_iter().flatten().collect();
     properties
         .sort_by_key(|(name, _)| LEADING_FIELDS.split(' ').position(|first| first == *name).unwrap_or(usize::MAX));
+
     for (name, property) in properties {
         let pointer = format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"));
         if METADATA_FIELDS.contains(&pointer.as_str()) {
             continue;
         }
+
         let needed = schema["required"].as_array().is_some_and(|needed| needed.iter().any(|one| one == name));
         let value = object.and_then(|object| object.get(name));
         let default = property.get("default");
@@ -85,14 +88,17 @@ fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: 
             help: meaning(property),
             kind: if needed { RowKind::Required } else { RowKind::Optional },
         });
+
         match value.or(default) {
             Some(Value::Array(items)) => {
-                let list = forms.into_iter().find(|form| form["items"].is_object());
-                rows.extend(list.into_iter().flat_map(|list| items_of(&list["items"], items, &pointer, depth + 1)));
+                if let Some(list) = forms.into_iter().find(|form| form["items"].is_object()) {
+                    rows.extend(items_of(&list["items"], items, &pointer, depth + 1));
+                }
             }
             Some(Value::Object(object)) => {
-                let form = forms.into_iter().find(|form| fits(form, object));
-                rows.extend(form.into_iter().flat_map(|form| fields(form, Some(object), &pointer, depth + 1)));
+                if let Some(form) = forms.into_iter().find(|form| fits(form, object)) {
+                    rows.extend(fields(form, Some(object), &pointer, depth + 1));
+                }
             }
             _ => {}
         }

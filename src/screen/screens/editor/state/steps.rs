@@ -29,13 +29,21 @@ pub(super) fn keep(custom: &mut Vec<(String, Value)>, row: &mut Row) {
             None => custom.push((row.pointer.clone(), now)),
         }
     }
-    let here = custom.iter().filter(|(pointer, _)| *pointer == row.pointer).map(|(_, saved)| saved);
-    let offered = row.accepts.iter().flat_map(|kind| {
-        let custom: Vec<_> =
-            here.clone().filter(|saved| is_of_kind(kind, saved)).cloned().map(ValueKind::Composite).collect();
-        if custom.is_empty() { vec![kind.clone()] } else { custom }
-    });
-    row.accepts = offered.collect();
+
+    let mut offered = Vec::new();
+    for kind in &row.accepts {
+        let remembered: Vec<_> = custom
+            .iter()
+            .filter(|(pointer, saved)| *pointer == row.pointer && is_of_kind(kind, saved))
+            .map(|(_, saved)| ValueKind::Composite(saved.clone()))
+            .collect();
+        if remembered.is_empty() {
+            offered.push(kind.clone());
+        } else {
+            offered.extend(remembered);
+        }
+    }
+    row.accepts = offered;
 }
 
 /// The candidates in one direction, nearest first. `null` removes the field.

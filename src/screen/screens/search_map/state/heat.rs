@@ -183,7 +183,8 @@ fn applies(parameter: &Parameter, scenario: &Scenario) -> bool {
     with_value(minimum) != with_value(minimum + 1)
 }
 
-/// An axis of round values that includes the scenario's exact value, so that the current run's cell shows its real outcome.
+/// An axis of round values that includes the scenario's exact value, so that the current run's cell shows its real
+/// outcome.
 fn axis_through(scenario: &Scenario, parameter: Parameter, cells: usize) -> Axis {
     let current_value = parameter.get(scenario);
     let mut axis = Axis { parameter, values: values(&parameter, current_value.unwrap_or(0), cells) };

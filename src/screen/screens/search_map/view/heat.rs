@@ -10,6 +10,9 @@
 //!  × 2 charges, 1 timeout; the agent reports "completed" at 00:39.
 //!  × duplicate, reported completed   ✓ done exactly once   ● current run
 //! ```
+//!
+//! Each axis varies one setting. The *current run* has the scenario's own settings, and the *cursor* is the cell that
+//! the user has selected. Positions are `(column, row)`.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -35,6 +38,7 @@ use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, charged, filled, outcom
 
 /// Where the shares start in the legend.
 const SHARE_COLUMN: usize = 32;
+const TEN_MINUTES_MS: u64 = 600_000;
 
 /// Renders the tab. Returns the remaining area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) -> Rect {
@@ -48,12 +52,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
         }
         return draw_uniform(frame, area, appearance, map, &kinds);
     }
-    let point = lines::best_fit(appearance, &point(map), columns_in(area) - 2);
+
+    let conclusion = lines::best_fit(appearance, &headlines(map), columns_in(area) - 2);
     let heading = lines::lower(headline, usize::from(headline.height > 2));
-    let axes_row = chrome::headline(frame, heading, appearance, &point, heading.height.into());
+    let axes_row = chrome::headline(frame, heading, appearance, &conclusion, heading.height.into());
     let axes = format!("Up: {}. Across: {}.", map.y.parameter.title, map.x.parameter.title);
     let axes = lines::best_fit(appearance, &[format!("Each cell is one run. {axes}"), axes], columns_in(area));
     paragraph(frame, Rect { height: 1, ..axes_row }, &[Line::styled(axes, appearance.style(StyleRole::Text))]);
+
     if heat.per_row(appearance) == 1 {
         draw_cells(frame, cells, appearance, heat, map);
     } else {
@@ -61,21 +67,21 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
     }
     draw_y_axis(frame, y_axis, appearance, heat, map);
     draw_x_axis(frame, x_axis, appearance, heat, map);
-    paragraph(
-        frame,
-        description,
-        &describe_cell(appearance, heat, map, state.selected_trace(input.spec()).as_ref(), columns_in(area)),
-    );
-    paragraph(frame, legend_area, &legend(appearance, map, legend_area, legend_area.y < description.y));
+
+    let selected = state.selected_trace(input.spec());
+    paragraph(frame, description, &describe_cell(appearance, heat, map, selected.as_ref(), columns_in(area)));
+    let is_beside_map = legend_area.y < description.y;
+    paragraph(frame, legend_area, &legend(appearance, map, legend_area, is_beside_map));
     Rect::ZERO
 }
 
 /// Says which of the two settings change the outcome, in a long and a short form.
-fn point(map: &Map) -> [String; 2] {
+fn headlines(map: &Map) -> [String; 2] {
     let columns = map.x.values.len();
     let differ = |one: &Option<map::Cell>, other: &Option<map::Cell>| outcome_index(*one) != outcome_index(*other);
     let x_matters = map.cells.chunks(columns).any(|row| row.windows(2).any(|pair| differ(&pair[0], &pair[1])));
     let y_matters = map.cells.iter().zip(map.cells.iter().skip(columns)).any(|(above, below)| differ(above, below));
+
     let [x, y] = [map.x.parameter.title, map.y.parameter.title];
     let only = |one: &str, other: &str| {
         [format!("The outcome depends on the {one}, not on the {other}."), format!("The outcome depends on the {one}.")]
@@ -101,6 +107,7 @@ fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: 
             .map(|value| axis.parameter.human(value.copied().unwrap_or_default()));
         format!("{} ({least} to {most})", axis.parameter.title)
     };
+
     let runs = counted(map.counts.all(), "run");
     let result = format!("{} All {runs} end the same way: {outcome}.", appearance.glyph(glyph));
     let next = format!(
@@ -128,7 +135,9 @@ fn symbols() -> impl Iterator<Item = (Glyph, StyleRole)> {
 fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     // Looked up once, and not for each of ten thousand cells.
     let symbols: Vec<_> = symbols().map(|(glyph, role)| (appearance.glyph(glyph), filled(appearance, role))).collect();
-    let own = current_cell(map);
+    let current = current_cell(map);
+    let (cursor_column, cursor_row) = heat.cursor;
+
     for ((runs, row), row_area) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
         let shown = lines::cells(frame.buffer_mut(), row_area);
         let shown = &mut shown[..runs.len().min(usize::from(area.width))];
@@ -136,16 +145,19 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
             let (symbol, style) = symbols[outcome_index(*run)];
             cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option(appearance.ascii));
         }
+
         // Invert the cursor's row and column, so that it is visible from a distance.
-        let crossed = if row == heat.cursor.1 { 0..shown.len() } else { heat.cursor.0..heat.cursor.0 + 1 };
+        let crossed = if row == cursor_row { 0..shown.len() } else { cursor_column..cursor_column + 1 };
         for (column, cell) in shown.iter_mut().enumerate().skip(crossed.start).take(crossed.len()) {
             if (column, row) == heat.cursor {
                 cell.set_style(replacing(appearance.selection()));
-            } else if own != Some((column, row)) {
+            } else if current != Some((column, row)) {
                 cell.modifier.toggle(Modifier::REVERSED);
             }
         }
-        if let Some((column, _)) = own.filter(|own| own.1 == row)
+
+        if let Some((column, current_row)) = current
+            && current_row == row
             && let Some(cell) = shown.get_mut(column)
         {
             cell.set_symbol(appearance.glyph(Glyph::Own));
@@ -155,30 +167,36 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
 
 /// Renders two map cells per terminal cell, using colour only. Correct outcomes have no fill.
 fn draw_halves(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
-    let colour = |role| {
-        let style = filled(appearance, role);
-        if role == StyleRole::Good { None } else { style.bg.or(style.fg) }
-    };
-    let colours: Vec<_> = symbols().map(|(_, role)| colour(role)).collect();
+    let colours: Vec<_> = symbols()
+        .map(|(_, role)| {
+            let style = filled(appearance, role);
+            if role == StyleRole::Good { None } else { style.bg.or(style.fg) }
+        })
+        .collect();
     let columns = map.x.values.len();
-    let own = current_cell(map);
-    for ((runs, row), row_area) in map.cells.chunks(2 * columns).zip((0..).step_by(2)).zip(area.rows()) {
+
+    // These positions are in terminal cells, each of which holds two rows of the map.
+    let cursor = (heat.cursor.0, heat.cursor.1 / 2);
+    let current = current_cell(map).map(|(column, row)| (column, row / 2));
+
+    for (row, (runs, row_area)) in map.cells.chunks(2 * columns).zip(area.rows()).enumerate() {
         for (column, cell) in lines::cells(frame.buffer_mut(), row_area).iter_mut().enumerate().take(columns) {
-            let Some(above) = runs.get(column) else { return };
-            let [above, below] =
-                [*above, runs.get(column + columns).copied().flatten()].map(|run| colours[outcome_index(run)]);
-            let is_here = |(x, y): (usize, usize)| x == column && (y == row || y == row + 1);
-            let (symbol, style) = if is_here(heat.cursor) {
+            let Some(&run_above) = runs.get(column) else { return };
+            let run_below = runs.get(column + columns).copied().flatten();
+            let above = colours[outcome_index(run_above)];
+            let below = colours[outcome_index(run_below)];
+
+            let is_current = current == Some((column, row));
+            let (symbol, style) = if cursor == (column, row) {
                 // The current run keeps its marker under the cursor.
-                let is_own = own.is_some_and(is_here);
-                (if is_own { Glyph::Own } else { Glyph::Chosen }, appearance.style(StyleRole::Cursor))
-            } else if own.is_some_and(is_here) {
+                (if is_current { Glyph::Own } else { Glyph::Chosen }, appearance.style(StyleRole::Cursor))
+            } else if is_current {
                 (Glyph::Own, appearance.selection())
             } else {
                 match (above, below) {
                     (None, None) => (Glyph::Done, appearance.style(StyleRole::Good)),
-                    (None, _) => (Glyph::Level4, Style { fg: below, ..Style::new() }),
-                    _ => (Glyph::UpperHalf, Style { fg: above, bg: below, ..Style::new() }),
+                    (None, Some(_)) => (Glyph::Level4, Style { fg: below, ..Style::new() }),
+                    (Some(_), _) => (Glyph::UpperHalf, Style { fg: above, bg: below, ..Style::new() }),
                 }
             };
             cell.set_symbol(appearance.glyph(symbol)).set_style(style).set_diff_option(diff_option(false));
@@ -191,14 +209,15 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: 
     let values = &map.y.values;
     let cursor = heat.cursor.1;
     let per_row = heat.per_row(appearance);
-    let every = if values.len() / per_row > 24 { 5 } else { 2 } * per_row;
-    let apart = round_step(values, every);
+    let rows_per_label = if values.len() / per_row > 24 { 5 } else { 2 };
+    let apart = round_step(values, rows_per_label * per_row);
+
     for (first, row) in (0..values.len()).step_by(per_row).zip(area.rows()) {
         let shown = first..(first + per_row).min(values.len());
         let is_cursor = shown.contains(&cursor);
         let round = shown.clone().find(|n| values[*n].is_multiple_of(apart));
         let Some(n) = (if is_cursor { Some(cursor) } else { round }) else { continue };
-        let text = text(&map.y, n);
+        let text = axis_label(&map.y, n);
         let x = row.x + (row.width - 1).saturating_sub(extent(width(&text)));
         let role = if is_cursor { StyleRole::Cursor } else { StyleRole::Dim };
         put(frame, (x, row.y), &text, row.width.into(), appearance.style(role));
@@ -209,20 +228,21 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: 
 fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     let columns = usize::from(row.width).min(map.x.values.len());
     let apart = round_step(&map.x.values, 10);
-    let text = |column: usize| text(&map.x, column);
-    let mut put = |start: usize, text: &str, role| {
-        put(frame, (row.x + extent(start), row.y), text, columns - start, appearance.style(role));
-    };
-    let own = text(heat.cursor.0);
-    let start = heat.cursor.0.min(columns.saturating_sub(width(&own)));
+    let cursor_label = axis_label(&map.x, heat.cursor.0);
+    let cursor_start = heat.cursor.0.min(columns.saturating_sub(width(&cursor_label)));
+    let cursor_end = cursor_start + width(&cursor_label);
+
     for column in (0..columns).filter(|column| map.x.values[*column].is_multiple_of(apart)) {
-        let mark = format!("{}{}", appearance.glyph(Glyph::Tick), text(column));
-        let end = column + width(&mark);
-        if end <= columns && (end < start || start + width(&own) < column) {
-            put(column, &mark, StyleRole::Dim);
+        let label = format!("{}{}", appearance.glyph(Glyph::Tick), axis_label(&map.x, column));
+        let end = column + width(&label);
+        let is_clear_of_cursor = end < cursor_start || cursor_end < column;
+        if end <= columns && is_clear_of_cursor {
+            put(frame, (row.x + extent(column), row.y), &label, columns - column, appearance.style(StyleRole::Dim));
         }
     }
-    put(start, &own, StyleRole::Cursor);
+
+    let style = appearance.style(StyleRole::Cursor);
+    put(frame, (row.x + extent(cursor_start), row.y), &cursor_label, columns - cursor_start, style);
 }
 
 /// The distance between labels that are `every` steps apart.
@@ -234,10 +254,10 @@ fn round_step(values: &[u64], every: usize) -> u64 {
 }
 
 /// An axis label, in seconds if the whole axis is under ten minutes.
-fn text(axis: &map::Axis, n: usize) -> String {
+fn axis_label(axis: &map::Axis, n: usize) -> String {
     let value = axis.values[n];
-    let most = axis.values.iter().max();
-    if axis.parameter.is_span && most < Some(&600_000) && value.is_multiple_of(1_000) {
+    let is_in_seconds = axis.parameter.is_span && axis.values.iter().all(|ms| *ms < TEN_MINUTES_MS);
+    if is_in_seconds && value.is_multiple_of(1_000) {
         return format!("{} s", value / 1_000);
     }
     axis.parameter.human(value)
@@ -262,6 +282,7 @@ fn legend(appearance: Appearance, map: &Map, area: Rect, is_list: bool) -> Vec<L
             }
         })
         .collect();
+
     symbols.push(match current_cell(map) {
         Some(_) => words().glyph(StyleRole::Title, Glyph::Own).text(StyleRole::Text, " current run"),
         None => words().text(StyleRole::Dim, "current run: off the map"),
@@ -291,6 +312,7 @@ fn describe_cell(
         format!("{} {}", axis.parameter.title, axis.parameter.human(axis.values[index]))
     };
     let settings = format!("Selected: {}, {}", setting(&map.x, heat.cursor.0), setting(&map.y, heat.cursor.1));
+
     let kind = run.worst();
     let results = [result_sentence(run), format!("{}: {}.", charged(run), wording::outcome_of(run))];
     let result = match caveat::of_run(run) {

@@ -47,43 +47,58 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
     let columns = columns_in(area);
 
     let findings = search.task.latest.as_ref().and_then(Option::as_ref);
-    let none_yet = ExtraRuns::default();
-    let extra_runs = search.conclusion().map_or(&none_yet, |conclusion| &conclusion.extra_runs);
-    let mut notes = Vec::new();
-    if let Some(failure) = search.conclusion().and_then(|conclusion| conclusion.failure.as_ref()) {
-        notes.extend(wrapped(appearance, StyleRole::Text, &example(failure), columns));
-        notes.extend(failure.hint().iter().flat_map(|hint| wrapped(appearance, StyleRole::Text, hint, columns)));
-    } else if search.conclusion().is_some() {
-        let untested = format!("Not tested: {}.", coverage::untested(input.spec(), &search.bounds, extra_runs));
-        notes.extend(wrapped(appearance, StyleRole::Text, &untested, columns));
-    }
-    notes.extend(wrapped(
-        appearance,
-        StyleRole::Dim,
-        &format!("Tried: {}. The counts are not failure rates.", coverage::tried(&search.bounds, extra_runs)),
-        columns,
-    ));
-
+    let notes = notes(search, input, columns);
     let SearchStatus { headline, mut lines } = status(appearance, search, &target, columns);
     let mut bars = findings.map_or_else(Vec::new, |findings| bars(appearance, findings, columns));
+
     // The bars count fault combinations, so they would contradict a failure that is none of them.
     let fails_elsewhere = findings.is_some_and(|found| found.forbidden == 0) && search.counterexample().is_some();
     let headline_rows = wrap(&headline, columns - 2).len();
     if fails_elsewhere || headline_rows + lines.len() + bars.len() + notes.len() > usize::from(area.height) {
         bars.clear();
     }
+
     // The first failed assumption is part of the status. The others need room.
-    let failed = search.conclusion().map_or_else(Vec::new, |conclusion| conclusion.assumptions.describe_failed());
-    let others = failed.get(1).map_or_else(Vec::new, |others| wrapped(appearance, StyleRole::Text, others, columns));
-    if headline_rows + lines.len() + others.len() + bars.len() + notes.len() <= usize::from(area.height) {
-        lines.extend(others);
+    if let Some(conclusion) = search.conclusion()
+        && let Some(others) = conclusion.assumptions.describe_failed().get(1)
+    {
+        let others = wrapped(appearance, StyleRole::Text, others, columns);
+        if headline_rows + lines.len() + others.len() + bars.len() + notes.len() <= usize::from(area.height) {
+            lines.extend(others);
+        }
     }
+
     let mut parts = vec![lines, bars, notes];
     parts.retain(|part| !part.is_empty());
     let needed: usize = parts.iter().map(Vec::len).sum();
     let area = chrome::headline(frame, area, appearance, &headline, needed);
-    let has_air = needed + parts.len() <= usize::from(area.height) + 1;
-    lower(paragraph(frame, area, &parts.join(&[Line::default()][..usize::from(has_air)])), 1)
+    let has_room_for_gaps = needed + parts.len() <= usize::from(area.height) + 1;
+    let text = if has_room_for_gaps { parts.join(&Line::default()) } else { parts.concat() };
+    lower(paragraph(frame, area, &text), 1)
+}
+
+/// The text below the bars: an example of a failure or the limits of a pass, and then the faults that were tried.
+fn notes(search: &Search, input: &ViewInput<'_>, columns: usize) -> Vec<Line<'static>> {
+    let appearance = input.appearance;
+    let none_yet = ExtraRuns::default();
+    let extra_runs = search.conclusion().map_or(&none_yet, |conclusion| &conclusion.extra_runs);
+
+    let mut notes = Vec::new();
+    if let Some(conclusion) = search.conclusion() {
+        if let Some(failure) = &conclusion.failure {
+            notes.extend(wrapped(appearance, StyleRole::Text, &example(failure), columns));
+            if let Some(hint) = &failure.hint() {
+                notes.extend(wrapped(appearance, StyleRole::Text, hint, columns));
+            }
+        } else {
+            let untested = format!("Not tested: {}.", coverage::untested(input.spec(), &search.bounds, extra_runs));
+            notes.extend(wrapped(appearance, StyleRole::Text, &untested, columns));
+        }
+    }
+
+    let tried = format!("Tried: {}. The counts are not failure rates.", coverage::tried(&search.bounds, extra_runs));
+    notes.extend(wrapped(appearance, StyleRole::Dim, &tried, columns));
+    notes
 }
 
 fn example(failure: &Failure) -> String {
@@ -153,6 +168,7 @@ fn answer(
         Some(Trigger::Witness) if conclusion.assumptions.never_works() => "This client never takes effect.".to_owned(),
         Some(trigger) => format!("{} ends in {target}.", capital(coverage::event_of(trigger))),
     };
+
     let mut sentences = Vec::new();
     if conclusion.failure.is_none() {
         sentences.extend(other_harm(findings, conclusion));
@@ -166,6 +182,7 @@ fn answer(
     if conclusion.failure.is_none() && conclusion.assumptions.never_works() {
         sentences.push("But this client never takes effect.".to_owned());
     }
+
     let glyph = match (&conclusion.failure, sentences.is_empty()) {
         (None, true) => Glyph::Done,
         (None, false) => Glyph::Unsure,

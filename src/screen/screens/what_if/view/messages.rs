@@ -84,16 +84,21 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
     let ellipsis = appearance.glyph(Glyph::Ellipsis);
     let heading = best_fit(appearance, &[format!("What if {name}{ellipsis}"), format!("{name}{ellipsis}")], columns);
     let mut lines = vec![Line::styled(format!(" {heading}"), appearance.style(StyleRole::Title))];
+
+    // An option takes two rows, and a blank one above them if all options have room for that.
     let is_spaced = area.height > 3 * extent(options.len());
-    let each = 2 + u16::from(is_spaced);
-    for index in list::window(what_if.alternative, options.len(), lower(area, 1).height / each) {
+    let option_rows = 2 + u16::from(is_spaced);
+    for index in list::window(what_if.alternative, options.len(), lower(area, 1).height / option_rows) {
         let is_selected = index == what_if.alternative;
         let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Text) };
         let delay = what_if.in_flight().and_then(|message| delay_in(input.trace(), message, &options[index]));
         let mut forms = vec![options[index].words.clone()];
         forms.extend(delay.map(|delay| format!("takes {}", delay.human())));
         let words = best_fit(appearance, &forms, columns - 2);
-        lines.extend(is_spaced.then(Line::default));
+
+        if is_spaced {
+            lines.push(Line::default());
+        }
         let rows = Rect { height: 2, ..lower(area, lines.len()) }.intersection(area);
         input.add_target(rows, if is_selected { Action::Open } else { Action::Nth(index) });
         lines.push(LineBuilder::list_row(appearance, is_selected).styled_text(format!(" {words} "), style).line());

@@ -153,8 +153,8 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &Qu
     }
 }
 
-/// Draws the row that turns the page of a seat's list, and returns the questions above it. A list that scrolled would move
-/// between the tap that selects a question and the one that opens it.
+/// Draws the row that turns the page of a seat's list, and returns the questions above it. A list that scrolled would
+/// move between the tap that selects a question and the one that opens it.
 fn draw_page_turn(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, selected: usize) -> Range<usize> {
     let count = Question::ALL.len();
     let each = usize::from(area.height) - 1;
