@@ -100,7 +100,10 @@ pub(crate) fn of_question(index: usize) -> String {
 
 /// The digit on the pressed key, if it has one.
 pub(crate) fn digit(event: &KeyEvent) -> Option<char> {
-    let typed = event.code.as_char().filter(|_| event.modifiers.difference(KeyModifiers::SHIFT).is_empty())?;
+    if !event.modifiers.difference(KeyModifiers::SHIFT).is_empty() {
+        return None;
+    }
+    let typed = event.code.as_char()?;
     if typed.is_ascii_digit() { Some(typed) } else { azerty_digit(typed) }
 }
 
@@ -121,12 +124,15 @@ fn table_name(event: &KeyEvent) -> Option<String> {
 /// The name of the pressed key on a Latin layout.
 fn name(event: &KeyEvent) -> Option<String> {
     let is_held = |with| event.modifiers.intersects(with);
+    if is_held(KeyModifiers::ALT | KeyModifiers::SUPER | KeyModifiers::META) {
+        return None;
+    }
+    if is_held(KeyModifiers::CONTROL) {
+        let typed = event.code.as_char()?;
+        return Some(format!("Ctrl-{}", latin(typed).to_ascii_uppercase()));
+    }
+
     let name = match event.code {
-        _ if is_held(KeyModifiers::ALT | KeyModifiers::SUPER | KeyModifiers::META) => return None,
-        KeyCode::Char(typed) if is_held(KeyModifiers::CONTROL) => {
-            &format!("Ctrl-{}", latin(typed).to_ascii_uppercase())
-        }
-        _ if is_held(KeyModifiers::CONTROL) => return None,
         KeyCode::Char(' ') => "space",
         KeyCode::Char(typed) => &latin(typed).to_string(),
         KeyCode::F(n) => &format!("F{n}"),

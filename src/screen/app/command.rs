@@ -1,7 +1,9 @@
 //! Resolves an input to the command that it will perform.
 //!
-//! An action can stand for another one. Space turns a finished page, and Enter in the menu opens the selected screen. All
-//! of that is settled here, before the gate decides, so that the gate's rules apply to every way of doing a thing.
+//! An action can stand for another one. Space turns a finished page, and Enter in the menu opens the selected screen.
+//! All of that is settled here, before the gate decides, so that the gate's rules apply to every way of doing a thing.
+//!
+//! A *cover* is an overlay or a list that hides the top place, such as the help or the menu.
 
 use super::{App, Layer, Modal, Origin, View};
 use crate::keys::step::StepDirection;
@@ -77,7 +79,8 @@ impl App {
         if action == Action::FirstPage && self.home_restarts() { Command::Restart } else { Command::Act(action) }
     }
 
-    /// Home restarts at its second press. It skips the jump of its first press if that would close or reopen a room's vote.
+    /// Home restarts at its second press. It skips the jump of its first press if that would close or reopen a room's
+    /// vote.
     fn home_restarts(&self) -> bool {
         let Some(lesson) = self.lesson() else { return false };
         let guarded_page = if lesson.is_quiz() { PageKind::Results } else { PageKind::Question };
@@ -112,42 +115,53 @@ impl App {
 
     /// The depth of the highest place that stays open after the command. The gate protects what is above it.
     pub(super) fn depth_after(&self, command: Command) -> usize {
-        let below = |is_closed: fn(&Origin) -> bool| {
-            self.places().position(|place| is_closed(&place.origin)).map_or(self.depth(), |depth| depth - 1)
-        };
-        let below_quiz = below(|origin| matches!(origin, Origin::Quiz { .. }));
-        let below_answer = below(|origin| matches!(origin, Origin::Answer { .. }));
-        let down_to =
-            |view, from: usize| self.places().take(from + 1).rposition(|place| place.view() == view).unwrap_or(from);
+        let top = self.depth();
+        let below_quiz = self.depth_below(|origin| matches!(origin, Origin::Quiz { .. }));
+        let below_answer = self.depth_below(|origin| matches!(origin, Origin::Answer { .. }));
 
         let chapter = match command {
+            Command::BackToPage => return self.depth_down_to(View::Page, top),
             Command::Choose(Target::Chapter(chapter) | Target::Answer(chapter)) => Some(chapter),
             Command::Choose(Target::AllAnswers) => Some(self.main_lesson().advanced_chapters().start),
             _ => None,
         };
         if let Some(chapter) = chapter {
+            // A prepared answer opens over the current place. Any other chapter returns to the lesson's page.
             let depth = below_quiz.min(below_answer);
-            let opens_over = self.main_lesson().advanced_chapters().contains(&chapter);
-            return if opens_over { depth } else { down_to(View::Page, depth) };
+            let is_prepared_answer = self.main_lesson().advanced_chapters().contains(&chapter);
+            return if is_prepared_answer { depth } else { self.depth_down_to(View::Page, depth) };
         }
 
+        let Some(action) = command.action() else { return top };
         let is_on_answer = matches!(self.place.origin, Origin::Answer { .. });
-        match command.action() {
-            _ if command == Command::BackToPage => down_to(View::Page, self.depth()),
-            Some(Action::Close) if matches!(self.next_escape(), Some(super::Escape::Back(_))) => {
-                self.depth().saturating_sub(1)
+        match action {
+            Action::Close if matches!(self.next_escape(), Some(super::Escape::Back(_))) => top.saturating_sub(1),
+            Action::Lesson => self.depth_down_to(View::Page, below_quiz),
+            Action::PageBack | Action::PageForward if self.view() == View::Summary => {
+                self.depth_down_to(View::Page, below_quiz)
             }
-            Some(Action::Lesson) => down_to(View::Page, below_quiz),
-            Some(Action::PageBack | Action::PageForward) if self.view() == View::Summary => {
-                down_to(View::Page, below_quiz)
+            Action::FirstPage | Action::Chapter(StepDirection::Back) if is_on_answer => {
+                self.depth_down_to(View::Page, below_answer)
             }
-            Some(Action::FirstPage | Action::Chapter(StepDirection::Back)) if is_on_answer => {
-                down_to(View::Page, below_answer)
+            Action::Quiz | Action::QuizBefore | Action::QuizAfter => below_quiz,
+            Action::Challenges if self.talk.lesson.workshop_quiz.is_some() => {
+                self.depth_down_to(View::Levels, below_quiz)
             }
-            Some(Action::Quiz | Action::QuizBefore | Action::QuizAfter) => below_quiz,
-            Some(Action::Challenges) if self.talk.lesson.workshop_quiz.is_some() => down_to(View::Levels, below_quiz),
-            Some(Action::Challenges) => down_to(View::Levels, self.depth()),
-            _ => self.depth(),
+            Action::Challenges => self.depth_down_to(View::Levels, top),
+            _ => top,
         }
+    }
+
+    /// The depth just below the lowest place with such an origin. If there is none, it is the depth of the top place.
+    pub(super) fn depth_below(&self, is_wanted: fn(&Origin) -> bool) -> usize {
+        match self.places().position(|place| is_wanted(&place.origin)) {
+            Some(depth) => depth - 1,
+            None => self.depth(),
+        }
+    }
+
+    /// The depth of the nearest place with this view, searching down from `start`. If there is none, it is `start`.
+    fn depth_down_to(&self, view: View, start: usize) -> usize {
+        self.places().take(start + 1).rposition(|place| place.view() == view).unwrap_or(start)
     }
 }

@@ -28,8 +28,8 @@ pub(super) fn annotated(app: &App, size: (u16, u16)) -> (Picture, Annotations) {
     (picture, view.annotations.unwrap_or_default().into_inner())
 }
 
-/// Like [`draw`], with the headline in double size if the terminal, the user and its length allow that. Returns the upper
-/// one of the two rows that the terminal must then double.
+/// Like [`draw`], with the headline in double size if the terminal, the user and its length allow that. Returns the
+/// upper one of the two rows that the terminal must then double.
 pub(crate) fn draw_with_double_headline(frame: &mut Frame<'_>, app: &App) -> Option<u16> {
     let headline = draw_in_normal_size(frame, app, &app.view_input(frame.area()))?;
     if !app.allows_double_headline() {

@@ -13,7 +13,8 @@
 //! A talk has three exceptions. The first comes before rule 5, and the second replaces rule 6.
 //!
 //! - Directly after a jump to another page, Esc undoes the jump.
-//! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns by rule 5.
+//! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns
+//!   by rule 5.
 //! - A clicker has no Esc, so its keys lead back to the page from most screens: [`App::clicker_command`].
 
 use crossterm::event::KeyCode;
@@ -158,7 +159,8 @@ impl App {
         leads_back.then_some(Command::BackToPage)
     }
 
-    /// Whether the key is `←` or `→`, and the screen has nothing further in that direction. Some clickers send only those.
+    /// Whether the key is `←` or `→`, and the screen has nothing further in that direction. Some clickers send only
+    /// those.
     fn is_arrow_at_edge(&self, key: KeyCode) -> bool {
         let why = self.analysis.why.as_ref();
         match (self.view(), key) {

@@ -29,6 +29,7 @@ impl App {
                 return;
             }
         };
+
         self.adopt_screen();
         let at = self.place.at;
         let by = self.analysis.compare.as_ref().map(|compare| compare.by);
@@ -45,10 +46,12 @@ impl App {
             self.open_grid(Grid::sharing(&spec));
         }
         self.file_is_wrong = matches!(self.told, Some(StatusMessage::Problem(_)));
+
         self.step(at.min(self.trace().end()));
         if self.follows_file() {
             self.keep_current_run(0, Origin::Ordinary);
         }
+
         match (self.view(), by) {
             (View::Editor, _) if self.file_is_wrong => {}
             (View::Editor, _) => self.notify("Reloaded the saved file. Press u to undo."),

@@ -11,8 +11,8 @@
 //! | risks an answer, votes or edits (see `risk`) | asks first, and runs if the next input is the same command |
 //! | is anything else | runs |
 //!
-//! For example, Esc at a room's question asks, and a second Esc leaves the question. A clicker's start button sends F5 and
-//! Esc in turn, so it never gives the same command twice.
+//! For example, Esc at a room's question asks, and a second Esc leaves the question. A clicker's start button sends F5
+//! and Esc in turn, so it never gives the same command twice.
 
 use std::time::Duration;
 

@@ -118,15 +118,19 @@ impl App {
         if self.player.playing {
             return;
         }
-        let is_read = open + elapsed >= self.reading_time();
-        self.talk.kiosk = Some(if is_read { Duration::ZERO } else { open + elapsed });
-        if is_read && self.is_page_unfinished() {
+        if open + elapsed < self.reading_time() {
+            self.talk.kiosk = Some(open + elapsed);
+            return;
+        }
+
+        self.talk.kiosk = Some(Duration::ZERO);
+        if self.is_page_unfinished() {
             self.play_on();
-        } else if is_read && self.talk.lesson.is_at_end() {
+        } else if self.talk.lesson.is_at_end() {
             self.talk.lesson.restart();
             self.show_page();
             self.play_page();
-        } else if is_read {
+        } else {
             self.page_forward();
         }
     }
@@ -235,20 +239,26 @@ impl App {
         lesson.begun && !lesson.has_results_page() && !lesson.is_first_page() && !is_on_last_page
     }
 
-    /// Whether a talk has reached its last page or shows its summary. Either stays up while the audience asks questions.
+    /// Whether a talk has reached its last page or shows its summary. Either stays up while the audience asks
+    /// questions.
     pub(super) fn is_taking_questions(&self) -> bool {
         let lesson = self.main_lesson();
         let shows_summary = self.is_talk() && self.picture() == View::Summary;
         lesson.begun && !lesson.has_results_page() && (shows_summary || !lesson.is_first_page())
     }
 
+    /// How long loop mode shows the current text.
     fn reading_time(&self) -> Duration {
+        const WORD_MS: u64 = 350;
+        const PICTURE_MS: u64 = 2_500;
+
         if let Some(sentence) = self.interim_sentence() {
-            return Duration::from_millis(350 * sentence.split_whitespace().count() as u64);
+            return Duration::from_millis(WORD_MS * sentence.split_whitespace().count() as u64);
         }
         let beat = self.talk.lesson.beat();
         let words = self.talk.lesson.page_text().iter().map(|text| text.split_whitespace().count()).sum::<usize>();
+        // A question counts as 8 words, and each of its options as 6.
         let question = beat.question.as_ref().map_or(0, |question| 8 + 6 * question.options.len());
-        Duration::from_millis(2_500 + 350 * (words + question) as u64)
+        Duration::from_millis(PICTURE_MS + WORD_MS * (words + question) as u64)
     }
 }

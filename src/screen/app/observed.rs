@@ -1,4 +1,7 @@
 //! The actions on an observed run, and following a live one.
+//!
+//! An *observed* run was recorded from a real client, and not simulated. It is *live* while the lab still adds events.
+//! To *arm* a fault is to have the lab inject it into the next call.
 
 use std::sync::Arc;
 
@@ -45,6 +48,7 @@ impl App {
 
     pub(super) fn follow(&mut self) {
         let (Some(live), Some(observed)) = (&mut self.live, &mut self.place.grid.seen) else { return };
+
         let trace = Arc::make_mut(observed);
         let events_before = trace.event_count();
         let previous_run = live.run;
@@ -56,6 +60,7 @@ impl App {
         if trace.event_count() > events_before && live.armed.is_none_or(|(_, at)| now >= at + FAULT_MESSAGE_DURATION) {
             self.told.take_if(|message| matches!(message, StatusMessage::News(_)));
         }
+
         live.now = Time::from_ms(now.as_ms() / CLOCK_MS * CLOCK_MS).max(trace.end());
         let present = (is_new_run || live.follows).then_some(live.now);
         if is_new_run {

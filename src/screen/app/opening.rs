@@ -1,4 +1,6 @@
 //! Opens each place, with its runs and the state that it needs.
+//!
+//! The *subject* is the run that the user is looking at. Why, What if, Compare and Advice open on that run.
 
 use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
@@ -59,15 +61,18 @@ impl App {
             View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.at()),
             _ => self.place_about_subject(view),
         };
+
         // These keep their own selection or answers, whichever of their runs is open.
         let is_unique = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
         let is_same =
             |open: &Place| open.view() == view && (is_unique || open.grid.open_spec() == place.grid.open_spec());
-        let depth =
-            self.places().rposition(is_same).filter(|depth| view == View::Levels || !self.has_edits_above(*depth));
-        if let Some(depth) = depth {
+        let open_depth = self.places().rposition(is_same);
+        if let Some(depth) = open_depth
+            && (view == View::Levels || !self.has_edits_above(depth))
+        {
             return self.unwind_to(depth);
         }
+
         self.push(place);
         self.prepare();
     }
@@ -174,24 +179,41 @@ impl App {
     /// Opens the summary, with the current run selected. During a talk, it always has the talk's own runs.
     pub(super) fn open_summary(&mut self, origin: Origin) {
         let is_talk = self.is_talk() || self.lesson().is_some();
-        let talk_run = self.main_lesson().summary_run().filter(|_| is_talk);
+        let talk_run = if is_talk { self.main_lesson().summary_run() } else { None };
         let current =
             if self.view() == View::Game { self.place_about_subject(View::Summary).grid } else { self.grid().clone() };
 
-        let is_same = |place: &Place| match &talk_run {
-            Some(run) => place.view() == View::Summary && place.grid.has_runs_around(run),
-            None => place.view() == View::Summary && place.grid.cell_of(current.open_spec()).is_some(),
-        };
-        let final_pane = self.depth_of(View::Page).filter(|_| self.talk.lesson.is_on_final_summary());
-        let depth = self.places().rposition(is_same).or(final_pane).filter(|depth| !self.has_edits_above(*depth));
-        if let Some(depth) = depth {
+        if let Some(depth) = self.depth_of_summary(talk_run.as_ref(), &current)
+            && !self.has_edits_above(depth)
+        {
             self.unwind_to(depth);
         } else {
-            let grid = talk_run.as_ref().map_or_else(|| current.clone(), Grid::around_spec);
+            let grid = match &talk_run {
+                Some(run) => Grid::around_spec(run),
+                None => current.clone(),
+            };
             self.push(Place::new(View::Summary, grid, self.at()).opened_by(origin));
             self.set_clock(self.at());
         }
         self.place.grid.choice = current.chosen_cell_in(self.grid());
+    }
+
+    /// The depth of a summary that is open already, with the talk's runs or, outside a talk, with the current run.
+    /// The lesson's last summary counts if there is no other.
+    fn depth_of_summary(&self, talk_run: Option<&RunSpec>, current: &Grid) -> Option<usize> {
+        for (depth, place) in self.places().enumerate().rev() {
+            if place.view() != View::Summary {
+                continue;
+            }
+            let has_wanted_runs = match talk_run {
+                Some(run) => place.grid.has_runs_around(run),
+                None => place.grid.cell_of(current.open_spec()).is_some(),
+            };
+            if has_wanted_runs {
+                return Some(depth);
+            }
+        }
+        if self.talk.lesson.is_on_final_summary() { self.depth_of(View::Page) } else { None }
     }
 
     /// Makes the summary of these strategies and faults the first screen.

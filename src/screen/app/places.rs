@@ -168,13 +168,16 @@ impl App {
             why: self.analysis.why.take(),
             what_if: self.analysis.what_if.clone(),
             compare: self.analysis.compare.clone(),
-            challenge_edit: self.analysis.edit.take_if(|_| is_challenge),
+            challenge_edit: if is_challenge { self.analysis.edit.take() } else { None },
         });
 
-        let can_forget = |place: &Place| !matches!(place.view, View::Page | View::Levels | View::Game | View::Fix);
-        let oldest = self.places().skip(1).position(can_forget);
-        if let Some(oldest) = oldest.filter(|_| self.depth() > DEPTH_MAX) {
-            self.stack.0.remove(oldest + 1);
+        if self.depth() > DEPTH_MAX {
+            let oldest = (1..=self.depth()).find(|depth| {
+                !matches!(self.place_at(*depth).view, View::Page | View::Levels | View::Game | View::Fix)
+            });
+            if let Some(depth) = oldest {
+                self.stack.0.remove(depth);
+            }
         }
         self.enter_top();
     }

@@ -44,6 +44,7 @@ impl App {
         (index >= count).then(|| StatusMessage::unlisted(index, count))
     }
 
+    /// Why an action is unavailable, or `None` if it may run. The first rule that applies decides.
     pub(crate) fn refusal(&self, action: Action) -> Option<&'static str> {
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(reason);
@@ -56,66 +57,114 @@ impl App {
         if let Some(reason) = self.missing_subject(action) {
             return Some(reason);
         }
-        if action == Action::Answers && self.talk.lesson.advanced_chapters().is_empty() {
-            return Some("This lesson has no prepared questions.");
-        }
-        match self.lesson() {
-            _ if matches!(action, PageBack | PageForward) && self.context() == Context::AudienceQuestions => None,
+
+        match action {
+            Action::Answers if self.talk.lesson.advanced_chapters().is_empty() => {
+                Some("This lesson has no prepared questions.")
+            }
+            PageBack | PageForward if self.context() == Context::AudienceQuestions => None,
             // The arrows scroll the details.
-            _ if matches!(action, Move(_)) && self.context() == Context::Details => None,
-            _ if action == Code && !self.has_code() => Some("This screen has no code to show."),
-            _ if action == Action::Quiz && self.analysis.phones.is_some() => {
+            Move(_) if self.context() == Context::Details => None,
+            Code if !self.has_code() => Some("This screen has no code to show."),
+            Action::Quiz if self.analysis.phones.is_some() => {
                 Some("This room has no other quiz. retryscope --room has both quizzes.")
             }
-            _ if action == Action::Export && self.context() == Context::Menu => self.reason_not_to_save(),
+            Action::Export if self.context() == Context::Menu => self.reason_not_to_save(),
+            Action::Export if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
             // The quiz keeps its place and its votes.
-            _ if matches!(action, Menu | Challenges) && self.is_on_workshop_quiz() => None,
-            _ if action == Action::Export && self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
-            _ if action == WhatIf && self.picture() != View::WhatIf && self.would_reveal_answer() => {
+            Menu | Challenges if self.is_on_workshop_quiz() => None,
+            WhatIf if self.picture() != View::WhatIf && self.would_reveal_answer() => {
                 Some("What if would give the answer away. It opens after the answer.")
             }
-            _ if matches!(action, Why | Compare)
-                && !self.is_on_screen_of(action)
-                && !self.talk.lesson.is_quiz()
-                && self.would_reveal_answer() =>
-            {
-                Some(if action == Why {
-                    "Why would give the answer away. It opens after the answer."
-                } else {
-                    "Compare would give the answer away. It opens after the answer."
-                })
+            Why if self.opens_answer_of_lesson(Why) => {
+                Some("Why would give the answer away. It opens after the answer.")
             }
+            Compare if self.opens_answer_of_lesson(Compare) => {
+                Some("Compare would give the answer away. It opens after the answer.")
+            }
+            _ => match self.lesson() {
+                Some(lesson) => self.refusal_on_page(lesson, action),
+                None => self.refusal_outside_lesson(action),
+            },
+        }
+    }
+
+    fn refusal_on_page(&self, lesson: &LessonState, action: Action) -> Option<&'static str> {
+        let is_quiz_question = lesson.is_quiz() && lesson.page().kind == PageKind::Question;
+        match action {
             // A quiz from the menu can be abandoned.
-            Some(_) if action == Close && (self.depth() > 0 || self.talk.before_jump.is_some()) => None,
-            Some(_) if action == PageForward && self.is_page_unfinished() => None,
-            Some(_) if action == PageBack && self.returns_to_stop() => None,
-            Some(_) if action == Action::Replay && !self.can_page_play() => Some("This page has no run to play."),
-            Some(_) if matches!(action, Action::Tick(_)) && self.slide().is_some() => Some("This page has no clock."),
-            Some(lesson) => refused_in_lesson(lesson, action),
-            None if matches!(action, PageBack | PageForward) && self.picture() == View::Summary => {
-                (!self.talk.lesson.begun).then_some("The lesson has not started. Press l to open it.")
+            Close if self.depth() > 0 || self.talk.before_jump.is_some() => None,
+            // These move within the page's run, so they also work on the first and the last page.
+            PageForward if self.is_page_unfinished() => None,
+            PageBack if self.returns_to_stop() => None,
+
+            Action::Replay if !self.can_page_play() => Some("This page has no run to play."),
+            Action::Tick(_) if self.slide().is_some() => Some("This page has no clock."),
+            PageForward if lesson.next_index().is_none() && !lesson.is_quiz() => Some("This is the last page."),
+            Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
+                Some("This is the last chapter.")
             }
-            None if action == Chapter(StepDirection::Forward) && self.picture() == View::Summary => {
-                self.refusal(Action::Answers)
+            PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
+            Count | Hand(_) if !lesson.room => Some("Press v to start counting hands."),
+            Nth(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
+
+            // These screens would give the answer away.
+            Close
+            | Menu
+            | Action::End
+            | Details
+            | Summary
+            | Cases
+            | Explore
+            | ExploreTab(_)
+            | Challenges
+            | Advise
+            | Kiosk
+            | Why
+            | Compare
+            | Edit
+                if is_quiz_question =>
+            {
+                if lesson.workshop_quiz.is_some() {
+                    Some("That key works after the last question.")
+                } else {
+                    Some("The answers are shown after the last question.")
+                }
             }
-            None if matches!(action, Chapter(_) | Action::FirstPage | Kiosk | Action::Lock) => {
+            _ => None,
+        }
+    }
+
+    fn refusal_outside_lesson(&self, action: Action) -> Option<&'static str> {
+        let picture = self.picture();
+        match action {
+            PageBack | PageForward if picture == View::Summary => {
+                if self.talk.lesson.begun {
+                    None
+                } else {
+                    Some("The lesson has not started. Press l to open it.")
+                }
+            }
+            Chapter(StepDirection::Forward) if picture == View::Summary => self.refusal(Action::Answers),
+            Chapter(_) | Action::FirstPage | Kiosk | Action::Lock => {
                 Some("That key works in the lesson. Press l to open it.")
             }
-            None if matches!(action, Hint | Check) && self.view() == View::Editor => {
-                Some("No challenge is open. Press j to pick one.")
-            }
-            None if matches!(action, Move(_) | Finer(_)) && self.is_on_uniform_map() => {
+            Hint | Check if self.view() == View::Editor => Some("No challenge is open. Press j to pick one."),
+            Move(_) | Finer(_) if self.is_on_uniform_map() => {
                 Some("This map has only one outcome. X and Y vary other settings.")
             }
-            None if matches!(action, Finer(_)) && self.appearance().is_plain() => {
-                Some("The finer map needs colours and Unicode.")
-            }
-            None if matches!(action, Notes | Big) && !matches!(self.picture(), View::Run | View::Summary) => {
+            Finer(_) if self.appearance().is_plain() => Some("The finer map needs colours and Unicode."),
+            Notes | Big if !matches!(picture, View::Run | View::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary.")
             }
-            None if matches!(action, Move(_) | Open) => self.empty_list_reason(action),
-            None if self.is_observed() => self.refused_for_recording(action),
-            None => None,
+            Move(_) | Open => self.empty_list_reason(action),
+            _ => {
+                if self.is_observed() {
+                    self.refused_for_recording(action)
+                } else {
+                    None
+                }
+            }
         }
     }
 
@@ -126,8 +175,10 @@ impl App {
             return Some("That screen would show how this game ends. It opens after the game.");
         }
         let has_no_run = self.view() == View::Levels && self.depth() == 0;
-        (has_no_run && (shows_outcome || action == Details))
-            .then_some("No run is open. Play a challenge, or choose Explore in the menu.")
+        if has_no_run && (shows_outcome || action == Details) {
+            return Some("No run is open. Play a challenge, or choose Explore in the menu.");
+        }
+        None
     }
 
     /// The reason if a list is empty, or has no other item to move to.
@@ -168,6 +219,11 @@ impl App {
         }
     }
 
+    /// Whether the action opens a screen with the answer to the lesson's open question. A quiz has its own rule.
+    fn opens_answer_of_lesson(&self, action: Action) -> bool {
+        !self.is_on_screen_of(action) && !self.talk.lesson.is_quiz() && self.would_reveal_answer()
+    }
+
     /// Whether What if, Why or Compare would show how the run of the lesson's open question ends.
     fn would_reveal_answer(&self) -> bool {
         let lesson = &self.talk.lesson;
@@ -183,41 +239,5 @@ impl App {
 
     fn is_on_uniform_map(&self) -> bool {
         self.context() == Context::Map && self.evidence.heat.uniform_outcomes().is_some()
-    }
-}
-
-fn refused_in_lesson(lesson: &LessonState, action: Action) -> Option<&'static str> {
-    match action {
-        PageForward if lesson.next_index().is_none() && !lesson.is_quiz() => Some("This is the last page."),
-        Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
-            Some("This is the last chapter.")
-        }
-        PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
-        Count | Hand(_) if !lesson.room => Some("Press v to start counting hands."),
-        Nth(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
-        // These screens would give the answer away.
-        Close
-        | Menu
-        | Action::End
-        | Details
-        | Summary
-        | Cases
-        | Explore
-        | ExploreTab(_)
-        | Challenges
-        | Advise
-        | Kiosk
-        | Why
-        | Compare
-        | Edit
-            if lesson.is_quiz() && lesson.page().kind == PageKind::Question =>
-        {
-            Some(if lesson.workshop_quiz.is_some() {
-                "That key works after the last question."
-            } else {
-                "The answers are shown after the last question."
-            })
-        }
-        _ => None,
     }
 }

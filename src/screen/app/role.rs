@@ -1,4 +1,6 @@
 //! The app's part in a room of seats.
+//!
+//! A *seat* is one browser's own instance of the app. It runs on the computer of the *host*, who presents.
 
 use super::{App, Layer, Origin, View};
 use crate::frame::input::StatusMessage;

@@ -33,7 +33,8 @@ pub(super) enum Modal {
     },
 }
 
-/// The state of the screens for which the public [`Analysis`] and [`Evidence`](search_map::state::Evidence) have no field.
+/// The state of the screens for which the public [`Analysis`] and [`Evidence`](search_map::state::Evidence) have no
+/// field.
 #[derive(Debug, Default)]
 pub(super) struct ScreenStates {
     /// The run for which Advice was last opened.
@@ -188,33 +189,31 @@ impl App {
         }
     }
 
+    /// Gives an action to a screen. Returns `None` if its state is missing.
     fn reply_of_view(&mut self, view: View, action: Action) -> Option<Reply> {
         let asked_at = self.place_below().unwrap_or(&self.place).at;
         let Analysis { cases, why, what_if, compare, edit, challenges, advising, .. } = &mut self.analysis;
-        match view {
-            View::Page => self.act_in_lesson(action).then_some(Reply::Handled),
-            View::Run => Some(run::actions::act(
-                action,
-                &self.place.grid,
-                self.place.at >= self.end_of_run() && !self.is_observed(),
-            )),
-            View::Summary => Some(self.act_in_summary(action)),
-            View::Incidents => Some(incidents::actions::act(cases, action)),
-            View::Why => why.as_mut().map(|why| why::actions::act(why, action, self.place.grid.open())),
+
+        let reply = match view {
+            View::Page => Reply::handled_if(self.act_in_lesson(action)),
+            View::Run => {
+                let is_at_simulated_end = self.place.at >= self.end_of_run() && !self.is_observed();
+                run::actions::act(action, &self.place.grid, is_at_simulated_end)
+            }
+            View::Summary => self.act_in_summary(action),
+            View::Incidents => incidents::actions::act(cases, action),
+            View::Why => why::actions::act(why.as_mut()?, action, self.place.grid.open()),
             View::WhatIf => {
-                Some(what_if::actions::act(self.place.questions.as_mut(), what_if, action, &self.place.grid, asked_at))
+                what_if::actions::act(self.place.questions.as_mut(), what_if, action, &self.place.grid, asked_at)
             }
-            View::Compare => compare.as_mut().map(|compare| compare::actions::act(compare, action, &self.place.grid)),
-            View::Search => Some(search_map::actions::act(&mut self.evidence, action, self.place.grid.open_spec())),
-            View::Editor => edit.as_mut().map(|edit| editor::actions::act(edit, action)),
-            View::Game | View::Fix => {
-                edit.as_mut().map(|edit| challenges::actions::act(challenges, edit, action, &self.spawner))
-            }
-            View::Levels => Some(challenges::actions::act_in_list(challenges, action)),
-            View::Advice => {
-                advising.as_mut().map(|advising| advice::actions::act(advising, action, self.evidence.size))
-            }
-        }
+            View::Compare => compare::actions::act(compare.as_mut()?, action, &self.place.grid),
+            View::Search => search_map::actions::act(&mut self.evidence, action, self.place.grid.open_spec()),
+            View::Editor => editor::actions::act(edit.as_mut()?, action),
+            View::Game | View::Fix => challenges::actions::act(challenges, edit.as_mut()?, action, &self.spawner),
+            View::Levels => challenges::actions::act_in_list(challenges, action),
+            View::Advice => advice::actions::act(advising.as_mut()?, action, self.evidence.size),
+        };
+        Some(reply)
     }
 
     /// Draws a layer. Returns `None` if its state is missing.

@@ -58,7 +58,7 @@ impl App {
 
     /// The list of questions, unless a message has taken its place.
     pub(crate) fn question_list(&self) -> Option<&QuestionList> {
-        self.place.questions.as_ref().filter(|_| self.analysis.what_if.is_none())
+        if self.analysis.what_if.is_some() { None } else { self.place.questions.as_ref() }
     }
 
     /// Whether the menu's selection is a chapter of the lesson.

@@ -1,8 +1,8 @@
 //! A seat: one browser's own [`App`], which runs on the host's computer.
 //!
-//! Its input is hostile, so a seat is built from nothing of the host's but the challenges. It has no `Runtime`, so nothing
-//! carries out a request to save, quit or suspend. It has no presenter, watched file or phones, and its lesson is one blank
-//! page. The app also refuses every action that [`Action::works_in_seat`] does not list.
+//! Its input is hostile, so a seat is built from nothing of the host's but the challenges. It has no `Runtime`, so
+//! nothing carries out a request to save, quit or suspend. It has no presenter, watched file or phones, and its lesson
+//! is one blank page. The app also refuses every action that [`Action::works_in_seat`] does not list.
 
 mod buttons;
 
@@ -157,7 +157,8 @@ impl Seat {
         self.app.advance(elapsed);
     }
 
-    /// The time until the picture changes by itself. It is longer than in a terminal, because all seats share one computer.
+    /// The time until the picture changes by itself. It is longer than in a terminal, because all seats share one
+    /// computer.
     pub fn wake(&self) -> Option<Duration> {
         let soonest = if self.app.player.playing { ANIMATION_FRAME } else { SEARCH_FRAME };
         self.app.wake().map(|wake| wake.max(soonest))
@@ -166,7 +167,8 @@ impl Seat {
     /// Stops the searches that the user has started, because they have had their time.
     pub fn stop_searches(&mut self) {
         let grading = &mut self.app.analysis.challenges.grading;
-        // That search depends only on the host's file, and all seats share its result. The user's searches wait behind it.
+        // That search depends only on the host's file, and all seats share its result. The user's searches wait behind
+        // it.
         if grading.is_searching_for_par() {
             return;
         }

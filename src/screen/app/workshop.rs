@@ -1,4 +1,7 @@
 //! The host's side of a workshop. Its quizzes keep their page and their votes while the host is elsewhere.
+//!
+//! A workshop is a quiz, the lesson, the levels and a second quiz, in one room. After every action, the server gets a
+//! [`Broadcast`], which tells the phones what to show, and a [`Checkpoint`], from which the workshop can resume.
 
 mod resume;
 
@@ -9,7 +12,7 @@ use crossterm::event::KeyEvent;
 use retryscope_core::lesson::{Talk, quizzes};
 
 use super::command::Command;
-use super::{App, View};
+use super::{App, Place, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::menu::WORKSHOP_ENTRIES;
 use crate::keys::{self, Action, Context};
@@ -125,6 +128,10 @@ impl App {
 
     /// The row on which the menu opens. In a workshop, that is the open part, or at the very start the first quiz.
     pub(super) fn first_row_of_menu(&self) -> usize {
+        if self.workshop.is_none() {
+            return 0;
+        }
+
         let is_at_start = self.workshop_quiz(WorkshopQuiz::Before).is_none() && !self.is_talk_timer_running();
         let part = match (self.talk.lesson.workshop_quiz, self.activity()) {
             (Some(WorkshopQuiz::After), _) => Action::QuizAfter,
@@ -132,7 +139,7 @@ impl App {
             (None, _) if !is_at_start => Action::Lesson,
             _ => Action::QuizBefore,
         };
-        self.workshop.as_ref().and_then(|_| WORKSHOP_ENTRIES.iter().position(|entry| entry.action == part)).unwrap_or(0)
+        WORKSHOP_ENTRIES.iter().position(|entry| entry.action == part).unwrap_or(0)
     }
 
     /// The quizzes that have answers which no file holds.
@@ -204,27 +211,26 @@ impl App {
             None if self.lesson().is_none() || self.is_covered() => previous,
             None => Some(self.still()),
         };
-        let is_asking = |quiz: &LessonState| quiz.page().kind == PageKind::Question;
+
         let withholds_lesson = match lesson.workshop_quiz {
             Some(WorkshopQuiz::Before) => true,
             Some(WorkshopQuiz::After) => lesson.page().kind != PageKind::Results,
             None => false,
         };
-        let has_scores =
-            !withholds_lesson && self.workshop_quiz(WorkshopQuiz::After).is_some_and(|quiz| !is_asking(quiz));
-        let right_votes_of = |which| self.workshop_quiz(which).map(right_votes).unwrap_or_default();
+        let is_past_questions =
+            self.workshop_quiz(WorkshopQuiz::After).is_some_and(|quiz| quiz.page().kind != PageKind::Question);
+        let right_votes = if is_past_questions && !withholds_lesson {
+            Some(WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(right_votes).unwrap_or_default()))
+        } else {
+            None
+        };
 
-        Broadcast {
-            activity: self.activity(),
-            still,
-            withholds_lesson,
-            quiz_rounds: quiz_rounds(lesson),
-            right_votes: has_scores.then(|| WorkshopQuiz::BOTH.map(right_votes_of)),
-        }
+        Broadcast { activity: self.activity(), still, withholds_lesson, quiz_rounds: quiz_rounds(lesson), right_votes }
     }
 
     fn activity(&self) -> Activity {
-        if self.depth_of(View::Levels) > self.depth_of(View::Page) {
+        let top_part = self.places().map(Place::view).rfind(|view| matches!(view, View::Levels | View::Page));
+        if top_part == Some(View::Levels) {
             Activity::Levels
         } else if self.analysis.phones.as_ref().is_some_and(|phones| phones.asked.is_some()) {
             Activity::Vote

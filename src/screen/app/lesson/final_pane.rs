@@ -15,8 +15,8 @@ impl App {
         self.lesson().is_some_and(LessonState::offers_next_steps)
     }
 
-    /// Whether `←` leaves the summary instead of selecting a run. Some clickers send arrows, so it leads back to a talk,
-    /// or to the run that an arrow has come from, until the selection has moved and at the left edge.
+    /// Whether `←` leaves the summary instead of selecting a run. Some clickers send arrows, so it leads back to a
+    /// talk, or to the run that an arrow has come from, until the selection has moved and at the left edge.
     pub(in crate::app) fn left_leaves_summary(&self) -> bool {
         let is_over_page =
             self.place_below().is_some_and(|below| below.view() == View::Page) && !self.is_over_summary();

@@ -1,4 +1,6 @@
 //! Opens the three kinds of page: the lesson, a prepared answer, and a quiz from the menu.
+//!
+//! A *prepared answer* is an advanced chapter that the speaker opens if the audience asks its question.
 
 use retryscope_core::internal::lesson::quiz_about;
 use retryscope_core::lesson::Talk;
@@ -42,10 +44,7 @@ impl App {
 
     /// Closes the lowest place with such an origin, and every place above it.
     fn close_pages(&mut self, is_closed: fn(&Origin) -> bool) {
-        let depth = self.places().position(|place| is_closed(&place.origin));
-        if let Some(depth) = depth {
-            self.unwind_to(depth - 1);
-        }
+        self.unwind_to(self.depth_below(is_closed));
     }
 
     pub(in crate::app) fn close_quiz(&mut self) {
@@ -122,8 +121,8 @@ impl App {
         self.suspended_lesson().is_some()
     }
 
-    /// The task for the quiz and the challenges: that of the lesson's first page or, until the lesson has begun, that of
-    /// the user's own scenario.
+    /// The task for the quiz and the challenges: that of the lesson's first page or, until the lesson has begun, that
+    /// of the user's own scenario.
     pub(in crate::app) fn own_task(&self) -> Task {
         let lesson = self.main_lesson();
         let own = &self.place_at(0).grid;

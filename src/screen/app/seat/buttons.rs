@@ -49,29 +49,31 @@ pub(super) fn of(app: &App) -> Vec<SeatButton> {
         Context::Run if app.is_watching_replay() => REPLAY,
         _ => keys::buttons::of(context),
     };
-    let of_key = |(key, label): &KeyButton| {
-        let action = keys::named(context, key).map(|binding| binding.action);
-        let is_enabled = action.is_some_and(|action| is_available(app, action));
-        let label = match action {
-            Some(Action::Close) => escape_label(app).unwrap_or(label),
-            Some(Action::Play) if app.player.playing => "pause",
-            _ => label,
-        };
-        SeatButton { is_enabled, ..SeatButton::main(key, label) }
-    };
 
     let mut buttons = match context {
         Context::FixIt => settings(app),
         Context::FixSolved => game::buttons::after_fix().iter().rev().map(SeatButton::of_game).collect(),
         _ => app.game().map(|state| of_game(state, groups.other)).unwrap_or_default(),
     };
-    buttons.extend(groups.main.iter().map(of_key).filter(|button| button.is_enabled));
-    buttons.extend(groups.other.iter().map(|button| SeatButton { is_main: false, ..of_key(button) }));
+    buttons.extend(groups.main.iter().map(|button| of_key(app, context, button)).filter(|button| button.is_enabled));
+    buttons.extend(groups.other.iter().map(|button| SeatButton { is_main: false, ..of_key(app, context, button) }));
     if app.overlay.is_none() && app.next_escape() == Some(Escape::Back(View::Levels)) {
         // Esc leads there too.
         buttons.retain(|button| Some(button.caption.as_str()) != keys::key_of(Action::Challenges));
     }
     buttons
+}
+
+/// A key's button. Its label says what the key will do now.
+fn of_key(app: &App, context: Context, (key, usual_label): &KeyButton) -> SeatButton {
+    let action = keys::named(context, key).map(|binding| binding.action);
+    let is_enabled = action.is_some_and(|action| is_available(app, action));
+    let label = match action {
+        Some(Action::Close) => escape_label(app).unwrap_or(usual_label),
+        Some(Action::Play) if app.player.playing => "pause",
+        _ => usual_label,
+    };
+    SeatButton { is_enabled, ..SeatButton::main(key, label) }
 }
 
 fn is_available(app: &App, action: Action) -> bool {
@@ -80,7 +82,10 @@ fn is_available(app: &App, action: Action) -> bool {
 }
 
 fn escape_label(app: &App) -> Option<&'static str> {
-    match app.next_escape().filter(|_| app.overlay.is_none() && app.context() != Context::Typing)? {
+    if app.overlay.is_some() || app.context() == Context::Typing {
+        return None;
+    }
+    match app.next_escape()? {
         Escape::Back(View::Levels) => Some("levels"),
         Escape::StopGrading => Some("stop"),
         _ => None,
