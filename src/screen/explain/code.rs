@@ -142,8 +142,10 @@ fn diff<Step: Copy + Ord>(
         }
         statements.push((statement, change));
     }
+
     statements.extend(removed.into_iter().map(|statement| (statement, Change::Removed)));
     statements.sort_by_key(|(statement, change)| (statement.step, *change != Change::Removed));
+
     let line = |(Statement { step, text, flaw, is_detail }, change)| {
         let exists = change != Change::Removed;
         let flaw = if exists { flaw } else { None };

@@ -1,4 +1,7 @@
 //! The fix that Why writes and plays.
+//!
+//! A fix is a changed run and three lines of text: the change that is needed, further changes, and the condition under
+//! which they work.
 
 use retryscope_core::internal::recipe::{self, fix};
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
@@ -36,12 +39,14 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let own = &recorded.strategy;
     let strategy = Strategy { max_attempts: own.max_attempts, timeout: own.timeout, backoff: own.backoff, ..pinned };
     let fix = fix::find(&RunSpec::of(Scenario { strategy, ..recorded.clone() }).with_record())?;
+
     let had_one_key = duplicate.is_some_and(|duplicate| {
         duplicate.key.is_some() && history.original_of(duplicate).is_some_and(|original| original.key == duplicate.key)
     });
     let changes = [fix.needed, fix.further].concat().join(" ");
     // The simulated service stands in for one about which a recording may prove nothing.
     let condition = if history.trace.knows_contract() { fix.condition } else { "The service must honour the key." };
+
     let mut spec = fix.spec;
     let [action, rest, condition] = if !recorded.contract.stores_keys() && !fix.changes_service {
         ["Send once.", recipe::STEPS[3], fix.condition]

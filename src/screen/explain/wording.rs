@@ -152,9 +152,16 @@ pub(crate) fn message_name(trace: &Trace, message: &Message) -> String {
 
 /// The operation ID that names an agent, if there are several agents and no two work on the same operation.
 pub(crate) fn operation_of(trace: &Trace, agent: AgentId) -> Option<&str> {
-    let id = |agent| &*trace.task_of(agent).id;
-    let are_distinct = || trace.agents().all(|one| trace.agents().all(|other| one == other || id(one) != id(other)));
-    (trace.agents().len() > 1 && trace.observed().is_none() && are_distinct()).then(|| id(agent))
+    if trace.agents().len() <= 1 || trace.observed().is_some() {
+        return None;
+    }
+    for one in trace.agents() {
+        let id = &trace.task_of(one).id;
+        if trace.agents().any(|other| other != one && trace.task_of(other).id == *id) {
+            return None;
+        }
+    }
+    Some(&trace.task_of(agent).id)
 }
 
 /// The ways to count the effects of several operations, if some have too many and others none. Longest first.

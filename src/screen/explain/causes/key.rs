@@ -39,7 +39,6 @@ impl History<'_> {
     }
 
     fn why_keys_differ(self, original: &Charge, duplicate: &Charge) -> &'static str {
-        const NEW_HASH: &str = "the arguments changed, so their hash gave the retry a new key";
         let is_hash = |charge: &Charge| *self.trace.spec().key_of(charge.agent) == KeySource::Hashed;
         let are_hashes = is_hash(original) && is_hash(duplicate);
         if original.agent != duplicate.agent {
@@ -50,26 +49,32 @@ impl History<'_> {
             };
         }
 
-        match (original.key, duplicate.key) {
-            _ if are_hashes => NEW_HASH,
-            (Some(Key::Intent(_)), Some(Key::Intent(_))) => NEW_HASH,
-            _ if self.has_lost_key_in_crash(original, duplicate) => {
-                "the key was lost in the crash, so the retry looked like a new task"
-            }
-            (Some(Key::Run(..)), Some(Key::Run(..))) => {
-                "the repeated turn made a new key, so it looked like a new task"
-            }
-            _ if duplicate.request < original.request => {
-                "the first request had another key than the retry, so it looked new"
-            }
-            _ => "the retry had a new key, so the service could not spot the repeat",
+        let keys = (original.key, duplicate.key);
+        if are_hashes || matches!(keys, (Some(Key::Intent(_)), Some(Key::Intent(_)))) {
+            return "the arguments changed, so their hash gave the retry a new key";
+        }
+        if self.has_lost_key_in_crash(original, duplicate) {
+            return "the key was lost in the crash, so the retry looked like a new task";
+        }
+        if matches!(keys, (Some(Key::Run(..)), Some(Key::Run(..)))) {
+            return "the repeated turn made a new key, so it looked like a new task";
+        }
+
+        let retry_took_effect_first = duplicate.request < original.request;
+        if retry_took_effect_first {
+            "the first request had another key than the retry, so it looked new"
+        } else {
+            "the retry had a new key, so the service could not spot the repeat"
         }
     }
 
     /// Whether one agent sent the requests of two effects, and lost its key in a crash between them.
     pub(crate) fn has_lost_key_in_crash(self, one: &Charge, other: &Charge) -> bool {
-        let Some(requests) = one.request.zip(other.request).filter(|_| one.agent == other.agent) else { return false };
-        let mut requests = [self.as_sent(requests.0), self.as_sent(requests.1)];
+        if one.agent != other.agent {
+            return false;
+        }
+        let (Some(one), Some(other)) = (one.request, other.request) else { return false };
+        let mut requests = [self.as_sent(one), self.as_sent(other)];
         requests.sort_by_key(|request| request.id);
         let [first, second] = requests;
 

@@ -1,4 +1,8 @@
 //! Why a run without a duplicate ended as it did.
+//!
+//! The causes are the trouble that one agent met, any shortcut, and its report. A *shortcut* is whatever took the place
+//! of a new effect: the harness's record or cache, a response that the service replayed, or a lookup. For example:
+//! response 1 was lost, the harness resent its key, and the service recognised it.
 
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
 use retryscope_core::internal::steps::StepKind;
@@ -13,51 +17,72 @@ use crate::trace::{ChargeId, Event, EventKind, Message, MessageId, OutcomeKind, 
 /// How many of the service's latest actions are searched, which keeps the cost independent of the run's length.
 const ACTIONS_SEARCHED: usize = 32;
 
+const NOTHING_WRONG: &str = "Nothing is wrong with the ledger so far.";
+
 impl<'a> History<'a> {
     pub(super) fn explain_outcome(self) -> Explanation {
         let trace = self.trace;
         if let Some(reason) = trace.unknown_verdict_reason() {
             return Explanation::of(format!("The outcome is unknown, because {reason}."));
         }
-        if self.world.ended && trace.misses_report() {
+        if !self.world.ended {
+            return Explanation::of(NOTHING_WRONG.to_owned());
+        }
+        if trace.misses_report() {
             let count = trace.scenario().task.effect().counted(self.world.charged());
             return Explanation::of(format!("The ledger holds {count}, and no report was observed."));
         }
         let worst = trace.agents().zip(trace.kinds()).max_by_key(|(_, kind)| *kind);
-        let Some((agent, kind)) = worst.filter(|_| self.world.ended) else {
-            return Explanation::of("Nothing is wrong with the ledger so far.".to_owned());
-        };
+        let Some((agent, kind)) = worst else { return Explanation::of(NOTHING_WRONG.to_owned()) };
         if let Some(caveat) = caveat::of_run(trace) {
             let [headline, detail] = caveat.sentences(trace);
             return Explanation { headline, detail, causes: Vec::new() };
         }
+
         let agent = if kind == OutcomeKind::Right { self.agent_with_shortcut().unwrap_or(agent) } else { agent };
-        let mut requests = Vec::from_iter(self.first_request(agent, kind));
-        requests.extend(self.last_request(agent).filter(|last| requests.iter().all(|first| first.id != last.id)));
-        let mut causes: Vec<Cause> =
-            requests.iter().filter_map(|request| Some(self.obstacle(request)?.cause())).collect();
-        causes.extend(self.failed_last_lookup(agent));
+        self.explain_agent(agent, kind)
+    }
+
+    fn explain_agent(self, agent: AgentId, kind: OutcomeKind) -> Explanation {
         let shortcut = self.shortcut(agent, kind);
+        let decision = self.decision(agent);
+        let mut causes = self.troubles(agent, kind);
+
+        let result = self.result(agent, kind);
+        let (headline, detail) = match (kind, &decision, &shortcut) {
+            (OutcomeKind::Right, _, Some(shortcut)) => (shortcut.sentence.clone(), result),
+            (OutcomeKind::Right, _, None) => (result, String::new()),
+            (OutcomeKind::HonestUnknown, Some(decision), _) => (decision.sentence.clone(), String::new()),
+            _ => {
+                let last_cause = decision.as_ref().or(shortcut.as_ref()).or(causes.last());
+                (result, last_cause.map(|cause| cause.sentence.clone()).unwrap_or_default())
+            }
+        };
+
         if kind == OutcomeKind::Right && shortcut.is_some() {
             causes.extend(self.resent_record(agent));
         }
-        let result = self.result(agent, kind);
-        let decision = self.decision(agent);
-        let (headline, detail) = match (kind, decision.as_ref().or(shortcut.as_ref()).or(causes.last())) {
-            (OutcomeKind::HonestUnknown, Some(cause)) if decision.is_some() => (cause.sentence.clone(), String::new()),
-            (OutcomeKind::Right, _) => match &shortcut {
-                Some(prevention) => (prevention.sentence.clone(), result),
-                None => (result, String::new()),
-            },
-            (_, cause) => (result, cause.map(|cause| cause.sentence.clone()).unwrap_or_default()),
-        };
-        let is_misled = kind == OutcomeKind::FalseSuccess && (shortcut.is_some() || trace.has_more_tasks());
-        // A person's decision settles the run, so the block of the model's repeat has no row.
+        let is_misled = kind == OutcomeKind::FalseSuccess && (shortcut.is_some() || self.trace.has_more_tasks());
+        // A person's decision settles the run, so it takes the shortcut's place.
         causes.extend(decision.or(shortcut));
-        causes.extend(self.report(agent, kind).filter(|_| !is_misled));
+        if !is_misled {
+            causes.extend(self.report(agent, kind));
+        }
+
+        // Only the latest causes are kept.
         causes.sort_by_key(|cause| cause.at);
         causes.drain(..causes.len().saturating_sub(CAUSES_MAX));
         Explanation { headline, detail, causes }
+    }
+
+    /// What went wrong with the agent's first request, its last request and its last lookup.
+    fn troubles(self, agent: AgentId, kind: OutcomeKind) -> Vec<Cause> {
+        let mut requests = Vec::from_iter(self.first_request(agent, kind));
+        requests.extend(self.last_request(agent));
+        requests.dedup_by_key(|request| request.id);
+
+        let obstacles = requests.into_iter().filter_map(|request| self.obstacle(request));
+        obstacles.map(|obstacle| obstacle.cause()).chain(self.failed_last_lookup(agent)).collect()
     }
 
     /// In a run that went right, the last agent whose repeat was prevented. Another may have met no trouble at all.
@@ -67,10 +92,15 @@ impl<'a> History<'a> {
 
     /// The agent's first request or, if it wrongly reports a failure, the one that took effect.
     fn first_request(self, agent: AgentId, kind: OutcomeKind) -> Option<&'a Message> {
-        let effective = self.world.ledger.iter().find_map(|charge| charge.request.filter(|_| charge.agent == agent));
-        let effective = effective.filter(|_| kind == OutcomeKind::FalseFailure);
-        let first = || self.world.attempts().find(|attempt| attempt.agent == agent);
-        effective.map(|id| self.as_sent(id)).or_else(|| self.requests_since(agent, first()?.started_at).next())
+        if kind == OutcomeKind::FalseFailure {
+            let mut own_effects = self.world.ledger.iter().filter(|charge| charge.agent == agent);
+            if let Some(request) = own_effects.find_map(|charge| charge.request) {
+                return Some(self.as_sent(request));
+            }
+        }
+
+        let first_attempt = self.world.attempts().find(|attempt| attempt.agent == agent)?;
+        self.requests_since(agent, first_attempt.started_at).next()
     }
 
     fn last_request(self, agent: AgentId) -> Option<&'a Message> {
@@ -104,64 +134,84 @@ impl<'a> History<'a> {
     /// The agent's last attempt, if its harness found a record and sent that.
     fn resent_record(self, agent: AgentId) -> Option<Cause> {
         let request = self.last_request(agent)?;
-        let steps = || steps::at(self.trace, agent, request.sent_at).map(|step| step.what);
-        let is_resent = steps().any(|step| matches!(step, StepKind::Sends(..)))
-            && !steps().any(|step| matches!(step, StepKind::Saves(_)));
+        let steps = || steps::at(self.trace, agent, request.sent_at);
+        let sends_record = steps().any(|step| matches!(step.what, StepKind::Sends(..)));
+        let is_new_record = steps().any(|step| matches!(step.what, StepKind::Saves(_)));
+        if is_new_record || !sends_record {
+            return None;
+        }
+
         let id = shown(&self.trace.task_of(agent).id);
         let clause = format!("the harness resent the key and arguments from its record of {id}");
-        is_resent.then(|| Cause::of_sender(request, &clause))
+        Some(Cause::of_sender(request, &clause))
     }
 
     /// The record, the replay, the lookup or the cache that stood in for a new effect.
     fn shortcut(self, agent: AgentId, kind: OutcomeKind) -> Option<Cause> {
         let trace = self.trace;
-        let name = agent_name(self.trace, agent);
-        let noun = &trace.task_of(agent).effect().noun;
-        let unsent = self.world.report_of(agent).and_then(|(at, _)| steps::unsent_call(trace, agent, at));
-        if let Some((step, clause)) = unsent.and_then(|step| Some((step, step.past_clause(trace)?))) {
+        if let Some((reported_at, _)) = self.world.report_of(agent)
+            && let Some(step) = steps::unsent_call(trace, agent, reported_at)
+            && let Some(clause) = step.past_clause(trace)
+        {
             return Some(Cause::new(step.at, Place::Step(*step), &clause));
         }
         if let Some(event) = self.last_events(agent).find(|event| event.what == EventKind::Remembered) {
+            let name = agent_name(trace, agent);
             let clause = format!("{name} took its call for a repeat of an earlier success, and sent nothing");
             return Some(Cause::of_agent(event, &clause));
         }
-        // A result that never reached the agent cannot have convinced it.
-        let has_convinced = |asked: MessageId| {
-            let answers = |event: &Event| matches!(event.what, EventKind::Arrived(id) if trace.message(id).answers() == Some(asked));
-            matches!(kind, OutcomeKind::Right | OutcomeKind::FalseSuccess) && self.last_events(agent).any(answers)
-        };
+
+        for action in trace.service_actions(self.world.at).iter().rev().take(ACTIONS_SEARCHED) {
+            if let Some(event) = action.event(trace)
+                && event.agent == agent
+                && let Some(cause) = self.shortcut_at_service(event, kind)
+            {
+                return Some(cause);
+            }
+        }
+        None
+    }
+
+    /// The shortcut that an event of the service gave its agent, if it is a replay or a lookup that found an effect.
+    fn shortcut_at_service(self, event: &Event, kind: OutcomeKind) -> Option<Cause> {
+        let trace = self.trace;
+        let agent = event.agent;
+        let noun = &trace.task_of(agent).effect().noun;
         let is_own = |charge: ChargeId| trace.ledger()[charge.index()].task == Some(trace.task_id_of(agent));
-        let recent = trace.service_actions(self.world.at).iter().rev().take(ACTIONS_SEARCHED);
-        recent.filter_map(|action| action.event(trace)).filter(|event| event.agent == agent).find_map(|event| {
-            let clause = match event.what {
-                EventKind::Replayed { charge: Some(charge), .. } if is_own(charge) => {
-                    format!("the service recognised the key, so there is no second {noun}")
-                }
-                EventKind::Replayed { request: asked, .. } | EventKind::Read { lookup: asked, .. }
-                    if !has_convinced(asked) =>
-                {
-                    return None;
-                }
-                EventKind::Replayed { charge: Some(charge), .. }
-                    if *trace.spec().key_of(agent) == KeySource::Hashed =>
-                {
+
+        let clause = match event.what {
+            EventKind::Replayed { charge: Some(charge), .. } if is_own(charge) => {
+                format!("the service recognised the key, so there is no second {noun}")
+            }
+            EventKind::Replayed { request, charge, .. } if self.is_convinced_by(agent, kind, request) => match charge {
+                Some(charge) if *trace.spec().key_of(agent) == KeySource::Hashed => {
                     format!("equal arguments gave an equal hash, so the service returned {}", trace.effect_id(charge))
                 }
-                EventKind::Replayed { charge: Some(charge), .. } => {
+                Some(charge) => {
                     format!("another task had used the key, so the service returned {}", trace.effect_id(charge))
                 }
-                EventKind::Replayed { charge: None, .. } => {
-                    format!("the service had saved the key without the {noun}, and returned a success")
-                }
-                EventKind::Read { found: Some(charge), .. } if is_own(charge) => {
+                None => format!("the service had saved the key without the {noun}, and returned a success"),
+            },
+            EventKind::Read { lookup, found: Some(charge), .. } if self.is_convinced_by(agent, kind, lookup) => {
+                if is_own(charge) {
                     format!("the lookup found {}, so a retry was not needed", trace.effect_id(charge))
-                }
-                EventKind::Read { found: Some(charge), .. } => {
+                } else {
                     format!("the lookup found {}, which belongs to another task", trace.effect_id(charge))
                 }
-                _ => return None,
-            };
-            Some(Cause::new(event.at, Place::Service(event.what.message()?), &clause))
+            }
+            _ => return None,
+        };
+        Some(Cause::new(event.at, Place::Service(event.what.message()?), &clause))
+    }
+
+    /// Whether the agent reported a success at the instant at which the answer to `asked` reached it.
+    fn is_convinced_by(self, agent: AgentId, kind: OutcomeKind, asked: MessageId) -> bool {
+        if !matches!(kind, OutcomeKind::Right | OutcomeKind::FalseSuccess) {
+            return false;
+        }
+        self.last_events(agent).any(|event| match event.what {
+            EventKind::Arrived(id) => self.trace.message(id).answers() == Some(asked),
+            _ => false,
         })
     }
 
@@ -171,11 +221,14 @@ impl<'a> History<'a> {
         let effect = self.trace.task_of(agent).effect();
         let noun = &effect.noun;
         let has_several_tasks = self.world.charged_each().len() > 1 || self.trace.has_more_tasks();
-        let of_task = match has_several_tasks {
-            true if self.trace.has_more_tasks() => " for one operation",
-            true => " for its operation",
-            false => "",
+        let of_task = if self.trace.has_more_tasks() {
+            " for one operation"
+        } else if has_several_tasks {
+            " for its operation"
+        } else {
+            ""
         };
+
         match kind {
             OutcomeKind::Right if has_several_tasks => format!("There is one {noun} for each operation."),
             OutcomeKind::Right if self.trace.agents().len() > 1 => {

@@ -1,4 +1,6 @@
 //! One sentence for all the duplicates of a run.
+//!
+//! For example: `Response 1 was lost, so the agent retried, and the same happened again.`
 
 use super::retry::Reason;
 use super::{History, sentence};
@@ -13,16 +15,21 @@ impl History<'_> {
         let of_run = self.world.ledger.iter().filter(|charge| charge.nth > 0);
         let mut effects: Vec<&Charge> = of_run.take(EFFECTS_COMPARED).collect();
         let is_partial = effects.last().map(|charge| charge.id) != self.world.ledger.last().map(|charge| charge.id);
+
         // In sending order, an earlier request explains why a later one exists.
         effects.sort_by_key(|charge| (charge.task, charge.request.map(|id| (self.as_sent(id).id, id))));
-        let reason = |(index, effect): (usize, &&Charge)| {
+        let mut reasons = Vec::new();
+        for (index, effect) in effects.iter().enumerate() {
             let earlier = effects[..index].iter().copied().filter(|other| other.task == effect.task);
-            Some(self.explain_repeat(self.repeated_by(effect, earlier)?, effect).reason)
-        };
-        let mut reasons: Vec<Reason> = effects.iter().enumerate().filter_map(reason).collect();
+            if let Some(repeated) = self.repeated_by(effect, earlier) {
+                reasons.push(self.explain_repeat(repeated, effect).reason);
+            }
+        }
         if reasons.len() < 2 {
             return None;
         }
+
+        // In a long ledger, the latest duplicate may not have been among those compared.
         if is_partial && let Some(repeated) = self.effect_repeated_by(latest) {
             reasons.push(self.explain_repeat(repeated, latest).reason);
         }

@@ -1,4 +1,7 @@
 //! Why a task reached the service more than once.
+//!
+//! Given two effects of one task, it looks at their requests. One request was delivered twice, two agents each sent
+//! one, or one agent retried. A retry is explained by its [`Interval`]: the agent's events since its previous request.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
@@ -185,9 +188,9 @@ impl<'a> History<'a> {
 /// How often, in words that can follow the number of a request.
 fn times(count: usize) -> String {
     const WORDS: [&str; 8] = ["three", "four", "five", "six", "seven", "eight", "nine", "ten"];
-    match count.checked_sub(3).map(|index| WORDS.get(index)) {
-        None => "twice".to_owned(),
-        Some(Some(word)) => format!("{word} times"),
-        Some(None) => format!("a total of {count} times"),
+    match count {
+        0..=2 => "twice".to_owned(),
+        3..=10 => format!("{} times", WORDS[count - 3]),
+        _ => format!("a total of {count} times"),
     }
 }

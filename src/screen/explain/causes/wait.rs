@@ -1,4 +1,7 @@
 //! Why a request brought its agent no success.
+//!
+//! The agent's wait ends with a bad response, a crash or a timeout. After a timeout, the obstacle is the last place
+//! that the request or its response reached, as in `response 1 was lost, so the agent timed out`.
 
 use retryscope_core::internal::names::{NO_CONNECTION, RESET, UNAVAILABLE, refusal_clause};
 
@@ -92,11 +95,10 @@ impl<'a> History<'a> {
         let Payload::Response { answer, to, .. } = response.payload else { return None };
         // The response can be the one to a copy, while the request itself succeeds.
         let name = message_name(self.trace, self.trace.message(to));
-        let of_request = || {
-            let events = self.trace.events_at(response.sent_at).iter().map(|event| event.what);
-            events.filter(move |what| what.message() == Some(to))
-        };
-        let committed = of_request().any(|what| matches!(what, EventKind::Committed { .. }));
+        let events = self.trace.events_at(response.sent_at).iter().map(|event| event.what);
+        let mut of_request = events.filter(|what| what.message() == Some(to));
+        let committed = of_request.clone().any(|what| matches!(what, EventKind::Committed { .. }));
+
         let (problem, clause) = match answer {
             Response::Success { .. } => return None,
             Response::Error { replayed: true } => {
@@ -115,9 +117,9 @@ impl<'a> History<'a> {
             }
             Response::Refused(refusal) => (Problem::Refused(refusal), refusal_clause(refusal, &name)),
         };
+
         // A recording may show only the response, and not what the service did.
-        let is_in_ledger =
-            of_request().any(|what| matches!(what, EventKind::Failed { .. } | EventKind::Refused { .. }));
+        let is_in_ledger = of_request.any(|what| matches!(what, EventKind::Failed { .. } | EventKind::Refused { .. }));
         let (at, place) =
             if is_in_ledger { (response.sent_at, Place::Service(to)) } else { (at, Place::Arrow(response.id)) };
         Some(Obstacle::new(at, place, problem, clause))
@@ -128,42 +130,48 @@ impl<'a> History<'a> {
         let deadline = timeout.at;
         let name = message_name(self.trace, request);
         let waited = deadline.since(request.sent_at).human();
-        let mut found = None;
-        if request.arrives_at().is_none_or(|at| at > deadline) {
-            found = self.undelivered(request, &waited);
-        }
+
+        // Follow the request to the service and back. Each step that it took in time replaces the earlier obstacle.
+        let arrived_in_time = request.arrives_at().is_some_and(|at| at <= deadline);
+        let mut latest = if arrived_in_time { None } else { self.undelivered(request, &waited) };
         for event in self.events_after(request).take_while(|event| event.at <= deadline) {
-            let at_service =
-                |problem, clause| Some(Obstacle::new(event.at, Place::Service(request.id), problem, clause));
-            found = match event.what {
+            let is_about_request = event.what.message() == Some(request.id);
+            latest = match event.what {
                 EventKind::Sent(response) if response.answers() == Some(request.id) => {
                     self.undelivered(&response, &waited)
                 }
-                _ if event.what.message() != Some(request.id) => continue,
-                EventKind::ServiceCrashed { .. } => {
-                    at_service(Problem::ServiceCrashed, "the service crashed before it responded".to_owned())
+                EventKind::ServiceCrashed { .. } if is_about_request => {
+                    let clause = "the service crashed before it responded".to_owned();
+                    Some(Obstacle::new(event.at, Place::Service(request.id), Problem::ServiceCrashed, clause))
                 }
-                EventKind::Unheard { .. } => {
-                    at_service(Problem::ServiceDown, format!("the service was down when {name} arrived"))
+                EventKind::Unheard { .. } if is_about_request => {
+                    let clause = format!("the service was down when {name} arrived");
+                    Some(Obstacle::new(event.at, Place::Service(request.id), Problem::ServiceDown, clause))
                 }
-                EventKind::Began { .. } | EventKind::Held { .. } => {
-                    let late_arrival = request.arrives_at().filter(|_| !self.trace.is_on_time(request));
-                    let delay = late_arrival.map(|at| at.since(request.sent_at));
-                    let clause = match delay.map(SimDuration::human) {
-                        Some(delay) => {
-                            format!("{name} took {delay} to arrive, and the service was still working on it")
-                        }
-                        None => format!("the service was still working on {name} after {waited}"),
-                    };
-                    Some(Obstacle::new(deadline, Place::Agent(*timeout), Problem::StillWorking(delay), clause))
+                EventKind::Began { .. } | EventKind::Held { .. } if is_about_request => {
+                    Some(self.still_working(request, timeout, &name, &waited))
                 }
                 _ => continue,
             };
         }
 
-        let unexplained =
-            || Obstacle::new(deadline, Place::Agent(*timeout), Problem::Unexplained, format!("{name} got no response"));
-        Obstacle { timed_out: Some(who), ..found.unwrap_or_else(unexplained) }
+        let obstacle = latest.unwrap_or_else(|| {
+            Obstacle::new(deadline, Place::Agent(*timeout), Problem::Unexplained, format!("{name} got no response"))
+        });
+        Obstacle { timed_out: Some(who), ..obstacle }
+    }
+
+    /// The obstacle of a request that the service had not finished at the timeout. It also names a late arrival.
+    fn still_working(self, request: &Message, timeout: &Event, name: &str, waited: &str) -> Obstacle {
+        let delay = match request.arrives_at() {
+            Some(arrival) if !self.trace.is_on_time(request) => Some(arrival.since(request.sent_at)),
+            _ => None,
+        };
+        let clause = match delay {
+            Some(delay) => format!("{name} took {} to arrive, and the service was still working on it", delay.human()),
+            None => format!("the service was still working on {name} after {waited}"),
+        };
+        Obstacle::new(timeout.at, Place::Agent(*timeout), Problem::StillWorking(delay), clause)
     }
 
     /// What kept a message from arriving in time. `None` if a log does not show that.

@@ -6,9 +6,9 @@ use retryscope_core::internal::spec::HasSpec as _;
 
 use super::{harness, service};
 use crate::explain::causes::History;
-use crate::model::AgentId;
 use crate::model::contract::{KeyRecording, Keys};
 use crate::model::strategy::KeyPolicy;
+use crate::model::{AgentId, Time};
 use crate::trace::world::Charge;
 use crate::trace::{EventKind, Snapshot, Trace};
 
@@ -43,6 +43,7 @@ pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<har
     if !world.is_duplicate() && harness::has_skipped_an_operation(trace, world) {
         return Some(Flaw { step: harness::Step::Cache, words: "wrong" });
     }
+
     let repeat = Repeat::first_in(world)?;
     // The code is that of the first agent.
     let strategy = trace.strategy_of(AgentId::default());
@@ -51,6 +52,7 @@ pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<har
     if repeat.has_one_key() || !ran_this_code || !trace.scenario().contract.stores_keys() {
         return None;
     }
+
     let has_two_keys = repeat.original.key.is_some() && repeat.duplicate.key.is_some();
     let loses_key = || History { trace, world }.has_lost_key_in_crash(repeat.original, repeat.duplicate);
     let words = match strategy.key {
@@ -70,23 +72,31 @@ pub(super) fn of_harness(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<har
 pub(super) fn of_service(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<service::Step>> {
     use service::Step::{Effect, FindKey, Save, SaveFirst};
     let contract = &trace.scenario().contract;
-    let flaw = |step, words| Some(Flaw { step, words });
-    let crashed = |at| trace.events_at(at).iter().any(|event| matches!(event.what, EventKind::ServiceCrashed { .. }));
+
     let Some(repeat) = Repeat::first_in(world) else {
         let is_lost = contract.recorded == KeyRecording::Before && world.report.is_some() && world.charged() == 0;
-        let has_crashed = || trace.service_actions(world.at).iter().any(|action| crashed(action.at));
-        return if is_lost && has_crashed() { flaw(SaveFirst, "its own commit") } else { None };
+        if is_lost && trace.service_actions(world.at).iter().any(|action| service_crashed_at(trace, action.at)) {
+            return Some(Flaw { step: SaveFirst, words: "its own commit" });
+        }
+        return None;
     };
-    let overlapped = repeat.duplicate.at.since(repeat.original.at) < contract.processing;
     if !repeat.has_one_key() {
-        None
-    } else if contract.keys == Keys::Ignored {
-        flaw(Effect, "ignores the key")
-    } else if overlapped && !contract.locks_keys() {
-        flaw(FindKey, "only checks")
-    } else if contract.recorded == KeyRecording::After && crashed(repeat.original.at) {
-        flaw(Save, "a second commit")
-    } else {
-        None
+        return None;
     }
+
+    if contract.keys == Keys::Ignored {
+        return Some(Flaw { step: Effect, words: "ignores the key" });
+    }
+    let overlapped = repeat.duplicate.at.since(repeat.original.at) < contract.processing;
+    if overlapped && !contract.locks_keys() {
+        return Some(Flaw { step: FindKey, words: "only checks" });
+    }
+    if contract.recorded == KeyRecording::After && service_crashed_at(trace, repeat.original.at) {
+        return Some(Flaw { step: Save, words: "a second commit" });
+    }
+    None
+}
+
+fn service_crashed_at(trace: &Trace, at: Time) -> bool {
+    trace.events_at(at).iter().any(|event| matches!(event.what, EventKind::ServiceCrashed { .. }))
 }

@@ -70,41 +70,47 @@ const ID_COLUMNS: usize = 24;
 pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<Step>> {
     let strategy = &run.settings().strategy;
     let mut lines = Vec::new();
-    let mut add = |step, text: &str| {
-        let indent = if Step::Loop < step && step < Step::ExhaustedWithoutEffect { "  " } else { "" };
-        let is_detail = run.key().pin().is_some_and(|pin| record::is_detail(step, pin));
-        lines.push(Statement { step, text: format!("{indent}{text}"), flaw: None, is_detail });
-    };
     if let Some(transport) = &strategy.transport {
-        add(Step::Transport, &format!("sdk.max_retries = {}", transport.retries));
+        lines.push((Step::Transport, format!("sdk.max_retries = {}", transport.retries)));
     }
     if let Some(text) = key_line(run, task) {
-        add(key_step(run), &text);
+        lines.push((key_step(run), text));
     }
-    add(Step::Loop, &format!("for attempt in 1 to {}:", strategy.max_attempts));
-    if let Some(attempt) = first_changed_attempt(run)
-        // Leave out a line that can never run. A restart adds attempts.
-        && (attempt <= strategy.max_attempts.get() || strategy.crash.is_some())
-    {
-        add(Step::Drift, &format!("if attempt >= {attempt}: args = new_args()"));
+
+    lines.push((Step::Loop, format!("for attempt in 1 to {}:", strategy.max_attempts)));
+    if let Some(attempt) = first_changed_attempt(run) {
+        // A restart adds attempts.
+        let is_reachable = attempt <= strategy.max_attempts.get() || strategy.crash.is_some();
+        if is_reachable {
+            lines.push((Step::Drift, format!("if attempt >= {attempt}: args = new_args()")));
+        }
     }
     match strategy.memo {
         SuccessCache::None => {}
-        SuccessCache::ByTask => add(Step::Cache, "if id in succeeded: return \"completed\""),
-        SuccessCache::ByArguments => add(Step::Cache, "if args in succeeded: return \"completed\""),
+        SuccessCache::ByTask => lines.push((Step::Cache, "if id in succeeded: return \"completed\"".to_owned())),
+        SuccessCache::ByArguments => lines.push((Step::Cache, "if args in succeeded: return \"completed\"".to_owned())),
     }
-    add(Step::Call, &call(run));
-    add(Step::Complete, &exit(&results(strategy, &[Reaction::Completed]), Reaction::Completed));
-    add(Step::Backoff, &sleep(strategy));
+
+    lines.push((Step::Call, call(run)));
+    lines.push((Step::Complete, exit(&results(strategy, &[Reaction::Completed]), Reaction::Completed)));
+    lines.push((Step::Backoff, sleep(strategy)));
     if let Some(query) = lookup_query(strategy.verify) {
-        add(Step::Verify, &format!("if lookup({query}): return \"completed\""));
+        lines.push((Step::Verify, format!("if lookup({query}): return \"completed\"")));
     }
-    let exits = run.key().pin().map_or_else(|| exits(strategy), |pin| record::exits(run, pin));
-    for (step, text) in exits {
-        add(step, &text);
+    match run.key().pin() {
+        Some(pin) => lines.extend(record::exits(run, pin)),
+        None => lines.extend(exits(strategy)),
     }
-    lines.sort_by_key(|line| line.step);
-    lines
+
+    lines.sort_by_key(|(step, _)| *step);
+    lines.into_iter().map(|(step, text)| indented_statement(run, step, text)).collect()
+}
+
+fn indented_statement(run: &RunSpec, step: Step, text: String) -> Statement<Step> {
+    let is_in_loop = Step::Loop < step && step < Step::ExhaustedWithoutEffect;
+    let text = if is_in_loop { format!("  {text}") } else { text };
+    let is_detail = run.key().pin().is_some_and(|pin| record::is_detail(step, pin));
+    Statement { step, text, flaw: None, is_detail }
 }
 
 /// The lines that end the task without a success, in a harness without a record.

@@ -176,7 +176,8 @@ pub(crate) fn headlines(question: Question, run: &Trace, answer: Result<&Ending,
     results.iter().flat_map(with_each_clause).chain(alone).collect()
 }
 
-/// Whether a wrong run turns right only because of this fault's details. The room reads the headline, so it must say so.
+/// Whether a wrong run turns right only because of this fault's details. The room reads the headline, so it must say
+/// so.
 fn is_luck(question: Question, before: &Ending, after: &Ending) -> bool {
     let depends_on_fault = matches!(question, Question::LongerTimeout | Question::LostRequest);
     depends_on_fault && !before.kind.is_honest() && after.kind == OutcomeKind::Right && after.caveat.is_none()

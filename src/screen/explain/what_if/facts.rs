@@ -40,11 +40,20 @@ impl<'a> Facts<'a> {
         self.key()?.pin()
     }
 
-    /// Whether two of the operation's effects have the same key, or else different ones.
-    pub(super) fn has_effects_with(self, same_key: bool) -> bool {
+    /// Whether a later effect of the operation has the same key as the first.
+    pub(super) fn has_effects_with_same_key(self) -> bool {
+        let keys = self.keys_of_effects();
+        keys.iter().skip(1).any(|key| *key == keys[0])
+    }
+
+    pub(super) fn has_effects_with_different_keys(self) -> bool {
+        let keys = self.keys_of_effects();
+        keys.iter().any(|key| *key != keys[0])
+    }
+
+    fn keys_of_effects(self) -> Vec<Key> {
         let own = self.0.ledger().iter().filter(|effect| effect.task == Some(self.0.task_id_of(AgentId::default())));
-        let keys: Vec<Key> = own.filter_map(|effect| effect.key).collect();
-        keys.iter().skip(1).any(|key| (*key == keys[0]) == same_key)
+        own.filter_map(|effect| effect.key).collect()
     }
 
     pub(super) fn has_step(self, is_wanted: impl Fn(StepKind) -> bool) -> bool {

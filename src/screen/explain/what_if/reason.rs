@@ -89,7 +89,7 @@ fn restart(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
         format!("The restarted agent has forgotten request 1 and sends it again, which {} another {noun}.", run.verb())
     } else if run.has_key_per_attempt() && is_repeated && run.lacks_one_key() {
         "The restarted agent has forgotten request 1, and sends it again with a new key.".to_owned()
-    } else if run.has_hashed_key() && is_repeated && run.has_effects_with(false) && run.lacks_one_key() {
+    } else if run.has_hashed_key() && is_repeated && run.has_effects_with_different_keys() && run.lacks_one_key() {
         "The restarted model writes the call in other words, so it gets a new hash.".to_owned()
     } else if run.has_hashed_key() && run.0.spec().rewording().is_none() && is_prevented() {
         "The hash survives only because the restarted agent uses the same words as before.".to_owned()
@@ -123,7 +123,7 @@ fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
             .then(|| "This strategy sends no key, so the service has none to ignore.".to_owned());
     }
     let is_ignored =
-        after.is_duplicated_by_retry() && after.has_effects_with(true) && after.effects() > before.effects();
+        after.is_duplicated_by_retry() && after.has_effects_with_same_key() && after.effects() > before.effects();
     if is_ignored && after.pin().is_some() {
         let fix = fix_of_harness(after).map(|fix| format!(" Fix: {fix}.")).unwrap_or_default();
         return Some(format!("The harness resends its key, but the service ignores it and acts again.{fix}"));
@@ -131,7 +131,7 @@ fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
 
     let sentence = if after.effects() == 1 && after.arrivals().count() == 1 && after.ends_like(before) {
         "Only one request reaches the service, so the key has nothing to prevent in this run."
-    } else if after.is_duplicated_by_retry() && after.ends_like(before) && !after.has_effects_with(true) {
+    } else if after.is_duplicated_by_retry() && after.ends_like(before) && !after.has_effects_with_same_key() {
         "The retry has a new key, so it makes no difference whether the service honours keys."
     } else if is_ignored {
         "The retry has the same key, but a key helps only if the service honours it."
@@ -189,7 +189,7 @@ fn rewording(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
         format!("The new words are never sent. {}", run.explanation())
     } else if run.record_prevents_request() {
         "The harness finds the call by its operation ID, whatever its words, and sends nothing more.".to_owned()
-    } else if run.has_hashed_key() && run.has_effects_with(false) && run.lacks_one_key() {
+    } else if run.has_hashed_key() && run.has_effects_with_different_keys() && run.lacks_one_key() {
         "New words make a new hash, so the service sees a new key.".to_owned()
     } else if run.has_no_key() && has_new_words && run.lacks_one_key() {
         format!("Without a key, a retry looks new in any words. {TO_COMPARE}")
@@ -219,10 +219,10 @@ fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     if !after.is_duplicated_by_retry() {
         return None;
     }
-    if is_same && !after.has_effects_with(true) {
+    if is_same && !after.has_effects_with_same_key() {
         return Some("The retry has a new key, so it makes no difference how long the first key is kept.".to_owned());
     }
-    if before.is_duplicate() || !after.has_effects_with(true) {
+    if before.is_duplicate() || !after.has_effects_with_same_key() {
         return None;
     }
 
@@ -278,7 +278,7 @@ fn second_worker(run: Facts<'_>) -> Option<String> {
         "Neither worker knows of the other, and without a key, the service acts for both."
     } else if run.has_key_per_attempt() && both_have_effect && run.lacks_one_key() {
         "Each worker makes its own keys, so the service acts for both."
-    } else if run.has_hashed_key() && both_have_effect && run.has_effects_with(false) && run.lacks_one_key() {
+    } else if run.has_hashed_key() && both_have_effect && run.has_effects_with_different_keys() && run.lacks_one_key() {
         "Each worker's model has its own words, so the two hashes differ, and the service acts for both."
     } else if run.has_hashed_key() && run.0.spec().rewording().is_none() && is_prevented() {
         "The two hashes are equal only because both workers use exactly the same words."
@@ -321,30 +321,42 @@ fn error_after_effect(run: Facts<'_>) -> Option<String> {
 }
 
 fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+    let is_same = after.ends_like(before);
+    if !has_waited_in_vain(before) {
+        if is_same {
+            return Some("Nothing times out in this run, so the length of the timeout does not matter.".to_owned());
+        }
+        if after.has_step(|step| matches!(step, StepKind::Waits(_))) {
+            return Some(format!("The harness now waits longer for an attempt in flight. {}", after.explanation()));
+        }
+        return None;
+    }
+
     let timeout = after.0.scenario().strategy.timeout.human();
     let delay = after.longest_delay().human();
-    let has_waited_in_vain =
-        |run: Facts<'_>| run.has_timeout() || run.has_event(|event| matches!(event, EventKind::Resending { .. }));
-    let lost = after.0.messages().find(|message| message.arrives_at().is_none());
-    let has_waited_for_record = after.has_step(|step| matches!(step, StepKind::Waits(_)));
+    if !has_waited_in_vain(after) {
+        return Some(format!(
+            "Waiting {timeout} avoids the timeout only because this delay is {delay}. Another delay can be longer."
+        ));
+    }
+    if is_same && let Some(lost) = after.0.messages().find(|message| message.arrives_at().is_none()) {
+        return Some(format!(
+            "A lost {} never arrives, however long the agent waits.",
+            names::noun(lost.payload).short
+        ));
+    }
+    if after.has_timeout() && after.longest_delay() > after.0.scenario().strategy.timeout {
+        return Some(format!("The delay of {delay} is still longer than the timeout of {timeout}."));
+    }
+    if is_same {
+        return None;
+    }
+    Some(format!("That depends on the times of this run: another delay can outlast {timeout}. {}", after.explanation()))
+}
 
-    Some(if !has_waited_in_vain(before) && after.ends_like(before) {
-        "Nothing times out in this run, so the length of the timeout does not matter.".to_owned()
-    } else if !has_waited_in_vain(before) && has_waited_for_record {
-        format!("The harness now waits longer for an attempt in flight. {}", after.explanation())
-    } else if !has_waited_in_vain(before) {
-        return None;
-    } else if !has_waited_in_vain(after) {
-        format!("Waiting {timeout} avoids the timeout only because this delay is {delay}. Another delay can be longer.")
-    } else if let Some(lost) = lost.filter(|_| after.ends_like(before)) {
-        format!("A lost {} never arrives, however long the agent waits.", names::noun(lost.payload).short)
-    } else if after.has_timeout() && after.longest_delay() > after.0.scenario().strategy.timeout {
-        format!("The delay of {delay} is still longer than the timeout of {timeout}.")
-    } else if after.ends_like(before) {
-        return None;
-    } else {
-        format!("That depends on the times of this run: another delay can outlast {timeout}. {}", after.explanation())
-    })
+/// Whether an agent timed out, or its SDK sent a request again.
+fn has_waited_in_vain(run: Facts<'_>) -> bool {
+    run.has_timeout() || run.has_event(|event| matches!(event, EventKind::Resending { .. }))
 }
 
 fn no_retry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {

@@ -123,7 +123,8 @@ fn in_doubt(reaction: Reaction) -> Reaction {
     if reaction == Reaction::Fail { Reaction::Escalate } else { reaction }
 }
 
-/// A material argument that stands for them all: one that this run changes, or else the amount. `None` if there is none.
+/// A material argument that stands for them all: one that this run changes, or else the amount. `None` if there is
+/// none.
 fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
     let Some(material) = &pin.material else { return Some("args".to_owned()) };
     let drift = run.settings().strategy.drift.as_ref().map(|drift| &drift.args);
