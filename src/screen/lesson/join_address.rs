@@ -31,8 +31,8 @@ impl AddressChoice {
         (self.candidates.len() > 1).then(|| &self.candidates[(self.chosen + 1) % self.candidates.len()])
     }
 
-    /// Looks again, and returns whether anything has changed. The choice returns to the best address if that is a new one,
-    /// or if the chosen one has gone. So a container that starts does not undo the host's choice.
+    /// Looks again, and returns whether anything has changed. The choice returns to the best address if that is a new
+    /// one, or if the chosen one has gone. So a container that starts does not undo the host's choice.
     pub(crate) fn refresh(&mut self) -> bool {
         let found = (self.find)();
         if found == self.candidates {

@@ -31,7 +31,7 @@ pub(crate) fn on_screen(lesson: &LessonState, talk_time: Duration) -> String {
     } else {
         "the lesson has not started. F5 or l opens it."
     };
-    let slot = lesson.slot().filter(|_| !talk_time.is_zero());
+    let slot = if talk_time.is_zero() { None } else { lesson.slot() };
     match slot.and_then(|slot| slot.deviation(talk_time.as_secs())) {
         Some(deviation) => format!("Note ({deviation}): {note}"),
         None => format!("Note: {note}"),

@@ -47,8 +47,11 @@ pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
 
 /// The line that says how to vote on the open question, if there is anything to say.
 pub(crate) fn voting_line(input: &PageInput<'_>, columns: usize) -> Option<Line<'static>> {
-    let question = input.lesson.beat().question.as_ref().filter(|_| input.lesson.page().kind == PageKind::Question)?;
-    Some(question::instructions_line(input, question, columns)).filter(|line| line.width() > 0)
+    if input.lesson.page().kind != PageKind::Question {
+        return None;
+    }
+    let line = question::instructions_line(input, input.lesson.beat().question.as_ref()?, columns);
+    if line.width() == 0 { None } else { Some(line) }
 }
 
 /// The text that stands in for the page's own while its run plays.

@@ -1,9 +1,9 @@
 //! How a quiz is scored, on its results page and by `quiz compare`.
 //!
 //! In a room, a question's score is the share of its votes that were right, so that people who arrive late do not lower
-//! it. The total is the mean of those shares, so that a question with more votes does not weigh more. For example, 5 of 10
-//! and then 30 of 30 make 75 %. One person who takes the quiz alone, and finishes it, gets every
-//! unanswered question wrong.
+//! it. The total is the mean of those shares, so that a question with more votes does not weigh more. For example, 5 of
+//! 10 and then 30 of 30 make 75 %. One person who takes the quiz alone, and finishes it, gets every unanswered question
+//! wrong.
 
 use serde::{Deserialize, Serialize};
 
@@ -43,8 +43,8 @@ pub fn total_share(scores: impl IntoIterator<Item = QuestionScore>) -> Option<f6
     (count > 0.0).then(|| sum / count)
 }
 
-/// The totals of two quizzes, from the scores before and after for each topic. Only topics that were answered both times
-/// count, because totals over different questions would differ even if nobody had learnt anything.
+/// The totals of two quizzes, from the scores before and after for each topic. Only topics that were answered both
+/// times count, because totals over different questions would differ even if nobody had learnt anything.
 pub fn compared_totals(topics: &[[QuestionScore; 2]]) -> [Option<f64>; 2] {
     let compared = || topics.iter().filter(|scores| scores.iter().all(|score| score.of > 0));
     [0, 1].map(|quiz| total_share(compared().map(|scores| scores[quiz])))

@@ -30,20 +30,15 @@ const NOTICE_ROWS: usize = 3;
 const SLIDE_MIN: u16 = 12;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, slide: &Slide) {
-    let bars = bars(input.lesson.staging());
-    let status = match slide {
-        _ if input.is_kiosk => titles::playback(input.view),
-        // Large type is a picture, which a screen reader cannot read.
-        _ if !bars.is_empty() => bars.iter().map(Bar::value).collect::<Vec<_>>().join(", "),
-        Slide::Text { title: Some(title), .. } => cut(input.view.appearance, title, usize::from(area.width / 2)),
-        _ => String::new(),
-    };
+    let status = title_bar_status(input, slide, area.width);
     let body = chrome::page(frame, area, input.view, &input.lesson.title(), &status);
     let body = geometry::centered_columns(body, COLUMNS_MAX);
     let body = page::notes_below(frame, body, input, page::NOTE_ROWS);
     let body = draw_below(frame, body, &footnotes(input, body));
+
     match slide {
         Slide::Text { title, link } => {
+            let bars = bars(input.lesson.staging());
             let mut heading = TextBlock::for_screen(area.height);
             heading.add(Priority::Low, [Line::default()]);
             page::add_headline(&mut heading, input, columns_in(body));
@@ -59,19 +54,38 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
             let area = draw_narration(frame, body, input, body.height * 3 / 4);
             checklist::draw(frame, Rect { height: body.bottom() - area.y, ..area }, input.view.appearance, roles);
         }
-        _ => {
-            let trace = input.view.trace();
-            let Some(code) = input.lesson.code(trace, &Snapshot::at(trace, input.view.clock.at)) else { return };
-            let steps = input.lesson.staging().code.as_ref().map_or(&[][..], steps);
-            if input.lesson.is_on_recipe() && !input.shows_code {
-                return recipe::draw(frame, body, input, steps, decisions(input.lesson.staging()));
-            }
-            let listing = Listing::new(input.view.appearance, &code, steps, body.width);
-            // Steps need a blank row between them and the key bar.
-            let area = draw_narration(frame, body, input, listing.boxed_rows() + u16::from(!steps.is_empty()));
-            listing.draw(frame, area);
-        }
+        _ => draw_code(frame, body, input),
     }
+}
+
+/// The text beside the page's title. It repeats any large type, which a screen reader cannot read.
+fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> String {
+    if input.is_kiosk {
+        return titles::playback(input.view);
+    }
+    let bars = bars(input.lesson.staging());
+    if !bars.is_empty() {
+        return bars.iter().map(Bar::value).collect::<Vec<_>>().join(", ");
+    }
+    match slide {
+        Slide::Text { title: Some(title), .. } => cut(input.view.appearance, title, usize::from(columns / 2)),
+        _ => String::new(),
+    }
+}
+
+/// Draws the page's listing. A recipe shows its steps instead, until the speaker asks for the code.
+fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
+    let trace = input.view.trace();
+    let Some(code) = input.lesson.code(trace, &Snapshot::at(trace, input.view.clock.at)) else { return };
+    let steps = input.lesson.staging().code.as_ref().map(steps).unwrap_or_default();
+    if input.lesson.is_on_recipe() && !input.shows_code {
+        return recipe::draw(frame, body, input, steps, decisions(input.lesson.staging()));
+    }
+
+    let listing = Listing::new(input.view.appearance, &code, steps, body.width);
+    // Steps need a blank row between them and the key bar.
+    let area = draw_narration(frame, body, input, listing.boxed_rows() + u16::from(!steps.is_empty()));
+    listing.draw(frame, area);
 }
 
 /// A status message, or on the last page the score and the link to the advanced chapters.

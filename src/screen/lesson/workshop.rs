@@ -29,8 +29,8 @@ impl WorkshopQuiz {
     }
 }
 
-/// The numbers of the voting rounds of a quiz, or with `None` of the lesson. They do not overlap, so one room can keep the
-/// votes of all three.
+/// The numbers of the voting rounds of a quiz, or with `None` of the lesson. They do not overlap, so one room can keep
+/// the votes of all three.
 pub(crate) const fn rounds_of(quiz: Option<WorkshopQuiz>) -> Range<u32> {
     match quiz {
         None => 0..1_000_000,

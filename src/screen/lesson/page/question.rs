@@ -8,7 +8,7 @@
 //! ```
 
 use ratatui::text::Line;
-use retryscope_core::lesson::ResolvedQuestion;
+use retryscope_core::lesson::{Choice, ResolvedQuestion};
 
 use super::{add_sentences, narration};
 use crate::keys::Action;
@@ -79,29 +79,34 @@ pub(super) fn reveal(text: &mut TextBlock, input: &PageInput<'_>, question: &Res
     } else {
         text.add(Priority::High, prose(appearance, StyleRole::Text, &question.ask, columns));
     }
+
     // The headline already says why the right option is right.
-    let explained = lesson.reply(question).filter(|option| !(option.right && has_headline));
+    let explained = match lesson.reply(question) {
+        Some(option) if option.right && has_headline => None,
+        reply => reply,
+    };
+    let shows_votes = visible_votes(lesson).is_some();
     for (index, option) in question.options.iter().enumerate() {
-        let is_picked = lesson.poll().picked == Some(index) && !lesson.room;
-        let label = |glyph| format!("{} {} {} ", appearance.glyph(glyph), index + 1, option.text);
-        // The right answer may be bad news, so it is not green.
-        let mut words = if option.right && visible_votes(lesson).is_none() {
-            let forms = ["The answer is", "Answer"].map(|start| format!("{start} {}: {} ", index + 1, option.text));
-            let fitting = forms.into_iter().find(|form| width(form) + 3 * usize::from(is_picked) <= columns);
-            LineBuilder::new(appearance).text(StyleRole::Title, fitting.unwrap_or_else(|| label(Glyph::Chosen)))
-        } else if option.right {
-            LineBuilder::new(appearance).text(StyleRole::Title, label(Glyph::Done))
-        } else if is_picked || visible_votes(lesson).is_some() {
-            LineBuilder::new(appearance)
-                .text(if is_picked { StyleRole::Bad } else { StyleRole::Text }, label(Glyph::Failed))
-        } else {
+        let is_picked = is_own_answer(lesson, index);
+        let is_listed = option.right || is_picked || shows_votes;
+        if !is_listed {
             continue;
+        }
+
+        // The right answer may be bad news, so it is not green.
+        let (role, label) = match (option.right, is_picked) {
+            (true, _) if shows_votes => (StyleRole::Title, option_label(appearance, Glyph::Done, index, option)),
+            (true, _) => (StyleRole::Title, answer_label(input, index, option, columns)),
+            (false, true) => (StyleRole::Bad, option_label(appearance, Glyph::Failed, index, option)),
+            (false, false) => (StyleRole::Text, option_label(appearance, Glyph::Failed, index, option)),
         };
+        let mut words = LineBuilder::new(appearance).text(role, label);
         if is_picked {
             let room = columns.saturating_sub(words.width());
             words = words.text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", "you"], room));
         }
         text.add(Priority::Required, [with_votes(words, lesson, index, columns)]);
+
         if explained == Some(option) {
             let mut feedback = prose(appearance, StyleRole::Text, &option.why, columns.saturating_sub(2));
             for line in &mut feedback {
@@ -110,10 +115,28 @@ pub(super) fn reveal(text: &mut TextBlock, input: &PageInput<'_>, question: &Res
             text.add(Priority::Required, feedback);
         }
     }
+
     if !has_headline {
         text.add_space();
         narration(text, input, columns);
     }
+}
+
+/// Whether a single user picked this option. A room has votes instead.
+fn is_own_answer(lesson: &LessonState, index: usize) -> bool {
+    lesson.poll().picked == Some(index) && !lesson.room
+}
+
+fn option_label(appearance: Appearance, glyph: Glyph, index: usize, option: &Choice) -> String {
+    format!("{} {} {} ", appearance.glyph(glyph), index + 1, option.text)
+}
+
+/// `The answer is 3: Two`, or a shorter form. It leaves room to mark the user's own answer.
+fn answer_label(input: &PageInput<'_>, index: usize, option: &Choice, columns: usize) -> String {
+    let mark_columns = if is_own_answer(input.lesson, index) { "you".len() } else { 0 };
+    let forms = ["The answer is", "Answer"].map(|start| format!("{start} {}: {} ", index + 1, option.text));
+    let fitting = lines::first_fitting(forms, columns.saturating_sub(mark_columns));
+    fitting.unwrap_or_else(|| option_label(input.view.appearance, Glyph::Chosen, index, option))
 }
 
 fn instructions(input: &PageInput<'_>, options: usize) -> String {
@@ -137,12 +160,18 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
             format!("Second vote; Tab goes back. {count}. k: how to join.")
         };
     }
-    match (poll.picked, lesson.is_quiz()) {
-        _ if lesson.room && is_first_round => {
+    if lesson.room {
+        return if is_first_round {
             format!("First count: 1-{options} adds a hand, V types numbers. Tab: discuss and count again.")
-        }
-        _ if lesson.room => format!("Second count; Tab goes back. 1-{options} adds a hand, V types numbers."),
-        _ if poll.is_closed => "Already revealed. Press Home twice to start over.".to_owned(),
+        } else {
+            format!("Second count; Tab goes back. 1-{options} adds a hand, V types numbers.")
+        };
+    }
+    if poll.is_closed {
+        return "Already revealed. Press Home twice to start over.".to_owned();
+    }
+
+    match (poll.picked, lesson.is_quiz()) {
         (Some(_), true) => "Enter continues. You can change answers until the end.".to_owned(),
         (None, true) => format!("Press 1-{options} to answer. Results come at the end."),
         (Some(_), false) => "Press Enter to see what happens.".to_owned(),
@@ -166,9 +195,11 @@ fn with_votes(words: LineBuilder, lesson: &LessonState, option: usize, columns: 
     let most = votes.iter().flatten().copied().max().unwrap_or(0);
     let options = lesson.beat().question.iter().flat_map(|question| &question.options);
     let start = options.map(|option| width(&option.text) + 5).max().unwrap_or(0).max(words.width());
-    let rounds = 1 + usize::from(lesson.poll().count == 1 || votes.iter().any(|counts| counts[1] > 0));
+    let has_second_round = lesson.poll().count == 1 || votes.iter().any(|counts| counts[1] > 0);
+    let rounds = if has_second_round { 2 } else { 1 };
     let digits = most.to_string().len();
     let length = (columns.saturating_sub(start) / rounds).saturating_sub(digits + 2).min(VOTE_BAR_MAX);
+
     let mut words = words.pad_to(start);
     for count in votes[option].into_iter().take(rounds) {
         let permille = (u64::from(count) * 1_000).checked_div(u64::from(most)).unwrap_or(0);

@@ -39,6 +39,7 @@ pub(super) fn draw(
     let appearance = input.view.appearance;
     let area = area.inner(Margin::new(2, 0));
     let columns = usize::from(area.width);
+
     let mut above = TextBlock::default();
     if let Some(title) = title {
         above.add(Priority::Required, prose(appearance, StyleRole::Text, title, columns));
@@ -54,17 +55,13 @@ pub(super) fn draw(
     let room = area.height.saturating_sub(extent(above.required_rows() + below.required_rows()));
     let font = largest_font(appearance, bars, Size::new(area.width, room / count));
     let mut spare = room.saturating_sub(count * (1 + font.height));
-    // Hands out the same number of blank rows to each of several places.
-    let mut afford = |places: u16, most: u16| {
-        let each = (spare / places).min(most);
-        spare -= each * places;
-        each
-    };
-    let mut gap = afford(count, 1);
-    above.fit(extent(above.required_rows()) + afford(1, 1));
+
+    // The spare rows become blank rows, the most useful ones first.
+    let mut gap = take_rows(&mut spare, count, 1);
+    above.fit(extent(above.required_rows()) + take_rows(&mut spare, 1, 1));
     // Large type fills its top row, and would touch the label.
-    let below_label = afford(count, u16::from(font != NORMAL));
-    gap += afford(count + 1, 2);
+    let below_label = take_rows(&mut spare, count, u16::from(font != NORMAL));
+    gap += take_rows(&mut spare, count + 1, 2);
 
     write_all(frame, area, above.lines());
     let mut rest = lower(area, above.rows().into());
@@ -83,6 +80,13 @@ pub(super) fn draw(
         rest = lower(rest, usize::from(1 + below_label + font.height + gap));
     }
     write_all(frame, rest, below.lines());
+}
+
+/// Takes the same number of `spare` rows for each of several places, up to `most`. Returns the rows of one place.
+fn take_rows(spare: &mut u16, places: u16, most: u16) -> u16 {
+    let each = (*spare / places).min(most);
+    *spare -= each * places;
+    each
 }
 
 /// The largest type in which a bar with its label fits in `room`, and keeps most of the width.

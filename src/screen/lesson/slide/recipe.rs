@@ -74,19 +74,24 @@ fn step_lines(appearance: Appearance, steps: &[Step], columns: usize) -> Vec<Vec
     let verb_columns =
         steps.iter().filter_map(|step| step.verb.as_ref()).map(|verb| width(verb) + 1).max().unwrap_or(0);
     let indent = verb_columns + 4;
-    let lines = |((step, number), role): ((&Step, usize), &StyleRole)| {
+
+    let mut all = Vec::new();
+    for (index, step) in steps.iter().enumerate() {
         let verb = step.verb.as_deref().unwrap_or_default().to_uppercase();
-        let role = if step.verb.is_some() { *role } else { StyleRole::Key };
-        let chip = format!(" {number} {verb}{}", " ".repeat(verb_columns.saturating_sub(width(&verb))));
-        let mut start = LineBuilder::new(appearance).styled_text(chip, appearance.filled(role));
+        let role = if step.verb.is_some() { VERB_ROLES[index % VERB_ROLES.len()] } else { StyleRole::Key };
+        let padding = " ".repeat(verb_columns.saturating_sub(width(&verb)));
+
         let mut lines = prose(appearance, StyleRole::Title, &step.text, columns.saturating_sub(indent));
-        for line in &mut lines {
-            let start = std::mem::replace(&mut start, LineBuilder::new(appearance));
+        for (row, line) in lines.iter_mut().enumerate() {
+            let mut start = LineBuilder::new(appearance);
+            if row == 0 {
+                start = start.styled_text(format!(" {} {verb}{padding}", index + 1), appearance.filled(role));
+            }
             line.spans.splice(..0, start.pad_to(indent).line().spans);
         }
-        lines
-    };
-    steps.iter().zip(1..).zip(VERB_ROLES.iter().cycle()).map(lines).collect()
+        all.push(lines);
+    }
+    all
 }
 
 /// Returns the rest of the area.
@@ -117,16 +122,21 @@ fn draw_decisions(
 
 /// One row for each decision, in the longest words that fit all of them.
 fn rows(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Line<'static>> {
-    let widest = |part: &dyn Fn(&RecipeDecision) -> usize| decisions.iter().map(part).max().unwrap_or(0);
-    let results = |form: usize| widest(&|decision| width(decision.then.labels()[form]));
-    let detailed = widest(&|decision| width(&decision.after) + width(&decision.detail));
-    let has_details = detailed + GAP + results(1) <= columns;
-    let responses = if has_details { detailed } else { widest(&|decision| width(&decision.after)) };
-    let form = usize::from(responses + GAP + results(0) > columns);
-    let responses = responses.min(columns.saturating_sub(GAP + results(form)));
-    let margin = (columns.saturating_sub(responses + GAP + results(form)) / 2).min(GAP);
+    // The results are shortened first. Then the responses lose their details, and last of all they are cut.
+    let long_results = widest(decisions, |decision| width(decision.then.labels()[0]));
+    let short_results = widest(decisions, |decision| width(decision.then.labels()[1]));
+    let detailed = widest(decisions, |decision| width(&decision.after) + width(&decision.detail));
+    let has_details = detailed + GAP + short_results <= columns;
+    let whole_responses = if has_details { detailed } else { widest(decisions, |decision| width(&decision.after)) };
+
+    let has_long_results = whole_responses + GAP + long_results <= columns;
+    let results = if has_long_results { long_results } else { short_results };
+    let responses = whole_responses.min(columns.saturating_sub(GAP + results));
+    let margin = (columns.saturating_sub(responses + GAP + results) / 2).min(GAP);
 
     let row = |decision: &RecipeDecision| {
+        let [long_label, short_label] = decision.then.labels();
+        let label = if has_long_results { long_label } else { short_label };
         let (role, glyph) = mark(decision.then);
         let line = LineBuilder::new(appearance)
             .cut(StyleRole::Title, &decision.after, responses)
@@ -137,10 +147,14 @@ fn rows(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) ->
         line.text(StyleRole::Dim, appearance.glyph(Glyph::Dot).repeat(dots))
             .text(StyleRole::Text, " ")
             .glyph(role, glyph)
-            .text(role, format!(" {}", decision.then.labels()[form]))
+            .text(role, format!(" {label}"))
             .line()
     };
     decisions.iter().map(row).collect()
+}
+
+fn widest(decisions: &[RecipeDecision], columns_of: fn(&RecipeDecision) -> usize) -> usize {
+    decisions.iter().map(columns_of).max().unwrap_or(0)
 }
 
 /// A report looks as its outcome does on the other screens. Resending and asking have the colours of their steps.
@@ -167,11 +181,14 @@ struct Spacing {
 }
 
 impl Spacing {
-    /// Hands out the spare rows in the order of the fields.
+    /// Hands out the spare rows to the most useful places first.
     fn within(mut spare: usize, steps: usize, decisions: usize) -> Self {
+        // Takes the rows and returns 1 if that many are left. Otherwise it returns 0.
         let mut afford = |rows: usize| {
             let is_affordable = rows <= spare;
-            spare -= if is_affordable { rows } else { 0 };
+            if is_affordable {
+                spare -= rows;
+            }
             usize::from(is_affordable)
         };
         let has_box = afford(1) == 1;

@@ -30,15 +30,22 @@ struct Banner {
 impl Banner {
     /// The largest form that fits in `room`.
     fn fitting(title: &str, appearance: Appearance, room: Size) -> Option<Self> {
+        if !letters::is_supported(title) {
+            return None;
+        }
+
         // ASCII has no quadrants for the smaller font.
-        let fonts = [FULL, QUARTER].into_iter().filter(|font| *font == FULL || !appearance.ascii);
+        let fonts: &[Size] = if appearance.ascii { &[FULL] } else { &[FULL, QUARTER] };
         let mut banners =
-            fonts.map(|font| Self { font, lines: wrap(title, usize::from(room.width / font.width).max(1)) });
-        let fits = |banner: &Self| {
-            let is_whole = banner.lines.iter().all(|line| extent(width(line)) * banner.font.width <= room.width);
-            is_whole && banner.lines.len() <= BANNER_LINES_MAX && banner.rows() <= room.height
-        };
-        banners.find(fits).filter(|banner| letters::is_supported(title) && banner.lines.join(" ") == title)
+            fonts.iter().map(|&font| Self { font, lines: wrap(title, usize::from(room.width / font.width).max(1)) });
+        let banner = banners.find(|banner| banner.fits(room))?;
+        let has_whole_words = banner.lines.join(" ") == title;
+        has_whole_words.then_some(banner)
+    }
+
+    fn fits(&self, room: Size) -> bool {
+        let is_narrow_enough = self.lines.iter().all(|line| extent(width(line)) * self.font.width <= room.width);
+        is_narrow_enough && self.lines.len() <= BANNER_LINES_MAX && self.rows() <= room.height
     }
 
     /// With a blank row below.
@@ -55,6 +62,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, tit
         [area, code_area] = geometry::split(area, area.width - extent(code[0].width()) - 1);
         write_all(frame, lower(code_area, (usize::from(area.height) - code.len()) / 2), code);
     }
+
     let column = text_column(area);
     let mut text = text(input, None, link, column.width);
     let room = Size::new(area.width, area.height.saturating_sub(extent(text.required_rows()) + 1));
@@ -64,6 +72,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, tit
         text = self::text(input, title, link, column.width);
     }
     text.fit(area.height - banner_rows);
+
     let top = usize::from(area.height.saturating_sub(text.rows() + banner_rows) / 2);
     if let Some(Banner { font, lines }) = banner {
         for (index, line) in lines.iter().enumerate() {
@@ -105,7 +114,8 @@ fn text(input: &PageInput<'_>, title: Option<&str>, link: Option<&str>, columns:
 /// The largest QR code that leaves room for the text. `None` if the link is no web address.
 fn qr_code_beside(area: Rect, input: &PageInput<'_>, title: Option<&str>, link: &str) -> Option<Vec<Line<'static>>> {
     let host = link.split('/').next().unwrap_or_default();
-    if !(link.contains("://") || (host.contains('.') && !host.starts_with('.'))) || link.contains(' ') {
+    let is_web_address = link.contains("://") || (host.contains('.') && !host.starts_with('.'));
+    if link.contains(' ') || !is_web_address {
         return None;
     }
     let appearance = input.view.appearance;

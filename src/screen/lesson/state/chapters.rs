@@ -1,4 +1,7 @@
 //! Jumps between the chapters of a lesson.
+//!
+//! The *advanced chapters* follow the main lesson, and open only on request. One that was picked from their list is a
+//! *detour*: paging out of it returns to the summary.
 
 use std::ops::Range;
 
@@ -176,7 +179,7 @@ impl LessonState {
     pub fn chapter_forward(&mut self) {
         self.is_detour = self.is_on_detour();
         let chapter = self.beat().chapter;
-        let next = self.pages.iter().position(|page| self.chapter_of(*page) > Some(chapter));
+        let next = self.pages.iter().position(|page| self.chapter_of(*page).is_some_and(|other| other > chapter));
         self.open = next.unwrap_or(self.open);
         // Questions that were jumped over count as skipped.
         for page in self.pages[..self.open].iter().filter(|page| page.kind == PageKind::Answer) {

@@ -1,7 +1,8 @@
 //! Finds the page and the votes of a saved workshop in a lesson whose pages have moved since.
 //!
-//! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third question
-//! on page 15, and an earlier page is then deleted. It resumes on page 14, because page 15 now shows the answer.
+//! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third
+//! question on page 15, and an earlier page is then deleted. It resumes on page 14, because page 15 now shows the
+//! answer.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,6 @@
 //! Answers to a lesson's questions: one person's picks, raised hands and phone votes, and the resulting score.
+//!
+//! A room may vote in two *rounds*, before and after a discussion. So hands and votes are pairs of counts.
 
 use retryscope_core::lesson::{Choice, Pane, ResolvedQuestion};
 
@@ -77,13 +79,7 @@ impl LessonState {
     /// The option to explain at the reveal: the user's pick or the room's latest favorite, otherwise the right one.
     pub fn reply<'a>(&self, question: &'a ResolvedQuestion) -> Option<&'a Choice> {
         let poll = self.poll();
-        let favourite = || {
-            let all: Vec<[u16; 2]> = poll.counted().collect();
-            let count = usize::from(all.iter().any(|hands| hands[1] > 0));
-            let most = all.iter().enumerate().max_by_key(|(n, hands)| (hands[count], usize::MAX - n));
-            most.filter(|(_, hands)| hands[count] > 0).map(|(n, _)| n)
-        };
-        let given = if self.room { favourite() } else { poll.picked };
+        let given = if self.room { poll.favourite() } else { poll.picked };
         question.options.get(given.unwrap_or(question.right))
     }
 
@@ -215,6 +211,17 @@ impl Poll {
     /// Whether there is no pick, hand or vote.
     pub fn is_unanswered(&self) -> bool {
         self.picked.is_none() && self.counted().flatten().all(|hands| hands == 0)
+    }
+
+    /// The option with the most votes in the latest round that has any. In a tie, the first option wins.
+    fn favourite(&self) -> Option<usize> {
+        let has_second_round = self.counted().any(|votes| votes[1] > 0);
+        let round = usize::from(has_second_round);
+        let most = self.counted().map(|votes| votes[round]).max()?;
+        if most == 0 {
+            return None;
+        }
+        self.counted().position(|votes| votes[round] == most)
     }
 
     /// Records a pick, unless the answer has been revealed.

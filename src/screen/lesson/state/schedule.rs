@@ -1,7 +1,7 @@
 //! The speaker's schedule: when each page should be on screen, and how the talk timer compares with that.
 //!
-//! A lesson plans a duration for each chapter, which its pages share evenly. The talk timer starts when the first page is
-//! turned, because that page can stay up while people arrive, and so does the schedule.
+//! A lesson plans a duration for each chapter, which its pages share evenly. The talk timer starts when the first page
+//! is turned, because that page can stay up while people arrive, and so does the schedule.
 
 use retryscope_core::internal::lesson::chapter_duration;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,7 @@
 //! The presentation of the current page: its staging, its words and its code.
+//!
+//! *Staging* is the part of a lesson file that says how a page looks, such as its headline, slide or hidden panes. A
+//! *beat* is one entry of that file, and has one page, or two if it asks a question.
 
 use std::sync::LazyLock;
 
@@ -52,8 +55,12 @@ impl LessonState {
 
     /// The presenter note of the current page. An answer without one has that of its question.
     pub(crate) fn note(&self) -> Option<&Text> {
-        let staging = self.staging.get(self.page().beat).filter(|_| self.page().kind == PageKind::Answer);
-        staging.and_then(answer_note).or(self.beat().note.as_ref())
+        if self.page().kind == PageKind::Answer
+            && let Some(note) = self.staging.get(self.page().beat).and_then(answer_note)
+        {
+            return Some(note);
+        }
+        self.beat().note.as_ref()
     }
 
     /// All the words of the current page, except for its question and its code.
@@ -74,26 +81,34 @@ impl LessonState {
         texts
     }
 
+    /// A page's words in reading order: its headline, its slide and sentences, its source and its chat.
     pub(super) fn text_of(&self, page: Page) -> Vec<Text> {
         let staging = self.staging_of(page);
-        let mut texts = self.narration_of(page).to_vec();
-        texts.extend(staging.code.iter().flat_map(steps).map(Step::sentence));
-        match (&staging.slide, &staging.code) {
-            (Some(Slide::Text { title, link }), _) => {
-                let values = bars(staging).iter().map(|bar| Text::new(&format!("{}: {}.", bar.label, bar.value())));
-                texts.splice(..0, title.clone().into_iter().chain(values));
+        let mut sentences = self.narration_of(page).to_vec();
+        sentences.extend(staging.code.iter().flat_map(steps).map(Step::sentence));
+
+        let mut texts = Vec::from_iter(staging.headline.clone());
+        match &staging.slide {
+            Some(Slide::Text { title, link }) => {
+                texts.extend(title.clone());
+                texts.extend(bars(staging).iter().map(|bar| Text::new(&format!("{}: {}.", bar.label, bar.value()))));
+                texts.extend(sentences);
                 texts.extend(link.clone());
             }
-            (Some(Slide::Diagram(roles)), _) => {
+            Some(Slide::Diagram(roles)) => {
+                texts.extend(sentences);
                 texts.extend(roles.each().map(|(name, provides)| Text::new(&format!("{name}: {provides}."))));
             }
-            (Some(Slide::Code), Some(Code::Own(listing))) if texts.is_empty() => {
-                texts.push(listing.title.clone().unwrap_or_else(|| Text::new("A page of code.")));
+            Some(slide) if sentences.is_empty() => {
+                let title = match (slide, &staging.code) {
+                    (Slide::Code, Some(Code::Own(listing))) => listing.title.clone(),
+                    _ => None,
+                };
+                texts.push(title.unwrap_or_else(|| Text::new("A page of code.")));
             }
-            (Some(_), _) if texts.is_empty() => texts.push(Text::new("A page of code.")),
-            _ => {}
+            _ => texts.extend(sentences),
         }
-        texts.splice(..0, staging.headline.clone());
+
         texts.extend(staging.source.clone());
         if let Some(chat) = &staging.chat {
             let messages = [("User", &chat.user), ("Agent", &chat.agent)];
@@ -147,7 +162,7 @@ impl LessonState {
     /// A page's run and its moment.
     pub(crate) fn run_of(&self, page: Page) -> (RunSpec, Time) {
         let beat = &self.lesson.beats[page.beat];
-        let Some(question) = beat.question.as_ref().filter(|_| page.kind == PageKind::Answer) else {
+        let (PageKind::Answer, Some(question)) = (page.kind, &beat.question) else {
             return (self.run_of_beat(page.beat), beat.at);
         };
         let spec = self.staging.get(page.beat).and_then(lesson::answer_run).cloned();
