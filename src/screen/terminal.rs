@@ -1,6 +1,7 @@
 //! The event loop, which connects a [`Program`] to the terminal.
 //!
-//! Only this module and its folder touch the terminal, files, threads and the wall clock. `clippy.toml` bans them elsewhere.
+//! Only this module and its folder touch the terminal, files, threads and the wall clock. `clippy.toml` bans them
+//! elsewhere.
 
 mod double_lines;
 pub(crate) mod findings;
@@ -170,30 +171,38 @@ fn event_loop<P: Program>(
     extensions: &Extensions<P>,
 ) -> Result<u8, Error> {
     // The time of the last `advance`, while an animation is running.
-    let mut since: Option<Instant> = None;
+    let mut last_advance: Option<Instant> = None;
     let mut last_size = None;
     let mut last_page = None;
     loop {
         let size = output::size().map_err(cannot(WRITE))?;
-        if last_size.replace(size) != Some(size) {
+        if last_size != Some(size) {
+            last_size = Some(size);
             program.resized(size);
         }
         let page = (extensions.page)(program);
-        if std::mem::replace(&mut last_page, page) != page {
+        if last_page != page {
+            last_page = page;
             screen.overwrite();
         }
         screen.capture_mouse(program.wants_mouse()).map_err(cannot(WRITE))?;
         screen.draw(size, |frame| (extensions.draw)(program, frame)).map_err(cannot(WRITE))?;
-        let wake = program.wake().map(|wake| wake.max(WAKE_MIN));
-        since = wake.and(since.or_else(|| Some(Instant::now())));
-        // Drawing has used up part of the time until the next frame.
-        let messages =
-            inbox.wait(wake.zip(since).map(|(wake, since)| wake.saturating_sub(since.elapsed()).max(WAKE_MIN)));
-        if let (Some(wake), Some(last)) = (wake, since) {
+
+        let messages = if let Some(wake) = program.wake() {
+            let wake = wake.max(WAKE_MIN);
+            let start = last_advance.unwrap_or_else(Instant::now);
+            // Drawing has used up part of the time until the next frame.
+            let messages = inbox.wait(Some(wake.saturating_sub(start.elapsed()).max(WAKE_MIN)));
+
             let now = Instant::now();
-            program.advance((now - last).min(wake + LATE_MAX));
-            since = Some(now);
-        }
+            program.advance((now - start).min(wake + LATE_MAX));
+            last_advance = Some(now);
+            messages
+        } else {
+            last_advance = None;
+            inbox.wait(None)
+        };
+
         for message in messages {
             if let Some(status) = handle(message, program, screen, choice, extensions)? {
                 return Ok(status);
@@ -259,8 +268,8 @@ fn apply(flow: ControlFlow) -> Result<Option<u8>, Error> {
     Ok(None)
 }
 
-/// With debug assertions, panics or hangs if `RETRYSCOPE_FAULT` says so. It is called for the key `!`, so that tests can
-/// check that the terminal is still restored, and that a contained panic leaves it alone.
+/// With debug assertions, panics or hangs if `RETRYSCOPE_FAULT` says so. It is called for the key `!`, so that tests
+/// can check that the terminal is still restored, and that a contained panic leaves it alone.
 fn inject_test_fault() {
     if !cfg!(debug_assertions) {
         return;

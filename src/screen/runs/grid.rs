@@ -1,4 +1,8 @@
 //! The grid of runs: every strategy under every fault.
+//!
+//! Strategies are the columns, and faults are the rows. The standard grid has four of each, which gives the 16 runs. If
+//! the user's *own* scenario has another strategy or fault, that adds a column or a row. Every cell's outcome is
+//! computed at once, and its full trace only when it is shown.
 
 mod circumstances;
 mod columns;
@@ -225,9 +229,12 @@ impl Grid {
     pub fn choose(&mut self, cell: Cell, at: Time) -> Time {
         self.chosen = cell;
         self.shows_seen = false;
-        let set = if at == self.clock[1] { self.clock[0] } else { at };
-        let actual = clock::stop_before(&[self.open()], set.min(self.open().end()) + SimDuration::ms(1));
-        self.clock = [set, actual];
+
+        // If the clock has not moved since a shorter run cut it off, it returns to the time that was requested.
+        let [last_requested, last_actual] = self.clock;
+        let requested = if at == last_actual { last_requested } else { at };
+        let actual = clock::stop_before(&[self.open()], requested.min(self.open().end()) + SimDuration::ms(1));
+        self.clock = [requested, actual];
         actual
     }
 

@@ -28,11 +28,12 @@ pub struct WhatIf {
 impl WhatIf {
     /// Lists every message of the run. `None` if there is none.
     ///
-    /// It selects the oldest message that is in flight at `asked_at`, or else the first that a fault hit, or else the first.
+    /// It selects the oldest message that is in flight at `asked_at`, or else the first that a fault hit, or else the
+    /// first.
     pub fn new(trace: &Arc<Trace>, asked_at: Time) -> Option<Self> {
         let messages: Vec<Message> = trace.messages().copied().collect();
         let world = Snapshot::at(trace, asked_at);
-        let in_flight = world.wire.first().filter(|_| !world.ended).map(|sent| sent.message.id);
+        let in_flight = if world.ended { None } else { world.wire.first().map(|sent| sent.message.id) };
         let faulty = trace.irregular_messages().first().copied();
         let selected = in_flight.or(faulty).or(messages.first().map(|message| message.id))?;
         let mut what_if = Self { asked_at, ..Self::of(trace, trace.end(), messages, selected.index()) };

@@ -139,7 +139,9 @@ impl<T: Send + 'static> Task<T> {
         let run = Box::new(move || {
             let _completes = completes;
             // Wait for the cancelled worker, so that two never run at once.
-            before.inspect(|worker| worker.wait());
+            if let Some(worker) = before {
+                worker.wait();
+            }
             if !publisher.is_stopped() {
                 job(&publisher);
             }

@@ -38,7 +38,9 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
         self.run = (self.open_run)(self.state.selected, self.state.appearance);
         if let Some(run) = &mut self.run {
             run.app_mut().opener = Opener::Findings;
-            self.size.into_iter().for_each(|size| run.resized(size));
+            if let Some(size) = self.size {
+                run.resized(size);
+            }
         }
     }
 

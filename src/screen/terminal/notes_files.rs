@@ -95,10 +95,12 @@ impl Presenter {
         let _registration = files::lock_dir(&folder.0)?;
         let registered = folder.numbers()?;
         let number = registered.first().map_or(1, |newest| newest.saturating_add(1));
-        registered
-            .into_iter()
-            .filter(|number| !folder.is_running(*number))
-            .for_each(|number| folder.remove_files(number));
+        for earlier in registered {
+            if !folder.is_running(earlier) {
+                folder.remove_files(earlier);
+            }
+        }
+
         let lock = files::create_private(&folder.file(number, "lock"))?;
         // This may wait briefly while a notes view tests the lock.
         lock.lock()?;

@@ -24,6 +24,7 @@ use crate::frame::chrome;
 use crate::frame::window::replace_non_ascii;
 use crate::keys::{self, Action, Context, ControlFlow};
 use crate::lesson::notes::PresenterNotes;
+use crate::model::Text;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{columns_in, lower, paragraph, wrap, write};
 
@@ -57,42 +58,56 @@ pub fn lines(prompt: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole,
                        A quiz has no notes.";
         return wrap(waiting, columns).into_iter().map(|line| (StyleRole::Text, line)).collect();
     };
-    let join =
-        |texts: &[crate::model::Text]| texts.iter().map(|text| &**text).collect::<Vec<_>>().join(" ").replace('`', "");
-    let note = prompt.note.as_ref().map_or_else(|| "No note for this page.".to_owned(), ToString::to_string);
-    let next = if prompt.next.is_empty() { "This is the last page.".to_owned() } else { join(&prompt.next) };
+
+    // The information that the main screen does not show comes first.
+    let mut sections = Vec::new();
+    if let Some(now) = &prompt.now {
+        sections.push(("Now", StyleRole::Bad, vec![now.to_string()]));
+    }
+    let note = prompt.note.as_deref().unwrap_or("No note for this page.");
+    sections.push(("Your note", StyleRole::Text, vec![note.to_owned()]));
+    if !prompt.answers.is_empty() {
+        sections.push(("Answers", StyleRole::Text, answers(prompt)));
+    }
+    let next = if prompt.next.is_empty() { "This is the last page.".to_owned() } else { plain_text(&prompt.next) };
+    sections.push(("Next", StyleRole::Text, vec![next]));
+    if !prompt.say.is_empty() {
+        sections.push(("On screen", StyleRole::Dim, vec![plain_text(&prompt.say)]));
+    }
+
     let mut lines = Vec::new();
-    let mut section = |head: &str, role, texts: Vec<String>| {
-        lines.push((StyleRole::Title, head.to_owned()));
-        for text in texts {
+    for (heading, role, paragraphs) in sections {
+        lines.push((StyleRole::Title, heading.to_owned()));
+        for text in paragraphs {
             lines.extend(wrap(&text, columns.saturating_sub(2)).into_iter().map(|line| (role, format!("  {line}"))));
         }
         lines.push((StyleRole::Text, String::new()));
-    };
-    if let Some(now) = &prompt.now {
-        section("Now", StyleRole::Bad, vec![now.to_string()]);
-    }
-    // Start with the information that the main screen does not show.
-    section("Your note", StyleRole::Text, vec![note]);
-    if !prompt.answers.is_empty() {
-        let all: u32 = prompt.answers.iter().map(|(.., votes)| u32::from(*votes)).sum();
-        let answers = prompt.answers.iter().map(|(right, text, votes)| {
-            let votes = if all > 0 { format!(" ({votes} of {all})") } else { String::new() };
-            format!("{}: {text}{votes}", if *right { "right" } else { "wrong" })
-        });
-        section("Answers", StyleRole::Text, answers.collect());
-    }
-    section("Next", StyleRole::Text, vec![next]);
-    if !prompt.say.is_empty() {
-        section("On screen", StyleRole::Dim, vec![join(&prompt.say)]);
     }
     lines
+}
+
+/// Each option of the question, such as `right: Two (14 of 20)`.
+fn answers(notes: &PresenterNotes) -> Vec<String> {
+    let total: u32 = notes.answers.iter().map(|(.., votes)| u32::from(*votes)).sum();
+    let mut answers = Vec::new();
+    for (is_right, text, votes) in &notes.answers {
+        let verdict = if *is_right { "right" } else { "wrong" };
+        let share = if total > 0 { format!(" ({votes} of {total})") } else { String::new() };
+        answers.push(format!("{verdict}: {text}{share}"));
+    }
+    answers
+}
+
+/// Joins sentences, without the backticks that mark code.
+fn plain_text(sentences: &[Text]) -> String {
+    sentences.iter().map(|text| &**text).collect::<Vec<_>>().join(" ").replace('`', "")
 }
 
 impl Program for NotesView {
     fn draw(&self, frame: &mut Frame<'_>) {
         let area = frame.area();
         frame.buffer_mut().set_style(area, self.appearance.background());
+
         let notes = self.publication.as_ref().map(|publication| &publication.notes);
         let (title, page) = match notes {
             Some(prompt) => {
@@ -102,10 +117,12 @@ impl Program for NotesView {
             None => ("retryscope notes".to_owned(), "waiting".to_owned()),
         };
         chrome::bar(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &page);
+
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
         let lines = self.schedule(columns_in(area)).into_iter().chain(lines(notes, columns_in(area)));
         let lines: Vec<Line<'_>> = lines.map(|(role, text)| Line::styled(text, self.appearance.style(role))).collect();
         paragraph(frame, lower(body, 1), &lines);
+
         let last = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
         write(frame, last, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));
         replace_non_ascii(frame, self.appearance);

@@ -194,12 +194,17 @@ impl Screen {
         if !*ACTIVE.lock() {
             return Ok(());
         }
+
         let doubled_before = *DOUBLED_ROW.lock();
         let Update { mut text, is_full, doubled_row } = self.update(size, &paint);
         // A row that changes its size may lose its text.
         let is_resized = doubled_row != doubled_before;
-        if let Some(canvas) = self.canvas.as_ref().filter(|_| !is_full && (self.overwrites || is_resized)) {
-            text = canvas.overwrite(doubled_row.filter(|_| !is_resized));
+        let needs_every_cell = self.overwrites || is_resized;
+        if needs_every_cell
+            && !is_full
+            && let Some(canvas) = &self.canvas
+        {
+            text = canvas.overwrite(if is_resized { None } else { doubled_row });
         }
         self.overwrites = false;
         if text.is_empty() {
@@ -214,8 +219,12 @@ impl Screen {
         queue!(bytes, BeginSynchronizedUpdate, Print(text), EndSynchronizedUpdate)?;
         // If the frame is cut short, the old line may still be there.
         *DOUBLED_ROW.lock() = doubled_row.or(doubled_before);
-        let mut chunks = bytes.chunks(CHUNK_BYTES).take_while(|_| !ABORT_FRAME.load(Ordering::SeqCst));
-        chunks.try_for_each(write_all)?;
+        for chunk in bytes.chunks(CHUNK_BYTES) {
+            if ABORT_FRAME.load(Ordering::SeqCst) {
+                break;
+            }
+            write_all(chunk)?;
+        }
         if !ABORT_FRAME.load(Ordering::SeqCst) {
             *DOUBLED_ROW.lock() = doubled_row;
         }

@@ -1,7 +1,7 @@
 //! The circumstances of a grid, which every one of its runs meets.
 //!
-//! A grid keeps its strategies, faults and contract *plain*, and adds the circumstances to each run. So "naive retry" is
-//! still the first column after "the agent restarts", and the pinned key restarts too.
+//! A grid keeps its strategies, faults and contract *plain*, and adds the circumstances to each run. So "naive retry"
+//! is still the first column after "the agent restarts", and the pinned key restarts too.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, found_in};
@@ -32,7 +32,8 @@ impl Circumstances {
         Self { timeout: Some(spec.plain().strategy.timeout), ..Self::of(spec) }
     }
 
-    /// Like [`Self::with_timeout_of`], and a restart or a rewording in the strategy happens to the other strategies too.
+    /// Like [`Self::with_timeout_of`], and a restart or a rewording in the strategy happens to the other strategies
+    /// too.
     pub(super) fn sharing(spec: &RunSpec) -> Self {
         Self { stated: found_in(spec.plain()), ..Self::with_timeout_of(spec) }
     }

@@ -1,4 +1,6 @@
 //! The columns of a grid: each a strategy with the source of its key.
+//!
+//! The *recipe* is the pinned key. It has two preset names, which share one column.
 
 use retryscope_core::internal::spec::{KeySource, Parts, Policy, RunSpec};
 
@@ -45,6 +47,7 @@ impl Column {
         self.key.as_ref().is_some_and(KeySource::is_hashed)
     }
 
+    /// Whether it is known what this key does if the model rewords a retry.
     fn decides_rewording(&self) -> bool {
         self.key.as_ref().is_none_or(|key| key.decides_rewording(&self.strategy))
     }
@@ -63,6 +66,7 @@ pub(super) fn list(sets: &Sets, own: &[Column], has_rewording: bool, timeout: Op
             columns.push(column);
         }
     }
+
     if has_rewording {
         columns.retain(Column::decides_rewording);
         if !columns.iter().chain(own).any(Column::is_hashed) {
@@ -71,11 +75,16 @@ pub(super) fn list(sets: &Sets, own: &[Column], has_rewording: bool, timeout: Op
         }
     }
 
-    let is_current = |column: &Column| Some(column) == own.last();
-    for column in own.iter().filter(|column| !has_rewording || column.decides_rewording() || is_current(column)) {
+    for column in own {
+        let is_current = Some(column) == own.last();
+        let is_undecided = has_rewording && !column.decides_rewording();
+        if is_undecided && !is_current {
+            continue;
+        }
+
         // A preset from which the user's edit started follows that edit's timeout, like the other presets.
-        let is_preset = !is_current(column)
-            && sets.strategies.iter().any(|preset| Policy::is_same_column(preset, &column.strategy));
+        let is_preset =
+            !is_current && sets.strategies.iter().any(|preset| Policy::is_same_column(preset, &column.strategy));
         let column = if is_preset { column.clone().with_timeout(timeout) } else { column.clone() };
 
         // Nobody could tell two columns with one strategy apart, or the recipe's two names. The user's own stays.

@@ -124,7 +124,8 @@ pub(super) fn of(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segment> {
     segments
 }
 
-/// The way from one instant to the next: a message's departure, a wait and a message's arrival, if there is time for them.
+/// The way from one instant to the next: a message's departure, a wait and a message's arrival, if there is time for
+/// them.
 fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
     let steady = |from: Time, to: Time| {
         let length = scaled(pace.message, to.since(from).as_ms().into(), latency.as_ms().into());
