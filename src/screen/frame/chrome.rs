@@ -9,7 +9,7 @@ use super::input::{Medium, StatusMessage};
 use super::key_bar;
 use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{columns_in, cut, extent, lower, paragraph, styled, wrap_to_rows, write};
+use crate::widgets::lines::{capped_u16, columns_in, cut, paragraph, skip_rows, styled, wrap_to_rows, write};
 use crate::widgets::{headline, pane};
 
 /// The separator between the parts of a title.
@@ -38,7 +38,7 @@ pub(crate) fn bar(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut 
 
     if !right.is_empty() {
         let right = Line::styled(format!(" {right} "), appearance.style(StyleRole::Title));
-        let columns = [Constraint::Fill(1), Constraint::Length(extent(right.width() + 1))];
+        let columns = [Constraint::Fill(1), Constraint::Length(capped_u16(right.width() + 1))];
         let [_, corner] = Layout::horizontal(columns).areas(row);
         write(frame, corner, &right);
     }
@@ -65,7 +65,7 @@ pub(crate) fn title_bar(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>,
 /// Draws the key bar, or a message in its place, at the bottom of a screen.
 pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>) {
     let message = message(input, area);
-    let rows = lower(area, usize::from(area.height).saturating_sub(message.len().max(1)));
+    let rows = skip_rows(area, usize::from(area.height).saturating_sub(message.len().max(1)));
     if message.is_empty() {
         key_bar::draw(frame, rows, input.appearance, &input.key_hints);
     } else {
@@ -82,13 +82,13 @@ pub(crate) fn headline(frame: &mut Frame<'_>, area: Rect, appearance: Appearance
     let text = wrap_to_rows(appearance, text, columns.saturating_sub(2), HEADLINE_ROWS_MAX).join(" ");
     let lines = headline::lines(appearance, &text, columns);
     let spare = usize::from(area.height).saturating_sub(lines.len() + needed);
-    let rest = paragraph(frame, lower(area, usize::from(spare >= 2)), &lines);
-    lower(rest, usize::from(spare >= 1))
+    let rest = paragraph(frame, skip_rows(area, usize::from(spare >= 2)), &lines);
+    skip_rows(rest, usize::from(spare >= 1))
 }
 
 /// The areas of the title bar, the body and the footer.
 pub(crate) fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
-    let below = extent(message(input, area).len().max(1));
+    let below = capped_u16(message(input, area).len().max(1));
     Layout::vertical([Constraint::Length(1), Constraint::Fill(1), Constraint::Length(below)]).areas(area)
 }
 
@@ -125,7 +125,7 @@ pub(crate) fn rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, tit
             let room = usize::from(until.saturating_sub(*x + 1));
             let title = cut(appearance, &format!(" {title}"), room) + " ";
             let title = Line::styled(title, appearance.style(StyleRole::Title));
-            write(frame, Rect { x: row.x + x + 1, width: extent(room), ..row }, &title);
+            write(frame, Rect { x: row.x + x + 1, width: capped_u16(room), ..row }, &title);
         }
     }
 }

@@ -20,7 +20,7 @@ use crate::stage::caption;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::headline;
-use crate::widgets::lines::{self, LineBuilder, columns_in, extent, lower, paragraph, styled};
+use crate::widgets::lines::{self, LineBuilder, capped_u16, columns_in, paragraph, skip_rows, styled};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 
 pub(crate) use score::lines as score;
@@ -179,7 +179,7 @@ pub(crate) fn notes(input: &PageInput<'_>, columns: usize, rows: usize) -> impl 
 /// Draws the note at the bottom of an area and returns the rest.
 pub(crate) fn notes_below(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, rows: usize) -> Rect {
     let notes: Vec<_> = notes(input, columns_in(area), rows).collect();
-    let height = area.height.saturating_sub(extent(notes.len()));
-    paragraph(frame, lower(area, height.into()), &notes);
+    let height = area.height.saturating_sub(capped_u16(notes.len()));
+    paragraph(frame, skip_rows(area, height.into()), &notes);
     Rect { height, ..area }
 }

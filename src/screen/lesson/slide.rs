@@ -16,7 +16,7 @@ use crate::frame::{chrome, titles};
 use crate::lesson::input::PageInput;
 use crate::trace::Snapshot;
 use crate::widgets::geometry;
-use crate::widgets::lines::{columns_in, cut, extent, lower, paragraph};
+use crate::widgets::lines::{capped_u16, columns_in, cut, paragraph, skip_rows};
 use crate::widgets::listing::Listing;
 use crate::widgets::text_block::{Priority, TextBlock};
 
@@ -100,8 +100,8 @@ fn footnotes(input: &PageInput<'_>, body: Rect) -> Vec<Line<'static>> {
 
 /// Draws lines at the bottom of an area and returns the rest.
 fn draw_below(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -> Rect {
-    let height = area.height.saturating_sub(extent(lines.len()));
-    paragraph(frame, lower(area, height.into()), lines);
+    let height = area.height.saturating_sub(capped_u16(lines.len()));
+    paragraph(frame, skip_rows(area, height.into()), lines);
     Rect { height, ..area }
 }
 

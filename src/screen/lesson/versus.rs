@@ -11,7 +11,7 @@ use crate::stage::status;
 use crate::theme::StyleRole;
 use crate::trace::Trace;
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{lower, write};
+use crate::widgets::lines::{skip_rows, write};
 
 /// The rows of a run that can spare one for its title, and another below.
 const TITLED_FROM: u16 = 7;
@@ -20,17 +20,17 @@ const SPACED_FROM: u16 = 10;
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, other: &Trace) {
     let Some(versus) = &input.lesson.staging().versus else { return };
     let height = area.height / 2;
-    let halves = [Rect { height, ..area }, Rect { height, ..lower(area, usize::from(area.height - height)) }];
+    let halves = [Rect { height, ..area }, Rect { height, ..skip_rows(area, usize::from(area.height - height)) }];
     for ((half, trace), title) in halves.into_iter().zip([input.view.trace(), other]).zip(&versus.titles) {
         let half = Rect { height: half.height - u16::from(half.height >= SPACED_FROM), ..half };
         let scene =
             Scene { until: input.page_time().max(input.view.clock.at), future: false, ..Scene::of(input.view, trace) };
         // Without a row for the title, it takes the place of a bottom border.
         let has_title_row = half.height >= TITLED_FROM;
-        let stage = Stage::new(lower(half, has_title_row.into()), &scene);
+        let stage = Stage::new(skip_rows(half, has_title_row.into()), &scene);
         stage.draw(frame);
         let columns = stage.columns();
-        let bottom = lower(half, usize::from(half.height.saturating_sub(1)));
+        let bottom = skip_rows(half, usize::from(half.height.saturating_sub(1)));
         let [_, title_row] = split(if has_title_row { half } else { bottom }, columns.agent.x + 1 - half.x);
         write(frame, title_row, &Line::styled(format!(" {title} "), scene.appearance.style(StyleRole::Title)));
         let count = Rect { y: bottom.y, height: 1, ..columns.ledger }.inner(Margin::new(1, 0));

@@ -10,7 +10,7 @@ use super::status;
 use crate::theme::Appearance;
 use crate::trace::Trace;
 use crate::widgets::geometry;
-use crate::widgets::lines::{lower, paragraph};
+use crate::widgets::lines::{paragraph, skip_rows};
 
 /// The rows from which the status is shown.
 const WITH_STATUS: u16 = 9;
@@ -35,7 +35,7 @@ pub(crate) fn below(
 ) {
     let rest = paragraph(frame, area, text);
     if let Some(trace) = trace {
-        draw(frame, lower(rest, 1), appearance, trace);
+        draw(frame, skip_rows(rest, 1), appearance, trace);
     }
 }
 
@@ -52,6 +52,6 @@ pub(crate) fn draw_current(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>)
     let height = area.height - u16::from(area.height >= WITH_STATUS);
     let stage = Stage::new(Rect { height, ..area }, scene);
     if stage.draw(frame) {
-        status::draw(frame, lower(area, height.into()), stage.columns(), scene, status::Emphasis::Bar);
+        status::draw(frame, skip_rows(area, height.into()), stage.columns(), scene, status::Emphasis::Bar);
     }
 }

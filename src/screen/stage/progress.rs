@@ -18,7 +18,7 @@ use crate::runs::clock::{events_until, tick_at_or_before};
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::{EventKind, Trace};
-use crate::widgets::lines::{extent, put};
+use crate::widgets::lines::{capped_u16, put};
 use crate::widgets::pane::fill;
 
 /// The columns before the bar, which hold `▮▮ paused` or the summary's clock.
@@ -55,7 +55,7 @@ impl Scale {
     /// The bar in the last row of an area. `None` if there is no room for it.
     fn new(area: Rect, end: Time) -> Option<Self> {
         let end = if end == Time::ZERO { end + TICK } else { end };
-        let width = area.width.checked_sub(LABEL_COLUMNS + extent(end.to_string().len()) + 2)?;
+        let width = area.width.checked_sub(LABEL_COLUMNS + capped_u16(end.to_string().len()) + 2)?;
         let area = Rect { x: area.x + LABEL_COLUMNS, width, ..area.rows().next_back()? };
         (width >= COLUMNS_MIN).then_some(Self { area, end })
     }
@@ -185,7 +185,7 @@ fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[
             Mark::Duplicate => "duplicate",
         };
         // A timeout's name ends at its mark, because an effect often follows closely.
-        let columns = extent(width(name));
+        let columns = capped_u16(width(name));
         let start = if *mark == Mark::Timeout { (column + 1).saturating_sub(columns) } else { *column };
         let start = start.min(scale.area.width.saturating_sub(columns)).max(first_free);
         if named.contains(mark) || start > *column || start + columns > scale.area.width {

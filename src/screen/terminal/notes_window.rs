@@ -26,7 +26,7 @@ use crate::keys::{self, Action, Context, ControlFlow};
 use crate::lesson::notes::PresenterNotes;
 use crate::model::Text;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{columns_in, lower, paragraph, wrap, write};
+use crate::widgets::lines::{columns_in, paragraph, skip_rows, wrap, write};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -121,7 +121,7 @@ impl Program for NotesView {
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
         let lines = self.schedule(columns_in(area)).into_iter().chain(lines(notes, columns_in(area)));
         let lines: Vec<Line<'_>> = lines.map(|(role, text)| Line::styled(text, self.appearance.style(role))).collect();
-        paragraph(frame, lower(body, 1), &lines);
+        paragraph(frame, skip_rows(body, 1), &lines);
 
         let last = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
         write(frame, last, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));

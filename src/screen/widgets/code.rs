@@ -11,7 +11,7 @@ use ratatui::style::Modifier;
 use ratatui::text::Line;
 
 use super::geometry::split;
-use super::lines::{LineBuilder, extent, lower, write};
+use super::lines::{LineBuilder, capped_u16, skip_rows, write};
 use super::{list, pane};
 use retryscope_core::internal::lesson::fold_statement;
 
@@ -34,8 +34,8 @@ const KEYWORDS: [&str; 15] =
 /// The size of the whole listing.
 pub(crate) fn size(code: &CodeView, is_generated: bool) -> Size {
     let columns = |line: &CodeLine| width(&line.text) + line.flaw.map_or(0, |flaw| flaw.len() + FLAW_MARGINS);
-    let longest = extent(code.lines.iter().map(columns).max().unwrap_or(0) + MARKER_COLUMNS);
-    Size::new(if is_generated { longest.max(GENERATED_COLUMNS) } else { longest + 1 }, extent(code.lines.len()))
+    let longest = capped_u16(code.lines.iter().map(columns).max().unwrap_or(0) + MARKER_COLUMNS);
+    Size::new(if is_generated { longest.max(GENERATED_COLUMNS) } else { longest + 1 }, capped_u16(code.lines.len()))
 }
 
 /// Draws the lines that fit, in the middle of the area. The title appears only if there is a spare row for it.
@@ -46,10 +46,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, co
     let shown = visible_lines(&code.lines, area.height);
     let has_title_row = shown.len() < area.height.into();
     let rows = shown.len() + usize::from(has_title_row);
-    let area = Rect { height: extent(rows), ..lower(area, (usize::from(area.height) - rows) / 2) };
+    let area = Rect { height: capped_u16(rows), ..skip_rows(area, (usize::from(area.height) - rows) / 2) };
     let [rule, area] = split(area, 1);
     pane::fill(frame, rule, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
-    let widths = draw_lines(frame, lower(area, has_title_row.into()), appearance, code, &shown);
+    let widths = draw_lines(frame, skip_rows(area, has_title_row.into()), appearance, code, &shown);
     let caption = Line::styled(caption(code, shown.len()), appearance.style(StyleRole::Dim));
     if has_title_row {
         return write(frame, split(area, 1)[1], &caption);
@@ -59,9 +59,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, co
     }
 
     // The number of hidden lines goes into a free corner.
-    let start = area.width.saturating_sub(extent(caption.width() + 1));
+    let start = area.width.saturating_sub(capped_u16(caption.width() + 1));
     if let Some(index) = widths.iter().position(|width| width + 2 <= start) {
-        write(frame, split(lower(area, index), start)[1], &caption);
+        write(frame, split(skip_rows(area, index), start)[1], &caption);
     }
 }
 
@@ -85,7 +85,7 @@ fn draw_lines(
     let mut widths = Vec::new();
     for (line, row) in lines.iter().zip(area.rows()) {
         let words = with_text(line_start(appearance, code, line), line, area.width);
-        widths.push(extent(words.width()));
+        widths.push(capped_u16(words.width()));
         write(frame, row, &words.line());
     }
     widths

@@ -7,7 +7,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use super::lines::{extent, put};
+use super::lines::{capped_u16, put};
 use crate::theme::Appearance;
 
 /// The height of a character. Its lowest half row is blank.
@@ -45,7 +45,7 @@ fn has_pixel(character: char, x: usize, y: usize) -> bool {
 }
 
 fn columns_of(character: char) -> u16 {
-    extent(pixels(character).find(' ').unwrap_or(0))
+    capped_u16(pixels(character).find(' ').unwrap_or(0))
 }
 
 /// The width of a text, with a blank column between its characters.
@@ -83,7 +83,7 @@ mod tests {
         let all: Vec<char> = "0123456789ABCDEF=?".chars().chain([NOT_EQUAL]).collect();
         assert_eq!(all.iter().map(|character| pixels(*character)).collect::<BTreeSet<_>>().len(), all.len());
         for character in all {
-            let widths: Vec<u16> = pixels(character).split(' ').map(|row| extent(row.len())).collect();
+            let widths: Vec<u16> = pixels(character).split(' ').map(|row| capped_u16(row.len())).collect();
             assert_eq!(widths, [columns_of(character); 7], "{character}");
         }
     }

@@ -5,7 +5,7 @@ use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::{Modifier, Style};
 
-use super::lines::{extent, replacing};
+use super::lines::{capped_u16, replacing};
 use crate::theme::Appearance;
 
 /// The size of a letter with one pixel per cell.
@@ -27,7 +27,7 @@ pub(crate) fn draw_centered(
 ) {
     let across = 8 / size.width;
     let down = 8 / size.height;
-    let start = area.x + area.width.saturating_sub(extent(text.chars().count()) * size.width) / 2;
+    let start = area.x + area.width.saturating_sub(capped_u16(text.chars().count()) * size.width) / 2;
     // An underline would run through every row of a letter.
     let style = style.remove_modifier(Modifier::UNDERLINED);
     let buffer = frame.buffer_mut();

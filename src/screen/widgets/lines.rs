@@ -133,7 +133,7 @@ pub(crate) fn flow_places(pieces: &[LineBuilder], columns: usize) -> Vec<Rect> {
     const GAP: u16 = 3;
     let mut places: Vec<Rect> = Vec::new();
     for piece in pieces {
-        let width = extent(piece.width());
+        let width = capped_u16(piece.width());
         places.push(match places.last() {
             None => Rect::new(0, 0, width, 1),
             Some(last) if usize::from(last.right() + GAP) + piece.width() <= columns => {
@@ -190,14 +190,14 @@ pub(crate) fn write_all<'a>(frame: &mut Frame<'_>, area: Rect, lines: impl IntoI
         write(frame, row, line.borrow());
     }
     if !area.is_empty() && lines.any(|line| line.borrow().width() > 0) {
-        buffer::end_with_ellipsis(frame, lower(area, usize::from(area.height) - 1), Style::new());
+        buffer::end_with_ellipsis(frame, skip_rows(area, usize::from(area.height) - 1), Style::new());
     }
 }
 
 /// Writes lines with a left margin and returns the area below them.
 pub(crate) fn paragraph(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -> Rect {
     write_all(frame, indented(area), lines);
-    lower(area, lines.len())
+    skip_rows(area, lines.len())
 }
 
 /// The width of an area without its two margins.
@@ -210,14 +210,14 @@ pub(crate) fn indented(area: Rect) -> Rect {
 }
 
 /// Converts a count of cells to `u16`, capped so that sums of several cannot overflow.
-pub(crate) fn extent(cells: usize) -> u16 {
+pub(crate) fn capped_u16(cells: usize) -> u16 {
     const MOST: u16 = 4_000;
     u16::try_from(cells).unwrap_or(MOST).min(MOST)
 }
 
 /// The area without its first `rows`.
-pub(crate) fn lower(area: Rect, rows: usize) -> Rect {
-    let taken = extent(rows).min(area.height);
+pub(crate) fn skip_rows(area: Rect, rows: usize) -> Rect {
+    let taken = capped_u16(rows).min(area.height);
     Rect { y: area.y + taken, height: area.height - taken, ..area }
 }
 
@@ -234,7 +234,7 @@ pub(crate) fn best_fit(appearance: Appearance, texts: &[impl AsRef<str>], column
 
 /// Writes text in the middle of the first row of an area.
 pub(crate) fn centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Style) {
-    let margin = area.width.saturating_sub(extent(width(text))) / 2;
+    let margin = area.width.saturating_sub(capped_u16(width(text))) / 2;
     write(frame, Rect { x: area.x + margin, width: area.width - margin, ..area }, &Line::styled(text, style));
 }
 

@@ -6,7 +6,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use super::lines::{LineBuilder, extent, indented, write};
+use super::lines::{LineBuilder, capped_u16, indented, write};
 use crate::theme::{Appearance, StyleRole};
 
 /// The area of each row on screen, with its index.
@@ -64,7 +64,7 @@ pub(crate) fn draw_with_headings(
 /// Splits an area into a list, a separator and a description. The list keeps at least `least` rows.
 pub(crate) fn above(area: Rect, len: usize, description_rows: usize, least: usize) -> [Rect; 3] {
     let room = usize::from(area.height).saturating_sub(1 + description_rows).max(least);
-    let list_rows = extent(len.min(room));
+    let list_rows = capped_u16(len.min(room));
     Layout::vertical([Constraint::Length(list_rows), Constraint::Length(1), Constraint::Fill(1)]).areas(area)
 }
 

@@ -17,7 +17,7 @@ use retryscope_core::internal::lesson::Step;
 
 use super::code;
 use super::geometry::split;
-use super::lines::{LineBuilder, extent, indented, lower, write_all};
+use super::lines::{LineBuilder, capped_u16, indented, skip_rows, write_all};
 use super::pane::Border;
 use super::text_block::prose;
 use crate::explain::code::CodeView;
@@ -43,7 +43,7 @@ impl<'a> Listing<'a> {
 
     /// The rows of the code in its box, and of the steps.
     pub(crate) fn boxed_rows(&self) -> u16 {
-        extent(self.code.lines.len() + 2 + self.explanation_rows())
+        capped_u16(self.code.lines.len() + 2 + self.explanation_rows())
     }
 
     fn explanation_rows(&self) -> usize {
@@ -62,7 +62,7 @@ impl<'a> Listing<'a> {
     /// The rows of the code below its title, and of the steps.
     fn plain_rows(&self) -> u16 {
         let code_rows = self.code.lines.iter().filter(|line| !line.text.trim().is_empty()).count();
-        extent(1 + code_rows + self.explanation_rows())
+        capped_u16(1 + code_rows + self.explanation_rows())
     }
 
     /// The steps in one row, such as `1 Name  2 Pin`, which leaves a small page to the code. Every step needs a verb.
@@ -89,11 +89,11 @@ impl<'a> Listing<'a> {
         };
         // The numbers line up with those in the code, if that leaves room for the text.
         let widest = self.explanations.iter().flatten().map(Line::width).max().unwrap_or(0);
-        let indent = area.width.saturating_sub(extent(widest)).min(if has_box { CODE_INDENT } else { 1 });
-        let [_, mut rest] = split(lower(area, (code_rows + spacing.above_steps).into()), indent);
+        let indent = area.width.saturating_sub(capped_u16(widest)).min(if has_box { CODE_INDENT } else { 1 });
+        let [_, mut rest] = split(skip_rows(area, (code_rows + spacing.above_steps).into()), indent);
         for lines in &self.explanations {
             write_all(frame, rest, lines);
-            rest = lower(rest, lines.len() + usize::from(spacing.between_steps));
+            rest = skip_rows(rest, lines.len() + usize::from(spacing.between_steps));
         }
     }
 
@@ -103,7 +103,7 @@ impl<'a> Listing<'a> {
         if spacing.between_lines > 0 {
             lines = double_spaced(lines);
         }
-        let height = extent(lines.len()) + 2 + 2 * spacing.padding;
+        let height = capped_u16(lines.len()) + 2 + 2 * spacing.padding;
         let title = code::caption(self.code, self.code.lines.len());
         let inner = Border::new(self.appearance, &title).draw(frame, Rect { height, ..area });
         write_all(frame, inner.inner(Margin::new(1, spacing.padding)), lines);
@@ -112,8 +112,8 @@ impl<'a> Listing<'a> {
 
     /// Draws the code without a box, and returns its rows. The steps keep at most half of the area.
     fn draw_plain(&self, frame: &mut Frame<'_>, area: Rect) -> u16 {
-        let room = area.height - extent(self.explanation_rows()).min(area.height / 2);
-        let area = Rect { height: room.min(extent(self.code.lines.len() + 1)), ..area };
+        let room = area.height - capped_u16(self.explanation_rows()).min(area.height / 2);
+        let area = Rect { height: room.min(capped_u16(self.code.lines.len() + 1)), ..area };
         let title = code::caption(self.code, self.code.lines.len());
         let mut lines = vec![Line::styled(title, self.appearance.style(StyleRole::Dim))];
         lines.extend(self.lines(area.width));
@@ -165,8 +165,8 @@ impl Spacing {
     /// Hands out the spare rows in the order of the fields.
     fn within(mut spare: u16, listing: &Listing<'_>) -> Self {
         let mut afford = |rows: usize| {
-            let is_affordable = extent(rows) <= spare;
-            spare -= if is_affordable { extent(rows) } else { 0 };
+            let is_affordable = capped_u16(rows) <= spare;
+            spare -= if is_affordable { capped_u16(rows) } else { 0 };
             u16::from(is_affordable)
         };
         if !listing.steps.is_empty() {

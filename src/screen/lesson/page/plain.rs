@@ -10,7 +10,7 @@ use crate::lesson::state::PageKind;
 use crate::lesson::workshop::WorkshopQuiz;
 use crate::theme::StyleRole;
 use crate::widgets::geometry;
-use crate::widgets::lines::{columns_in, indented, lower, write_all};
+use crate::widgets::lines::{columns_in, indented, skip_rows, write_all};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 
 /// The width in which the text is still easy to read.
@@ -29,7 +29,7 @@ fn compose(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
     }
 
     text.fit(body.height);
-    let area = indented(lower(body, usize::from(body.height.saturating_sub(text.rows()) / 3)));
+    let area = indented(skip_rows(body, usize::from(body.height.saturating_sub(text.rows()) / 3)));
     (text, area)
 }
 

@@ -18,7 +18,7 @@ use crate::lesson::input::PageInput;
 use crate::model::text::width;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::letters::{self, FULL, QUARTER};
-use crate::widgets::lines::{cut, extent, lower, put, write_all};
+use crate::widgets::lines::{capped_u16, cut, put, skip_rows, write_all};
 use crate::widgets::pane::fill;
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 
@@ -51,20 +51,20 @@ pub(super) fn draw(
     }
     below.add(Priority::Required, link.map(|link| link_lines(appearance, link, columns)).unwrap_or_default());
 
-    let count = extent(bars.len());
-    let room = area.height.saturating_sub(extent(above.required_rows() + below.required_rows()));
+    let count = capped_u16(bars.len());
+    let room = area.height.saturating_sub(capped_u16(above.required_rows() + below.required_rows()));
     let font = largest_font(appearance, bars, Size::new(area.width, room / count));
     let mut spare = room.saturating_sub(count * (1 + font.height));
 
     // The spare rows become blank rows, the most useful ones first.
     let mut gap = take_rows(&mut spare, count, 1);
-    above.fit(extent(above.required_rows()) + take_rows(&mut spare, 1, 1));
+    above.fit(capped_u16(above.required_rows()) + take_rows(&mut spare, 1, 1));
     // Large type fills its top row, and would touch the label.
     let below_label = take_rows(&mut spare, count, u16::from(font != NORMAL));
     gap += take_rows(&mut spare, count + 1, 2);
 
     write_all(frame, area, above.lines());
-    let mut rest = lower(area, above.rows().into());
+    let mut rest = skip_rows(area, above.rows().into());
     let longest = bars.iter().map(|bar| bar.thousandths).max().unwrap_or(0);
     let full_columns = area.width.saturating_sub(value_columns(bars, font) + 2);
     for bar in bars {
@@ -74,10 +74,10 @@ pub(super) fn draw(
             Rect { height: rest.height.min(1), ..rest },
             prose(appearance, StyleRole::Title, &label, columns),
         );
-        let band = lower(rest, usize::from(1 + below_label));
+        let band = skip_rows(rest, usize::from(1 + below_label));
         let band = Rect { height: band.height.min(font.height), ..band };
         draw_bar(frame, band, appearance, bar, font, half_columns(bar.thousandths, longest, full_columns));
-        rest = lower(rest, usize::from(1 + below_label + font.height + gap));
+        rest = skip_rows(rest, usize::from(1 + below_label + font.height + gap));
     }
     write_all(frame, rest, below.lines());
 }
@@ -99,7 +99,7 @@ fn largest_font(appearance: Appearance, bars: &[Bar], room: Size) -> Size {
 }
 
 fn value_columns(bars: &[Bar], font: Size) -> u16 {
-    extent(bars.iter().map(|bar| width(&bar.value())).max().unwrap_or(0)) * font.width
+    capped_u16(bars.iter().map(|bar| width(&bar.value())).max().unwrap_or(0)) * font.width
 }
 
 /// The length of a bar. Only a value of zero has none.
@@ -119,7 +119,7 @@ fn draw_bar(frame: &mut Frame<'_>, band: Rect, appearance: Appearance, bar: &Bar
     let value = bar.value();
     let style = appearance.style(StyleRole::Title);
     let x = half.right() + font.width.min(2);
-    let area = Rect { x, width: extent(width(&value)) * font.width, ..band }.intersection(band);
+    let area = Rect { x, width: capped_u16(width(&value)) * font.width, ..band }.intersection(band);
     if font != NORMAL {
         letters::draw_centered(frame, area, appearance, font, &value, style);
     } else if !area.is_empty() {

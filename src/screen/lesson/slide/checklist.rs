@@ -11,7 +11,7 @@ use retryscope_core::lesson::Roles;
 
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{LineBuilder, lower, write, write_all};
+use crate::widgets::lines::{LineBuilder, skip_rows, write, write_all};
 use crate::widgets::text_block::prose;
 
 /// The columns of a name, with its checkbox.
@@ -22,7 +22,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ro
     let entries = roles.each().map(|(name, text)| (name, prose(appearance, StyleRole::Title, text, columns.into())));
     let rows: usize = entries.iter().map(|(_, lines)| lines.len()).sum();
     let gap = (usize::from(area.height).saturating_sub(rows) / entries.len()).min(2);
-    let mut rest = lower(area, gap.min(1));
+    let mut rest = skip_rows(area, gap.min(1));
     for (name, lines) in entries {
         let [name_area, text_area] = split(rest, NAME_COLUMNS);
         let checkbox = LineBuilder::new(appearance).text(StyleRole::Title, format!(" {} ", appearance.checkbox()));
@@ -32,6 +32,6 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ro
             &checkbox.styled_text(format!(" {name:<7} "), appearance.filled(StyleRole::Key)).line(),
         );
         write_all(frame, text_area, &lines);
-        rest = lower(rest, lines.len() + gap);
+        rest = skip_rows(rest, lines.len() + gap);
     }
 }

@@ -20,7 +20,7 @@ use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::OutcomeKind;
 use crate::widgets::geometry;
-use crate::widgets::lines::{LineBuilder, columns_in, extent, indented, lower, paragraph, write, write_all};
+use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, paragraph, skip_rows, write, write_all};
 use crate::widgets::outcome::outcome_style;
 use crate::widgets::pane::Border;
 use crate::widgets::text_block::{Priority, TextBlock, prose};
@@ -55,8 +55,8 @@ pub(super) fn draw(
     let step_rows: usize = steps.iter().map(Vec::len).sum();
     let needed = above.required_rows() + step_rows + decisions.len() + 1 + below.required_rows();
     let spacing = Spacing::within(usize::from(area.height).saturating_sub(needed), steps.len(), decisions.len());
-    above.fit(extent(above.required_rows() + spacing.around_headline));
-    below.fit(extent(below.required_rows() + spacing.above_sentences));
+    above.fit(capped_u16(above.required_rows() + spacing.around_headline));
+    below.fit(capped_u16(below.required_rows() + spacing.above_sentences));
 
     let mut text = TextBlock::default();
     text.add(Priority::Required, above.lines().cloned());
@@ -64,8 +64,8 @@ pub(super) fn draw(
         let gap = std::iter::repeat_n(Line::default(), if index == 0 { 0 } else { spacing.between_steps });
         text.add(Priority::Required, gap.chain(lines));
     }
-    let rest = paragraph(frame, lower(area, spacing.above_all), &text.lines().cloned().collect::<Vec<_>>());
-    let rest = draw_decisions(frame, lower(rest, spacing.above_decisions), appearance, decisions, spacing);
+    let rest = paragraph(frame, skip_rows(area, spacing.above_all), &text.lines().cloned().collect::<Vec<_>>());
+    let rest = draw_decisions(frame, skip_rows(rest, spacing.above_decisions), appearance, decisions, spacing);
     paragraph(frame, rest, &below.lines().cloned().collect::<Vec<_>>());
 }
 
@@ -105,19 +105,19 @@ fn draw_decisions(
     let inside = indented(area);
     if !spacing.has_box {
         write(frame, inside, &Line::styled(format!("{TITLE}:"), appearance.style(StyleRole::Dim)));
-        write_all(frame, lower(inside, 1), rows(appearance, decisions, inside.width.into()));
-        return lower(area, decisions.len() + 1);
+        write_all(frame, skip_rows(inside, 1), rows(appearance, decisions, inside.width.into()));
+        return skip_rows(area, decisions.len() + 1);
     }
 
     let padding = spacing.between_decisions;
     let height = decisions.len() * (1 + padding) + padding + 2;
     let inner =
-        Border::new(appearance, TITLE).draw(frame, Rect { height: extent(height), ..inside }.intersection(area));
-    let inner = inner.inner(Margin::new(1, extent(padding)));
+        Border::new(appearance, TITLE).draw(frame, Rect { height: capped_u16(height), ..inside }.intersection(area));
+    let inner = inner.inner(Margin::new(1, capped_u16(padding)));
     for (index, line) in rows(appearance, decisions, inner.width.into()).iter().enumerate() {
-        write(frame, lower(inner, index * (1 + padding)), line);
+        write(frame, skip_rows(inner, index * (1 + padding)), line);
     }
-    lower(area, height)
+    skip_rows(area, height)
 }
 
 /// One row for each decision, in the longest words that fit all of them.

@@ -10,7 +10,7 @@ use crate::lesson::input::PageInput;
 use crate::model::text::{fit, width};
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::letters::{self, FULL, QUARTER};
-use crate::widgets::lines::{extent, lower, wrap, write, write_all};
+use crate::widgets::lines::{capped_u16, skip_rows, wrap, write, write_all};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 use crate::widgets::{geometry, headline, qr_code};
 
@@ -44,13 +44,13 @@ impl Banner {
     }
 
     fn fits(&self, room: Size) -> bool {
-        let is_narrow_enough = self.lines.iter().all(|line| extent(width(line)) * self.font.width <= room.width);
+        let is_narrow_enough = self.lines.iter().all(|line| capped_u16(width(line)) * self.font.width <= room.width);
         is_narrow_enough && self.lines.len() <= BANNER_LINES_MAX && self.rows() <= room.height
     }
 
     /// With a blank row below.
     fn rows(&self) -> u16 {
-        extent(self.lines.len()) * self.font.height + 1
+        capped_u16(self.lines.len()) * self.font.height + 1
     }
 }
 
@@ -59,13 +59,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, tit
     let mut area = area;
     if let Some(code) = link.and_then(|link| qr_code_beside(area, input, title, link)) {
         let code_area;
-        [area, code_area] = geometry::split(area, area.width - extent(code[0].width()) - 1);
-        write_all(frame, lower(code_area, (usize::from(area.height) - code.len()) / 2), code);
+        [area, code_area] = geometry::split(area, area.width - capped_u16(code[0].width()) - 1);
+        write_all(frame, skip_rows(code_area, (usize::from(area.height) - code.len()) / 2), code);
     }
 
     let column = text_column(area);
     let mut text = text(input, None, link, column.width);
-    let room = Size::new(area.width, area.height.saturating_sub(extent(text.required_rows()) + 1));
+    let room = Size::new(area.width, area.height.saturating_sub(capped_u16(text.required_rows()) + 1));
     let banner = title.and_then(|title| Banner::fitting(title, appearance, room));
     let banner_rows = banner.as_ref().map_or(0, Banner::rows);
     if banner.is_none() {
@@ -76,16 +76,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, tit
     let top = usize::from(area.height.saturating_sub(text.rows() + banner_rows) / 2);
     if let Some(Banner { font, lines }) = banner {
         for (index, line) in lines.iter().enumerate() {
-            let row = lower(area, top + index * usize::from(font.height));
+            let row = skip_rows(area, top + index * usize::from(font.height));
             letters::draw_centered(frame, row, appearance, font, line, appearance.style(StyleRole::Title));
         }
     }
-    let column = lower(column, top + usize::from(banner_rows));
+    let column = skip_rows(column, top + usize::from(banner_rows));
     if text.rows() > column.height {
         return write_all(frame, column, text.lines());
     }
     for (line, row) in text.lines().zip(column.rows()) {
-        write(frame, geometry::centered_columns(row, extent(line.width())), line);
+        write(frame, geometry::centered_columns(row, capped_u16(line.width())), line);
     }
 }
 
@@ -120,10 +120,10 @@ fn qr_code_beside(area: Rect, input: &PageInput<'_>, title: Option<&str>, link: 
     }
     let appearance = input.view.appearance;
     qr_code::sizes(appearance, link).into_iter().find(|code| {
-        let [rest, _] = geometry::split(area, area.width.saturating_sub(extent(code[0].width()) + 1));
+        let [rest, _] = geometry::split(area, area.width.saturating_sub(capped_u16(code[0].width()) + 1));
         let fits_text =
             || text(input, title, Some(link), text_column(rest).width).required_rows() <= area.height.into();
-        extent(code.len()) <= area.height && rest.width >= COLUMNS_MIN.max(area.width / 2) && fits_text()
+        capped_u16(code.len()) <= area.height && rest.width >= COLUMNS_MIN.max(area.width / 2) && fits_text()
     })
 }
 

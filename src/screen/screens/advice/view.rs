@@ -20,7 +20,7 @@ use crate::frame::input::ViewInput;
 use crate::model::number::counted;
 use crate::runs::task::AnyTask as _;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{self, LineBuilder, columns_in, lower, paragraph};
+use crate::widgets::lines::{self, LineBuilder, columns_in, paragraph, skip_rows};
 
 pub(super) use details::continuation;
 
@@ -60,7 +60,7 @@ fn with_advice(
     }
     let progress = progress(input.appearance, advising, columns_in(area));
     input.announce_lines(Topic::Prompt, &progress);
-    paragraph(frame, lower(area, 1), &progress);
+    paragraph(frame, skip_rows(area, 1), &progress);
 }
 
 /// A line of a fix. Only a step has a bullet, so that the bullets can be counted.
@@ -77,7 +77,11 @@ fn styled(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Lin
 /// Draws what Enter does in the last row, and returns the area above it.
 fn prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
     let height = area.height.saturating_sub(1);
-    paragraph(frame, lower(area, height.into()), &lines::wrapped(appearance, StyleRole::Key, text, columns_in(area)));
+    paragraph(
+        frame,
+        skip_rows(area, height.into()),
+        &lines::wrapped(appearance, StyleRole::Key, text, columns_in(area)),
+    );
     Rect { height, ..area }
 }
 

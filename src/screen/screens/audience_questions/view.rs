@@ -15,7 +15,7 @@ use crate::frame::input::ViewInput;
 use crate::keys;
 use crate::lesson::state::LessonState;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{LineBuilder, columns_in, extent, indented, paragraph};
+use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, paragraph};
 use crate::widgets::text_block::TextBlock;
 use crate::widgets::{geometry, headline, list};
 
@@ -32,14 +32,14 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     heading.add_space();
     headline::add(&mut heading, appearance, lesson.advanced_heading(), columns_in(body));
     heading.add_space();
-    heading.fit(body.height.saturating_sub(extent(chapters.len())));
+    heading.fit(body.height.saturating_sub(capped_u16(chapters.len())));
     let body = paragraph(frame, body, &heading.lines().cloned().collect::<Vec<_>>());
 
     let row = |index: usize, room: usize| {
         let key = format!(" {}  ", keys::of_question(index));
         LineBuilder::new(appearance).text(StyleRole::Key, key).cut(StyleRole::Title, &chapters[index].title, room)
     };
-    let pitch = (body.height / extent(chapters.len())).min(3);
+    let pitch = (body.height / capped_u16(chapters.len())).min(3);
     if pitch < 2 {
         list::draw(frame, indented(body), appearance, (selected, chapters.len()), row);
         return;

@@ -15,7 +15,9 @@ use crate::model::text::Text;
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{LineBuilder, best_fit, columns_in, extent, lower, paragraph, styled, tail, wrap_to_rows};
+use crate::widgets::lines::{
+    LineBuilder, best_fit, capped_u16, columns_in, paragraph, skip_rows, styled, tail, wrap_to_rows,
+};
 use crate::widgets::list;
 use crate::widgets::outcome::charged;
 
@@ -36,7 +38,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
     let body = chrome::headline(frame, body, appearance, &outcome(input, columns_in(body) - 2), ROWS_MIN);
 
     let [list, stage] = list_and_stage(body, 50);
-    let list_rows = extent(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
+    let list_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(list_rows), Constraint::Fill(1)]).areas(list);
     draw_fields(frame, fields, appearance, edit, |value, _| value);
     let (role, text) = match &edit.refused {
@@ -88,7 +90,7 @@ pub(crate) fn draw_panel(
     let rows = usize::from(area.height).saturating_sub(lines.len());
     lines.extend(styled(appearance, role, wrap_to_rows(appearance, text, columns_in(area), rows)));
     // A blank row sets the text off from the list, if one is left.
-    paragraph(frame, lower(area, usize::from(lines.len() < usize::from(area.height))), &lines);
+    paragraph(frame, skip_rows(area, usize::from(lines.len() < usize::from(area.height))), &lines);
 }
 
 fn field(

@@ -35,7 +35,7 @@ use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::trace::MessageId;
 use crate::widgets::geometry::{self, NARROW};
-use crate::widgets::lines::{columns_in, extent, lower, paragraph, styled, wrap_to_rows};
+use crate::widgets::lines::{capped_u16, columns_in, paragraph, skip_rows, styled, wrap_to_rows};
 use crate::widgets::outcome::charged;
 
 /// The height of the body from which blank rows separate its parts.
@@ -83,10 +83,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let gap = u16::from(body.height >= ROOMY_FROM);
     let buttons = ButtonRows::new(buttons::of(state), view, body.width);
     let rows = [Constraint::Fill(1), Constraint::Length(buttons.height())];
-    let [rest, button_area] = Layout::vertical(rows).spacing(gap).areas(lower(body, gap.into()));
+    let [rest, button_area] = Layout::vertical(rows).spacing(gap).areas(skip_rows(body, gap.into()));
     let rest = briefing::draw(frame, rest, input, gap);
     let prompt = if awaits_result { Vec::new() } else { prompt(input, columns_in(body)) };
-    let rows = [Constraint::Fill(1), Constraint::Length(extent(prompt.len().max(PROMPT_ROWS)))];
+    let rows = [Constraint::Fill(1), Constraint::Length(capped_u16(prompt.len().max(PROMPT_ROWS)))];
     let [stage, prompt_area] = Layout::vertical(rows).spacing(gap).areas(rest);
 
     preview::draw_current(frame, stage, &scene);
@@ -100,7 +100,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     }
     let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == Phase::Lost);
     view.announce_lines(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
-    paragraph(frame, lower(prompt_area, PROMPT_ROWS.saturating_sub(prompt.len())), &prompt);
+    paragraph(frame, skip_rows(prompt_area, PROMPT_ROWS.saturating_sub(prompt.len())), &prompt);
 }
 
 /// The part of a large screen that a challenge uses.

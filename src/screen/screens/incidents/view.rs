@@ -15,7 +15,8 @@ use crate::stage::preview;
 use crate::theme::{Appearance, StyleRole};
 use crate::trace::{OutcomeKind, Trace};
 use crate::widgets::lines::{
-    LineBuilder, best_fit, columns_in, extent, flow, indented, lower, paragraph, replacing, wrapped, write, write_all,
+    LineBuilder, best_fit, capped_u16, columns_in, flow, indented, paragraph, replacing, skip_rows, wrapped, write,
+    write_all,
 };
 use crate::widgets::list;
 use crate::widgets::outcome::{OutcomeStyle, charged, is_wrong, outcome_label, outcome_style};
@@ -45,7 +46,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
         ROWS_MIN,
     );
     let legend = legend(appearance, &cases.all, body);
-    let [body, below] = Layout::vertical([Constraint::Fill(1), Constraint::Length(extent(legend.len()))]).areas(body);
+    let [body, below] =
+        Layout::vertical([Constraint::Fill(1), Constraint::Length(capped_u16(legend.len()))]).areas(body);
     write_all(frame, below, &legend);
     let [left, right] = chrome::list_and_description(frame, body, appearance);
     if left.y == right.y {
@@ -94,7 +96,7 @@ fn draw_tall_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, lis
         if index == selected {
             frame.buffer_mut().set_style(indented(rows), replacing(appearance.filled(StyleRole::Key)));
         }
-        rest = lower(rest, 2);
+        rest = skip_rows(rest, 2);
     }
     if is_cut {
         let hidden = format!(" {}", list::beyond(shown.start, listed.len() - shown.end));

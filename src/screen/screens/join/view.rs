@@ -10,7 +10,7 @@ use crate::lesson::join_address::AddressChoice;
 use crate::lesson::voting::Phones;
 use crate::lesson::workshop::JoinNotice;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{extent, lower, wrapped};
+use crate::widgets::lines::{capped_u16, skip_rows, wrapped};
 use crate::widgets::qr_code;
 
 #[derive(Clone, Copy)]
@@ -31,14 +31,15 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
     let text_below = instructions(appearance, input, body.width);
     // Use the largest code that fits, with the text below it or, on a short screen, beside it.
     for code in qr_code::sizes(appearance, &phones.address) {
-        let width = extent(code[0].width());
-        if width <= body.width && extent(code.len() + text_below.len()) <= body.height {
+        let width = capped_u16(code[0].width());
+        if width <= body.width && capped_u16(code.len() + text_below.len()) <= body.height {
             return draw_centered(frame, body, [code, text_below].concat());
         }
-        if width.saturating_add(extent(phones.address.len())) <= body.width && extent(code.len()) <= body.height {
+        if width.saturating_add(capped_u16(phones.address.len())) <= body.width && capped_u16(code.len()) <= body.height
+        {
             let [left, right] = Layout::horizontal([Constraint::Length(width), Constraint::Fill(1)]).areas(body);
             let text_beside = instructions(appearance, input, right.width);
-            if extent(text_beside.len()) <= body.height {
+            if capped_u16(text_beside.len()) <= body.height {
                 draw_centered(frame, left, code);
                 return draw_centered(frame, right, text_beside);
             }
@@ -80,5 +81,5 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
 
 fn draw_centered(frame: &mut Frame<'_>, area: Rect, lines: Vec<Line<'static>>) {
     let margin = usize::from(area.height).saturating_sub(lines.len()) / 2;
-    frame.render_widget(Text::from(lines).centered(), lower(area, margin));
+    frame.render_widget(Text::from(lines).centered(), skip_rows(area, margin));
 }

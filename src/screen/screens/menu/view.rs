@@ -21,7 +21,7 @@ use crate::keys::{self, Action, Tab};
 use crate::lesson::state::LessonState;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{LineBuilder, columns_in, extent, indented, lower, paragraph, wrapped, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, paragraph, skip_rows, wrapped, write};
 use crate::widgets::list;
 
 /// The width of the groups' names, with the margin.
@@ -94,7 +94,7 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
         rows.push(Row::Entry(index));
     }
     rows.extend(last);
-    if extent(rows.len()) > area.height {
+    if capped_u16(rows.len()) > area.height {
         rows.retain(|row| *row != Row::Blank);
     }
 
@@ -151,7 +151,7 @@ fn draw_chapters(
     selected: Option<usize>,
 ) {
     let chapters = &lesson.lesson.chapters;
-    let height = extent(chapters.len()).min(area.height.saturating_sub(SUMMARY_ROWS));
+    let height = capped_u16(chapters.len()).min(area.height.saturating_sub(SUMMARY_ROWS));
     let list_area = Rect { height, width: area.width.min(CHAPTER_COLUMNS), ..area };
     list::draw_optional(frame, list_area, appearance, (selected, chapters.len()), |index, room| {
         let position = format!("{:>9}  ", lesson.chapter_position(index));
@@ -159,6 +159,6 @@ fn draw_chapters(
     });
     if let Some(chapter) = selected {
         let summary = wrapped(appearance, StyleRole::Title, &lesson.chapter_summary(chapter), columns_in(area));
-        paragraph(frame, lower(area, usize::from(height) + 1), &summary);
+        paragraph(frame, skip_rows(area, usize::from(height) + 1), &summary);
     }
 }

@@ -23,7 +23,7 @@ use crate::frame::input::ViewInput;
 use crate::keys::Tab;
 use crate::stage::{circumstances, preview};
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, lower, write};
+use crate::widgets::lines::{LineBuilder, skip_rows, write};
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) {
     let appearance = input.appearance;
@@ -46,7 +46,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
         && let Some(run) = state.selected_trace(input.spec())
     {
         chrome::rule(frame, Rect { height: 1, ..rest }, appearance, &[(0, "Enter opens this run")], Glyph::TeeDown);
-        preview::draw(frame, lower(rest, 1), appearance, &run);
+        preview::draw(frame, skip_rows(rest, 1), appearance, &run);
     }
 }
 

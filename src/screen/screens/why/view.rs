@@ -25,7 +25,7 @@ use crate::stage::scene::Scene;
 use crate::stage::{circumstances, preview};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::{OutcomeKind, Snapshot};
-use crate::widgets::lines::{self, LineBuilder, columns_in, lower, paragraph};
+use crate::widgets::lines::{self, LineBuilder, columns_in, paragraph, skip_rows};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 use crate::widgets::{geometry, headline};
 
@@ -60,7 +60,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     text.fit(body.height.saturating_sub(picture_rows));
     input.announce_lines(Topic::Result, text.lines());
     paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
-    let picture = lower(body, text.rows().into());
+    let picture = skip_rows(body, text.rows().into());
     if picture.height >= PICTURE_ROWS_MIN {
         preview::draw_current(frame, picture, &scene);
     }

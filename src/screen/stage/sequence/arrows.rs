@@ -23,7 +23,7 @@ use crate::model::Time;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::trace::{Message, Trace};
-use crate::widgets::lines::{extent, put, time_left, write};
+use crate::widgets::lines::{capped_u16, put, time_left, write};
 
 /// The columns that the lanes leave for labels. Further lanes share the last track.
 const LABEL_COLUMNS: u16 = 12;
@@ -124,7 +124,7 @@ impl Stage<'_> {
         let first = (area.width / 7).max(1);
         let name = if self.has_full_agent_names() { AGENT_NAME_COLUMNS } else { 0 };
         let last = area.width.saturating_sub(first + name + LABEL_COLUMNS + 2) / 2;
-        area.x + first + 2 * extent(lane.track).min(last)
+        area.x + first + 2 * capped_u16(lane.track).min(last)
     }
 
     /// The lanes in view, at most one for each position and stretch of rows.

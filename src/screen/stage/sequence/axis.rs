@@ -19,7 +19,7 @@ use crate::model::Time;
 use crate::stage::scene::Scene;
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{extent, put};
+use crate::widgets::lines::{capped_u16, put};
 
 /// A narrower stage has no margins around its times.
 pub(super) const ROOMY_FROM: u16 = 70;
@@ -34,7 +34,7 @@ const EVENTS_SAMPLED: usize = 64;
 
 /// The width of the times, with their margins. It does not depend on the part of a long run that is laid out.
 pub(super) fn width(diagram: &Diagram, scene: &Scene<'_>, stage_columns: u16) -> u16 {
-    let seconds = extent(whole_seconds(scene.until).to_string().len());
+    let seconds = capped_u16(whole_seconds(scene.until).to_string().len());
     if stage_columns < ROOMY_FROM {
         return seconds + 1;
     }
@@ -135,7 +135,7 @@ impl Stage<'_> {
 
     /// A time with the precision of the axis.
     pub(super) fn time_text(&self, at: Time) -> String {
-        let seconds_columns = extent(whole_seconds(self.scene.until).to_string().len());
+        let seconds_columns = capped_u16(whole_seconds(self.scene.until).to_string().len());
         if self.columns.gutter().width >= seconds_columns + MARGINS + FRACTION {
             return at.to_string();
         }
@@ -147,6 +147,6 @@ impl Stage<'_> {
     }
 
     pub(super) fn gutter_margin(&self) -> u16 {
-        u16::from(self.columns.gutter().width > extent(whole_seconds(self.scene.until).to_string().len()) + 1)
+        u16::from(self.columns.gutter().width > capped_u16(whole_seconds(self.scene.until).to_string().len()) + 1)
     }
 }

@@ -15,7 +15,7 @@ use crate::theme::symbols::{DOWN, UP};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry::split;
 use crate::widgets::letters::{self, FULL, QUARTER};
-use crate::widgets::lines::{centered, extent, first_fitting, lower, put};
+use crate::widgets::lines::{capped_u16, centered, first_fitting, put, skip_rows};
 use crate::widgets::pane::Border;
 
 /// The width from which text keeps its distance from the right border too.
@@ -138,7 +138,8 @@ impl Columns {
     /// The text of the Ledger pane, in rows at which there are this many effects.
     pub(super) fn ledger_text(&self, effects: usize) -> Rect {
         let bars = self.effect_bars().width;
-        let indent = if self.ledger.width >= FIXED_BARS_FROM { bars } else { extent(effects).clamp(1, bars.max(1)) };
+        let indent =
+            if self.ledger.width >= FIXED_BARS_FROM { bars } else { capped_u16(effects).clamp(1, bars.max(1)) };
         let [_, text] = split(self.ledger.inner(Margin::new(1, 1)), indent);
         text.inner(Margin::new(self.ledger_padding(), 0))
     }
@@ -190,7 +191,7 @@ impl Columns {
 
     /// Says, between the bottom borders, that the run goes on below the view.
     pub(super) fn draw_later(&self, frame: &mut Frame<'_>, appearance: Appearance) {
-        let row = lower(self.in_flight, usize::from(self.in_flight.height) - 1);
+        let row = skip_rows(self.in_flight, usize::from(self.in_flight.height) - 1);
         centered(frame, row, &format!("{} more", appearance.arrowhead(DOWN)), appearance.style(StyleRole::Text));
     }
 }
@@ -205,14 +206,14 @@ pub(crate) fn text_area(column: Rect) -> Rect {
 fn note(frame: &mut Frame<'_>, column: Rect, appearance: Appearance, forms: &[String]) {
     let room = usize::from(column.width.saturating_sub(TITLE_COLUMNS));
     if let Some(text) = first_fitting(forms, room) {
-        let x = column.right() - 3 - extent(width(text));
+        let x = column.right() - 3 - capped_u16(width(text));
         put(frame, (x, column.y), &format!(" {text} "), room + 2, appearance.style(StyleRole::Text));
     }
 }
 
 /// A question mark in the middle of an area, as large as fits.
 pub(crate) fn draw_question_mark(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
-    let below = |rows: u16| lower(area, usize::from(area.height.saturating_sub(rows) / 2));
+    let below = |rows: u16| skip_rows(area, usize::from(area.height.saturating_sub(rows) / 2));
     let style = appearance.style(StyleRole::Unknown);
     match [FULL, QUARTER].into_iter().find(|font| 2 * font.height <= area.height && font.width <= area.width) {
         Some(font) if !appearance.ascii => {

@@ -22,7 +22,7 @@ use crate::model::text::width;
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::world::Charge;
 use crate::trace::{EventKind, Key};
-use crate::widgets::lines::{cut, extent, first_fitting};
+use crate::widgets::lines::{capped_u16, cut, first_fitting};
 
 const FLAG: &str = "DUPLICATE";
 const SHORT_FLAG: &str = "DUP";
@@ -81,8 +81,8 @@ impl Stage<'_> {
         }
 
         let key_columns = self.with_chip(self.label(), Rank::Required, key).fit(u16::MAX).width() + ", ".len();
-        let room = columns.checked_sub(extent(key_columns))?;
-        let id_columns = extent(width(&self.scene.trace.effect_id(charge.id))) + 1;
+        let room = columns.checked_sub(capped_u16(key_columns))?;
+        let id_columns = capped_u16(width(&self.scene.trace.effect_id(charge.id))) + 1;
         // A second line is better than a shortened name.
         if !self.identifies(&with_whole_name(self.usual_values(charge)), room.checked_sub(id_columns)?) {
             return None;
@@ -129,12 +129,12 @@ impl Stage<'_> {
     /// A duplicate with its flag in `columns`. It drops its other values, and then the cents, but keeps its amount.
     /// Without an amount, it keeps its name.
     fn duplicate_line(&self, charge: &Charge, columns: u16, flag: &str) -> Option<String> {
-        let room = columns.checked_sub(extent(flag.len()) + 1)?;
+        let room = columns.checked_sub(capped_u16(flag.len()) + 1)?;
         let id = self.scene.trace.effect_id(charge.id);
         let values = self.own_values(charge);
         let Some(amount) = amount_in(&values) else {
             let is_recognisable =
-                self.identifies(&self.usual_values(charge), room.checked_sub(extent(width(&id)) + 1)?);
+                self.identifies(&self.usual_values(charge), room.checked_sub(capped_u16(width(&id)) + 1)?);
             return is_recognisable.then(|| format!("{} {flag}", self.identity(charge, room)));
         };
 
@@ -156,7 +156,7 @@ impl Stage<'_> {
     /// The ID and the values that say what the effect is, such as `ch_1 acme $49.00`, in at most `columns`.
     fn identity(&self, charge: &Charge, columns: u16) -> String {
         let id = self.scene.trace.effect_id(charge.id);
-        let room = columns.saturating_sub(extent(width(&id)) + 1);
+        let room = columns.saturating_sub(capped_u16(width(&id)) + 1);
         // The task's own call decides which values are shown, whatever a retry has changed.
         let (mut usual, mut own) = (self.usual_values(charge), self.own_values(charge));
         if [&usual, &own].into_iter().all(|values| self.identifies(&with_whole_name(values.clone()), room)) {

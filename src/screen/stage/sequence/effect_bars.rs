@@ -18,7 +18,7 @@ use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::trace::EventKind;
 use crate::trace::world::Charge;
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{approximately, extent, put, time_left, write};
+use crate::widgets::lines::{approximately, capped_u16, put, time_left, write};
 
 /// How many of the effects above the view are searched for a duplicate, besides the first ones.
 const HISTORY: usize = 64;
@@ -95,7 +95,7 @@ impl Stage<'_> {
         for (index, row) in self.diagram.rows.iter().enumerate().take(reach.min(self.in_view().end) + 1) {
             running.retain(|work| row.at < work.until);
             if row.ledger.is_none() && !running.is_empty() && !self.has_second_line_in(index) {
-                let [bars, rest] = split(self.ledger_line(index), extent(running.len().min(WORK_BARS_MAX)) + 1);
+                let [bars, rest] = split(self.ledger_line(index), capped_u16(running.len().min(WORK_BARS_MAX)) + 1);
                 let cells = appearance.stroke_of(Stroke::Heavy, UP | DOWN).repeat(running.len().min(WORK_BARS_MAX));
                 put(frame, (bars.x, bars.y), &cells, bars.width.into(), appearance.line_style(StyleRole::Late));
                 if let Some(work) = running.iter().find(|work| !work.is_labelled)

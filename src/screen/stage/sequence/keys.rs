@@ -27,7 +27,7 @@ use crate::theme::symbols::{LEFT, RIGHT, Stroke};
 use crate::trace::{Key, Message, Payload};
 use crate::widgets::geometry::{centered_columns, split};
 use crate::widgets::key_type::{self, NOT_EQUAL};
-use crate::widgets::lines::{best_fit, centered, extent, lower, put, replacing};
+use crate::widgets::lines::{best_fit, capped_u16, centered, put, replacing, skip_rows};
 use crate::widgets::pane::{Border, fill};
 
 /// The width of a card: four large characters and their padding.
@@ -180,7 +180,7 @@ impl Stage<'_> {
         if self.is_withheld(message) {
             let line = self.line_of(column, index);
             let mark = best_fit(appearance, &["[ key ? ]", "[?]"], line.width.saturating_sub(2).into());
-            self.draw_stub(frame, line, centered_columns(line, extent(width(&mark))).x);
+            self.draw_stub(frame, line, centered_columns(line, capped_u16(width(&mark))).x);
             centered(frame, line, &mark, appearance.style(StyleRole::Title));
             if width(WITHHELD) <= line.width.into() {
                 centered(frame, self.line_of(column, index + 1), WITHHELD, appearance.style(StyleRole::Text));
@@ -202,7 +202,7 @@ impl Stage<'_> {
         let column = self.columns.in_flight_rows();
         let top = self.line_of(column, index - CARD_MARGIN);
         let x = top.x + top.width.saturating_sub(CARD_COLUMNS) / 2;
-        let card = Rect { x, width: CARD_COLUMNS, height: extent(2 * CARD_MARGIN + 1), ..top }.intersection(column);
+        let card = Rect { x, width: CARD_COLUMNS, height: capped_u16(2 * CARD_MARGIN + 1), ..top }.intersection(column);
         let names: Vec<String> = self.message_words(message).iter().map(|name| format!("key of {name}")).collect();
         let caption = best_fit(appearance, &names, usize::from(CARD_COLUMNS) - 4);
 
@@ -218,7 +218,7 @@ impl Stage<'_> {
             Border { role: StyleRole::Request, ..Border::new(appearance, "") }.draw(frame, outline);
             centered(
                 frame,
-                lower(outline, card.height.into()),
+                skip_rows(outline, card.height.into()),
                 &format!(" {WITHHELD} "),
                 appearance.style(StyleRole::Text),
             );
@@ -226,7 +226,7 @@ impl Stage<'_> {
             fill(frame, card, " ", style);
         }
         centered(frame, card, &format!(" {caption} "), style);
-        let letters = lower(card, 1).inner(Margin::new(card.width.saturating_sub(key_type::columns(&text)) / 2, 0));
+        let letters = skip_rows(card, 1).inner(Margin::new(card.width.saturating_sub(key_type::columns(&text)) / 2, 0));
         key_type::draw(frame, letters, appearance, &text, style);
     }
 

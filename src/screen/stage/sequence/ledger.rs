@@ -19,7 +19,7 @@ use crate::model::text::width;
 use crate::model::{SimDuration, Time};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::{ChargeId, EventKind, Expiry, Key, MessageId, Payload};
-use crate::widgets::lines::{extent, put, replacing, write};
+use crate::widgets::lines::{capped_u16, put, replacing, write};
 
 /// A narrower column shows fractions of a second only if the axis does.
 const FRACTIONS_FROM: u16 = 36;
@@ -70,7 +70,7 @@ impl Stage<'_> {
     /// The axis may give this row a later time, so the entry's own reads `at 00:33` if there is room.
     fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
         if let Some(time) = &time {
-            let words = label.clone().fit(line.width.saturating_sub(extent(time.len()) + 1));
+            let words = label.clone().fit(line.width.saturating_sub(capped_u16(time.len()) + 1));
             let gap = if words.width() > 0 { " " } else { "" };
             let dated = words.text(StyleRole::Dim, format!("{gap}at {time}"));
             if dated.width() <= line.width.into() {
@@ -92,7 +92,7 @@ impl Stage<'_> {
         let Some(time) = time else { return line.width };
         let is_too_long = needed + 1 + time.len() > usize::from(line.width);
         let time = if is_too_long { self.only_seconds(time) } else { time };
-        let x = line.right().saturating_sub(extent(width(&time))).max(line.x);
+        let x = line.right().saturating_sub(capped_u16(width(&time))).max(line.x);
         put(frame, (x, line.y), &time, (line.right() - x).into(), self.scene.appearance.style(StyleRole::Dim));
         (x - line.x).saturating_sub(1)
     }
@@ -140,7 +140,7 @@ impl Stage<'_> {
 
         let number_columns = if self.number_in(index, Pane::Ledger).is_some() { NUMBER_COLUMNS + 1 } else { 0 };
         let columns = self.columns.ledger_text(self.effects_until(index)).width.saturating_sub(number_columns);
-        let time_columns = self.own_time(index).map_or(0, |time| extent(time.len()) + 1);
+        let time_columns = self.own_time(index).map_or(0, |time| capped_u16(time.len()) + 1);
         match cell.entry {
             LedgerEntry::Event(EventKind::Stood { charge } | EventKind::Committed { charge, .. }) => {
                 let charge = self.scene.trace.ledger().get(charge.index())?;

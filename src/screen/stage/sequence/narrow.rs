@@ -41,7 +41,7 @@ use crate::theme::StyleRole;
 use crate::theme::symbols::UP;
 use crate::trace::OutcomeKind;
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{best_fit, centered, extent, lower, put};
+use crate::widgets::lines::{best_fit, capped_u16, centered, put, skip_rows};
 use crate::widgets::outcome::{WITH_CAVEAT, bar, beside_report, is_wrong, outcome_style};
 use crate::widgets::pane::{Border, fill};
 
@@ -106,7 +106,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     // In a small window, the runs need the margins of the times more.
     let gutter_columns = axis::width(&axis, longest, area.width);
     let gutter_columns = gutter_columns - if (ROOMY_FROM..WIDE_FROM).contains(&area.width) { 2 } else { 0 };
-    let each = (area.width.saturating_sub(gutter_columns) / extent(runs.len())).min(COLUMNS_MAX);
+    let each = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(COLUMNS_MAX);
     if each < COLUMNS_MIN - 2 {
         return;
     }
@@ -126,11 +126,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
         let stage = Stage::showing(diagram, top, columns, &run.scene);
         stage.draw_narrow_rows(frame);
         stage.dim_future(frame);
-        draw_count(frame, lower(own, usize::from(own.height) - 1), &run.scene);
+        draw_count(frame, skip_rows(own, usize::from(own.height) - 1), &run.scene);
     }
 
     shared.draw_axis(frame, area.x + gutter_columns);
-    shared.draw_band(frame, Rect { width: gutter_columns + each * extent(runs.len()), ..shared.columns.rows() });
+    shared.draw_band(frame, Rect { width: gutter_columns + each * capped_u16(runs.len()), ..shared.columns.rows() });
     if is_scrolled {
         let appearance = longest.appearance;
         put(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));
@@ -150,7 +150,7 @@ fn draw_frame(frame: &mut Frame<'_>, area: Rect, run: &Run<'_>) -> Rect {
     let [agent, ledger] = if text.width > 11 { ["Agent", "Ledger"] } else { ["", "Ledger"] };
     let style = appearance.style(StyleRole::Dim);
     put(frame, (text.x, text.y), agent, agent.len(), style);
-    put(frame, (text.right() - extent(ledger.len()), text.y), ledger, ledger.len(), style);
+    put(frame, (text.right() - capped_u16(ledger.len()), text.y), ledger, ledger.len(), style);
     inside
 }
 

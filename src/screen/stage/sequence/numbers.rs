@@ -15,7 +15,7 @@ use super::label::{Label, Rank};
 use crate::explain::causes::Place;
 use crate::theme::StyleRole;
 use crate::trace::{Event, EventKind};
-use crate::widgets::lines::{extent, put};
+use crate::widgets::lines::{capped_u16, put};
 
 /// The columns of a number with its padding.
 pub(super) const NUMBER_COLUMNS: u16 = 3;
@@ -50,7 +50,7 @@ impl Stage<'_> {
     /// Draws the number at the end of `words` again, after their row of the ledger was filled with one colour.
     pub(super) fn restore_number(&self, frame: &mut Frame<'_>, line: Rect, words: &Line<'_>, index: usize) {
         if let Some(number) = self.numbers_in(index, Pane::Ledger).last() {
-            let x = line.x + extent(words.width()).saturating_sub(NUMBER_COLUMNS);
+            let x = line.x + capped_u16(words.width()).saturating_sub(NUMBER_COLUMNS);
             let appearance = self.scene.appearance;
             let style = Style { bg: appearance.dimmed().bg, ..appearance.filled(StyleRole::Late) };
             put(frame, (x, line.y), &format!(" {number} "), NUMBER_COLUMNS.into(), style);

@@ -24,7 +24,7 @@ use crate::model::{AgentId, ArgsId, Time};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{extent, first_fitting, put, tail, write};
+use crate::widgets::lines::{capped_u16, first_fitting, put, tail, write};
 use crate::widgets::pane::fill;
 
 /// The record has the colour of keys.
@@ -129,10 +129,10 @@ impl Stage<'_> {
         match row.agent_entry() {
             Some(AgentEntry::Record(RecordRow::Top(key))) => {
                 self.draw_record_edge(frame, line, DOWN);
-                let shortest_title = extent(label.required_columns());
+                let shortest_title = capped_u16(label.required_columns());
                 let chip = key.map_or_else(|| self.label(), |key| self.with_chip(self.label(), Rank::High, key));
                 let chip = chip.fit(room.saturating_sub(shortest_title + 1));
-                let chip_columns = extent(chip.width());
+                let chip_columns = capped_u16(chip.width());
                 write(frame, on_edge, &label.clone().fit(room.saturating_sub(chip_columns + 1)).padded().line());
                 write(frame, Rect { x: inside.right() - chip_columns, width: chip_columns, ..inside }, &chip.line());
             }

@@ -19,7 +19,7 @@ use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::world::{Activity, Attempt};
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{LineBuilder, extent, put, time_left, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, put, time_left, write};
 
 const ROLE: StyleRole = StyleRole::Unknown;
 /// The most bars side by side. Further agents share the last.
@@ -32,14 +32,14 @@ const CELLS_WITH_WORD: usize = 8;
 impl Stage<'_> {
     /// The part of a row of the Agent column that is to the right of the waits' bars.
     pub(super) fn beside_wait_bars(&self, index: usize) -> Rect {
-        let bars = extent(self.scene.trace.agents().len().min(BARS_MAX));
+        let bars = capped_u16(self.scene.trace.agents().len().min(BARS_MAX));
         split(self.line_of(self.columns.agent_text(), index), bars + 1)[1]
     }
 
     fn draw_bar_cell(&self, frame: &mut Frame<'_>, index: usize, agent: AgentId, stroke: Stroke) {
         let appearance = self.scene.appearance;
         let line = self.line_of(self.columns.agent_text(), index);
-        let x = line.x + extent(agent.index().min(BARS_MAX - 1));
+        let x = line.x + capped_u16(agent.index().min(BARS_MAX - 1));
         put(
             frame,
             (x, line.y),
@@ -111,7 +111,7 @@ impl Stage<'_> {
         // Without its bar, the time would read as part of the words about the key.
         let bar_columns = if self.compares_keys() { COUNTDOWN_CELLS.start() + 1 } else { 0 };
         let words_columns = room.saturating_sub(bar_columns).max(label.required_columns());
-        let line = label.fit(extent(words_columns));
+        let line = label.fit(capped_u16(words_columns));
         let free = room.saturating_sub(line.width() + 1);
         let word = if free >= CELLS_WITH_WORD + " left".len() { " left" } else { "" };
         let cells = (free - word.len()).min(*COUNTDOWN_CELLS.end());

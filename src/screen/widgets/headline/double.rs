@@ -9,7 +9,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
 use crate::model::text::width;
-use crate::widgets::lines::extent;
+use crate::widgets::lines::capped_u16;
 
 /// Marks the cells of a headline until [`take_marked`] removes it. ratatui has no use for this bit.
 pub(super) const MARK: Modifier = Modifier::from_bits_retain(1 << 15);
@@ -68,7 +68,7 @@ pub(crate) fn enlarge(buffer: &mut Buffer, headline: Rect, background: Style) ->
 /// The area of the headline's words, if they are all in one row.
 fn only_line(buffer: &Buffer, headline: Rect) -> Option<Rect> {
     let letters = headline.positions().filter(|position| buffer[*position].symbol() != " ");
-    let areas = letters.map(|at| Rect::new(at.x, at.y, extent(width(buffer[at].symbol())), 1));
+    let areas = letters.map(|at| Rect::new(at.x, at.y, capped_u16(width(buffer[at].symbol())), 1));
     areas.reduce(Rect::union).filter(|words| words.height == 1)
 }
 

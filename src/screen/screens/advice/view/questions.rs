@@ -24,7 +24,7 @@ use crate::model::text::width;
 use crate::screens::advice::state::AdviceState;
 use crate::stage::preview;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{self, LineBuilder, columns_in, extent, lower, paragraph};
+use crate::widgets::lines::{self, LineBuilder, capped_u16, columns_in, paragraph, skip_rows};
 use crate::widgets::list;
 
 /// The list of answers shrinks to this many rows to make room for the verdict.
@@ -56,10 +56,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
         );
         input.announce_lines(Topic::Result, &verdict);
     }
-    let rest = lower(rest, if fits { tallest } else { current.len() } + 1);
+    let rest = skip_rows(rest, if fits { tallest } else { current.len() } + 1);
 
     let list_rows = usize::from(rest.height).saturating_sub(verdict.len() + 1).clamp(LIST_ROWS_MIN, questions.len());
-    let list_area = Rect { height: extent(list_rows).min(rest.height), ..rest };
+    let list_area = Rect { height: capped_u16(list_rows).min(rest.height), ..rest };
     let label_width = questions.iter().map(|question| width(&question.label)).max().unwrap_or(0);
     let rows = list::draw(frame, list_area, appearance, (advising.cursor, questions.len()), |n, room| {
         let label = LineBuilder::new(appearance).text(StyleRole::Dim, questions[n].label.to_string());
@@ -68,8 +68,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
     for (row, index) in rows {
         input.add_target(row, Action::Nth(index));
     }
-    let rest = lower(rest, list_rows);
-    let rest = lower(rest, usize::from(verdict.len() < rest.height.into()));
+    let rest = skip_rows(rest, list_rows);
+    let rest = skip_rows(rest, usize::from(verdict.len() < rest.height.into()));
     if advising.knows_client() {
         let shown = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
         preview::below(frame, rest, appearance, &verdict, shown);

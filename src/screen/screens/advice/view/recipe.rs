@@ -12,7 +12,7 @@ use crate::screens::advice::state::AdviceState;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::code;
 use crate::widgets::geometry::PHONE_BELOW;
-use crate::widgets::lines::{columns_in, extent, lower, paragraph};
+use crate::widgets::lines::{capped_u16, columns_in, paragraph, skip_rows};
 use crate::widgets::listing::Listing;
 use crate::widgets::text_block::prose;
 
@@ -41,7 +41,7 @@ fn outline(columns: u16) -> (CodeView, Vec<Step>) {
     let room = usize::from(columns).saturating_sub(CODE_COLUMN);
     let folded: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| code::fold(line, room)).collect();
     for step in &mut steps {
-        step.line = 1 + extent(folded.iter().take(usize::from(step.line) - 1).map(Vec::len).sum());
+        step.line = 1 + capped_u16(folded.iter().take(usize::from(step.line) - 1).map(Vec::len).sum());
     }
     code.lines = folded.concat();
     (code, steps)
@@ -50,9 +50,9 @@ fn outline(columns: u16) -> (CodeView, Vec<Step>) {
 /// Draws the outline with its steps, and the command that writes the real code.
 fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listing: &Listing<'_>) {
     let next_step = prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns_in(area));
-    let room = area.height.saturating_sub(extent(next_step.len()));
+    let room = area.height.saturating_sub(capped_u16(next_step.len()));
     // The listing spreads out over any rows that it gets.
     let height = room.min(listing.boxed_rows() + 4);
     listing.draw(frame, Rect { height: height.saturating_sub(u16::from(height > listing.boxed_rows())), ..area });
-    paragraph(frame, lower(area, height.into()), &next_step);
+    paragraph(frame, skip_rows(area, height.into()), &next_step);
 }

@@ -26,7 +26,7 @@ use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::Appearance;
 use crate::widgets::geometry::PHONE_BELOW;
-use crate::widgets::lines::{columns_in, extent, paragraph};
+use crate::widgets::lines::{capped_u16, columns_in, paragraph};
 
 const ACTIONS_MAX: usize = 3;
 /// Later actions go to the next page, to leave the picture this many rows.
@@ -67,7 +67,8 @@ pub(super) fn draw(
 
     let actions = actions(count);
     let spacing = u16::from(usize::from(rest.height) > PICTURE_ROWS + actions.len() + 4);
-    let heights = [Constraint::Length(0), Constraint::Max(PICTURE_ROWS_MAX), Constraint::Min(extent(actions.len()))];
+    let heights =
+        [Constraint::Length(0), Constraint::Max(PICTURE_ROWS_MAX), Constraint::Min(capped_u16(actions.len()))];
     let [_, picture, below] = Layout::vertical(heights).spacing(spacing).areas(rest);
     let run = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
     if let Some(run) = run

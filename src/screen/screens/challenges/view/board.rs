@@ -21,7 +21,7 @@ use crate::screens::challenges::state::Challenges;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry::{self, split};
 use crate::widgets::lines::{
-    LineBuilder, best_fit, columns_in, extent, indented, lower, paragraph, wrapped, write, write_all,
+    LineBuilder, best_fit, capped_u16, columns_in, indented, paragraph, skip_rows, wrapped, write, write_all,
 };
 use crate::widgets::{list, qr_code};
 
@@ -59,12 +59,12 @@ pub(crate) fn draw(
     };
     let code = qr_code::sizes(appearance, address).into_iter().find(fits).unwrap_or_default();
     let rest = chrome::headline(frame, body, appearance, &headline, code.len().max(table_rows) + reach.len());
-    let [table, corner] = split(rest, rest.width - code.first().map_or(0, |row| extent(row.width() + 1)));
+    let [table, corner] = split(rest, rest.width - code.first().map_or(0, |row| capped_u16(row.width() + 1)));
     write_all(frame, corner, &code);
 
-    let height = rest.height.saturating_sub(extent(reach.len()));
+    let height = rest.height.saturating_sub(capped_u16(reach.len()));
     draw_table(frame, Rect { height, width: table.width.saturating_sub(1), ..table }, appearance, challenges, audience);
-    paragraph(frame, lower(rest, height.into()), &reach);
+    paragraph(frame, skip_rows(rest, height.into()), &reach);
 }
 
 fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challenges: &Challenges, audience: &Audience) {
@@ -72,7 +72,7 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
     let room = usize::from(area.width).saturating_sub(2 + COUNT_COLUMNS);
     let longest = names.iter().map(|name| width(name)).max().unwrap_or(0);
     let counts_column = room.min(NUMBER_COLUMNS + longest);
-    let [area, _] = split(area, extent(counts_column + COUNT_COLUMNS + 2));
+    let [area, _] = split(area, capped_u16(counts_column + COUNT_COLUMNS + 2));
     let heading = LineBuilder::new(appearance).pad_to(counts_column).text(StyleRole::Title, HEADINGS.concat());
     write(frame, indented(area), &heading.line());
 
@@ -89,7 +89,7 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
         line
     };
 
-    let rows = lower(area, 1);
+    let rows = skip_rows(area, 1);
     if usize::from(rows.height) < 2 * names.len() {
         list::draw(frame, rows, appearance, (challenges.choice, names.len()), |index, _| row(index));
         return;

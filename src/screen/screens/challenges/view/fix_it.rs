@@ -32,7 +32,7 @@ use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::code;
 use crate::widgets::geometry::PHONE_BELOW;
-use crate::widgets::lines::{columns_in, extent, indented, lower, paragraph, styled, wrap_to_rows};
+use crate::widgets::lines::{capped_u16, columns_in, indented, paragraph, skip_rows, styled, wrap_to_rows};
 
 /// The width from which the code is beside the settings.
 const WIDE: u16 = 116;
@@ -65,14 +65,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         let [form, code] = Layout::horizontal([Fill(1), Length(code::GENERATED_COLUMNS)]).areas(rest);
         draw_form(frame, form, input, open);
         draw_code(frame, code, &scene);
-        lower(rest, CODE_ROWS.into())
+        skip_rows(rest, CODE_ROWS.into())
     } else {
         let rest = draw_form(frame, rest, input, open);
         let has_code = rest.height >= CODE_ROWS + RUN_ROWS;
         if has_code {
             draw_code(frame, indented(rest), &scene);
         }
-        lower(rest, if has_code { CODE_ROWS.into() } else { 0 })
+        skip_rows(rest, if has_code { CODE_ROWS.into() } else { 0 })
     };
 
     // The heading gives way to the first effect if a verdict describes the run too, or a phone would cut it anyway.
@@ -96,14 +96,14 @@ fn scene<'a>(view: &ViewInput<'a>) -> Scene<'a> {
 
 fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let listing = CodeView::harness(scene.trace, &scene.world, None);
-    let height = extent(listing.lines.len() + 1).min(CODE_ROWS);
+    let height = capped_u16(listing.lines.len() + 1).min(CODE_ROWS);
     code::draw(frame, Rect { height, ..area }, scene.appearance, &listing);
 }
 
 /// Draws the settings and the message below them. Returns the remaining area.
 fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) -> Rect {
     let appearance = input.view.appearance;
-    let settings = extent(Setting::offered_by(input.challenges.chosen_spec()).len());
+    let settings = capped_u16(Setting::offered_by(input.challenges.chosen_spec()).len());
     let room = area.height.saturating_sub(if input.view.is_seat() { SEAT_RUN_ROWS_MIN } else { RUN_ROWS_MIN });
 
     let notice = notice(input, open);
@@ -111,11 +111,12 @@ fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open
     let (role, text) = notice.unwrap_or_else(|| (StyleRole::Text, explanation(input)));
     let mut message: Vec<Line<'_>> =
         styled(appearance, role, wrap_to_rows(appearance, &text, columns_in(area), MESSAGE_ROWS_MAX)).collect();
-    if !is_notice && !input.view.is_seat() && settings + extent(message.len()) + RUN_ROWS_WITH_STATUS > area.height {
+    if !is_notice && !input.view.is_seat() && settings + capped_u16(message.len()) + RUN_ROWS_WITH_STATUS > area.height
+    {
         message.clear();
     }
 
-    let message_rows = extent(message.len());
+    let message_rows = capped_u16(message.len());
     let rows = [Length(room.saturating_sub(message_rows).clamp(1, settings)), Length(message_rows), Fill(1)];
     let gap = u16::from(area.height >= ROOMY_FROM);
     let [list, message_area, rest] = Layout::vertical(rows).spacing(gap).areas(area);

@@ -18,7 +18,7 @@ use crate::screens::game::view::{self as game, GameInput};
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{columns_in, extent, styled, wrap, wrap_to_rows};
+use crate::widgets::lines::{capped_u16, columns_in, styled, wrap, wrap_to_rows};
 
 /// The height of the status and the instructions.
 const PANEL_ROWS: u16 = 5;
@@ -56,7 +56,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     let body = chrome::page(frame, area, view, &title(challenges), &progress);
     let body = chrome::headline(frame, body, view.appearance, &challenge.ask, editor::ROWS_MIN - 1);
     let [list, stage] = editor::list_and_stage(body, 50);
-    let field_rows = extent(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
+    let field_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(field_rows), Constraint::Fill(1)]).areas(list);
     editor::draw_fields(frame, fields, view.appearance, edit, in_lesson_words);
     draw_panel(frame, panel, input, challenge, open);

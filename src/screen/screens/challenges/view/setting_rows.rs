@@ -9,7 +9,7 @@ use crate::keys::Action;
 use crate::screens::challenges::settings::{Setting, Value};
 use crate::theme::StyleRole;
 use crate::widgets::geometry::split;
-use crate::widgets::lines::{LineBuilder, extent, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, write};
 use crate::widgets::list;
 
 const VALUE_COLUMN: usize = 18;
@@ -37,9 +37,9 @@ fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, r
     let mut line =
         LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, setting.name()).pad_to(VALUE_COLUMN);
     for (index, value) in values.iter().enumerate() {
-        let [_, start] = split(area, extent(line.width()));
+        let [_, start] = split(area, capped_u16(line.width()));
         if fits {
-            let [place, _] = split(start, extent(label(*value).len() + 2));
+            let [place, _] = split(start, capped_u16(label(*value).len() + 2));
             input.view.add_target(place, Action::Value { row, index });
         }
         if *value == current {

@@ -22,7 +22,7 @@ use crate::model::Text;
 use crate::model::text::width;
 use crate::screens::game::words;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, columns_in, extent, flow, lower, paragraph, wrapped, write_all};
+use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, flow, paragraph, skip_rows, wrapped, write_all};
 use crate::widgets::{code, list, pane};
 
 struct Briefing<'a> {
@@ -37,12 +37,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap
     const PANEL_ROWS_MIN: usize = 5;
     const STAGE_AND_PROMPT_ROWS: u16 = 10;
 
-    let rest = lower(draw_goal(frame, area, input), gap.into());
+    let rest = skip_rows(draw_goal(frame, area, input), gap.into());
     let game = input.state.game();
     let is_narrow = area.width < SIDE_BY_SIDE;
     let code = CodeView::of_game(game, input.now());
     let code = if is_narrow || gap == 0 { without_details(code) } else { code };
-    let panel_rows = extent(code.lines.len().max(PANEL_ROWS_MIN));
+    let panel_rows = capped_u16(code.lines.len().max(PANEL_ROWS_MIN));
     let briefing = Briefing { appearance: input.view.appearance, game, code };
     if is_narrow || rest.height < panel_rows + STAGE_AND_PROMPT_ROWS {
         return briefing.draw_stacked(frame, rest);
@@ -77,7 +77,8 @@ impl Briefing<'_> {
         const LONGEST_DEADLINE: u16 = 31;
         let appearance = self.appearance;
         let longest_line = self.code.lines.iter().map(|line| width(&line.text)).max().unwrap_or(0);
-        let [code, side] = Layout::horizontal([Max(extent(longest_line + 3)), Min(1 + LONGEST_DEADLINE)]).areas(area);
+        let [code, side] =
+            Layout::horizontal([Max(capped_u16(longest_line + 3)), Min(1 + LONGEST_DEADLINE)]).areas(area);
         let [rule, side] = Layout::horizontal([Length(1), Fill(1)]).areas(side);
 
         // The notes get the rows that the deadlines leave.
@@ -118,9 +119,9 @@ impl Briefing<'_> {
             usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS_MIN)).saturating_sub(deadline_rows);
         let notes = self.notes(columns).filter(|notes| notes.len() <= notes_rows_max).unwrap_or_default();
         let [notes_area, code, deadlines_area, rest] = Layout::vertical([
-            Length(extent(notes.len())),
-            Length(extent(self.code.lines.len().min(shared_rows.saturating_sub(notes.len())))),
-            Length(extent(deadlines.len().max(1))),
+            Length(capped_u16(notes.len())),
+            Length(capped_u16(self.code.lines.len().min(shared_rows.saturating_sub(notes.len())))),
+            Length(capped_u16(deadlines.len().max(1))),
             Fill(1),
         ])
         .areas(area);

@@ -7,7 +7,7 @@ use crate::frame::input::ViewInput;
 use crate::keys::{self, Action};
 use crate::screens::game::buttons::Button;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{LineBuilder, extent, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, write};
 
 /// The width from which the buttons are further apart.
 const ROOMY_FROM: u16 = 100;
@@ -27,7 +27,7 @@ impl ButtonRows {
         let mut next = Position::new(1, 0);
         let mut placed = Vec::new();
         for button in buttons {
-            let width = extent(line(&button, view.appearance).width());
+            let width = capped_u16(line(&button, view.appearance).width());
             if next.x > 1 && next.x + width > columns {
                 next = Position::new(1, next.y + 1);
             }

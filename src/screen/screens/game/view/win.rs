@@ -24,7 +24,7 @@ use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::Heights;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, beside, columns_in, extent, paragraph, wrap_to_rows, write_all};
+use crate::widgets::lines::{LineBuilder, beside, capped_u16, columns_in, paragraph, wrap_to_rows, write_all};
 use crate::widgets::pane;
 
 /// The width of the longest heading, and a space.
@@ -76,17 +76,17 @@ impl Win<'_> {
         let banner = self.banner(appearance, columns_in(area));
         let buttons = ButtonRows::new(self.buttons, view, area.width);
         let stage = preview::heights(&Scene::whole(appearance, scene.trace));
-        let rows = area.height.saturating_sub(extent(banner.len()) + buttons.height());
+        let rows = area.height.saturating_sub(capped_u16(banner.len()) + buttons.height());
         let notes = fitting_notes(appearance, &self.notes, Rect { height: rows, ..area }, stage);
 
-        let spare = rows.saturating_sub(extent(notes.len()) + stage.whole);
+        let spare = rows.saturating_sub(capped_u16(notes.len()) + stage.whole);
         let gap = u16::from(spare >= GAP_ROWS);
         let padding = u16::from(spare >= gap * GAP_ROWS + PADDING_ROWS);
         let with_gap = |rows: u16| Constraint::Length(if rows > 0 { rows + gap } else { 0 });
         let [top, _, text, button_area, picture] = Layout::vertical([
-            Constraint::Length(extent(banner.len()) + padding * PADDING_ROWS),
+            Constraint::Length(capped_u16(banner.len()) + padding * PADDING_ROWS),
             Constraint::Length(gap),
-            with_gap(extent(notes.len())),
+            with_gap(capped_u16(notes.len())),
             with_gap(buttons.height()),
             Constraint::Fill(1),
         ])
@@ -124,7 +124,7 @@ fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage: Heig
         let role = if note.weight == Weight::Shortfall { StyleRole::Late } else { StyleRole::Text };
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, note.heading);
         let lines = beside(heading, TEXT_COLUMN, role, &note.text, columns_in(area));
-        left = left.saturating_sub(extent(lines.len()));
+        left = left.saturating_sub(capped_u16(lines.len()));
         let fits = match note.weight {
             Weight::Shortfall | Weight::Evidence => true,
             Weight::Main => left >= stage.point,

@@ -13,7 +13,7 @@ use crate::lesson::page;
 use crate::stage::scene::Scene;
 use crate::widgets::code;
 use crate::widgets::geometry::{content, split};
-use crate::widgets::lines::{columns_in, extent, lower, paragraph, write_all};
+use crate::widgets::lines::{capped_u16, columns_in, paragraph, skip_rows, write_all};
 use crate::widgets::text_block::TextBlock;
 
 /// The columns that the text keeps if code stands beside it.
@@ -55,7 +55,7 @@ impl Text {
 
     /// Adds the rows that the finished page needs, so that nothing moves when its run ends.
     pub(super) fn added_to(&self, others: Minimums) -> Minimums {
-        let text = extent(self.block.required_rows());
+        let text = capped_u16(self.block.required_rows());
         let code = self.code_size.height;
         let text_with_code = if self.is_code_beside { text.max(code) } else { text + code };
         Minimums { text, text_with_code, above_text: others.above_text.max(self.is_voting_required.into()), ..others }
@@ -74,7 +74,7 @@ impl Text {
         // A blank row above the stage matters more than one below the headline.
         let gap = u16::from(bands.area(Band::BelowText).is_empty() && code_rows == 0);
         self.block.fit(band.height.saturating_sub(code_rows + gap));
-        let [text_area, beside] = split(band, extent(self.columns) + 2);
+        let [text_area, beside] = split(band, capped_u16(self.columns) + 2);
         let text_area = text_area.inner(Margin::new(1, 0));
         write_all(frame, text_area, self.block.lines());
         input.view.add_buttons(text_area, &self.block);
@@ -82,7 +82,7 @@ impl Text {
         paragraph(frame, bands.area(Band::AboveText), self.voting.as_slice());
 
         if let Some(code) = &self.code {
-            let area = if self.is_code_beside { beside } else { lower(text_area, self.block.rows().into()) };
+            let area = if self.is_code_beside { beside } else { skip_rows(text_area, self.block.rows().into()) };
             // The title goes into a spare row, or stays near the lines in a wide window.
             let height = area.height.min(self.code_size.height + 1);
             let width = area.width.min(self.code_size.width.max(CODE_COLUMNS_USUAL));

@@ -32,7 +32,8 @@ use crate::search::map::{self, Map};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::{OutcomeKind, Trace};
 use crate::widgets::lines::{
-    self, LineBuilder, columns_in, diff_option, extent, flow, join_values, paragraph, percent, put, replacing, wrapped,
+    self, LineBuilder, capped_u16, columns_in, diff_option, flow, join_values, paragraph, percent, put, replacing,
+    wrapped,
 };
 use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, charged, filled, outcome_label, outcome_style};
 
@@ -54,7 +55,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
     }
 
     let conclusion = lines::best_fit(appearance, &headlines(map), columns_in(area) - 2);
-    let heading = lines::lower(headline, usize::from(headline.height > 2));
+    let heading = lines::skip_rows(headline, usize::from(headline.height > 2));
     let axes_row = chrome::headline(frame, heading, appearance, &conclusion, heading.height.into());
     let axes = format!("Up: {}. Across: {}.", map.y.parameter.title, map.x.parameter.title);
     let axes = lines::best_fit(appearance, &[format!("Each cell is one run. {axes}"), axes], columns_in(area));
@@ -117,7 +118,7 @@ fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: 
     );
     let next = wrapped(appearance, StyleRole::Text, &next, columns_in(area));
     let rest = chrome::headline(frame, area, appearance, &result, next.len());
-    lines::lower(paragraph(frame, rest, &next), 1)
+    lines::skip_rows(paragraph(frame, rest, &next), 1)
 }
 
 /// A cell's index into [`symbols`]. The last entry is for runs without a verdict.
@@ -218,7 +219,7 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: 
         let round = shown.clone().find(|n| values[*n].is_multiple_of(apart));
         let Some(n) = (if is_cursor { Some(cursor) } else { round }) else { continue };
         let text = axis_label(&map.y, n);
-        let x = row.x + (row.width - 1).saturating_sub(extent(width(&text)));
+        let x = row.x + (row.width - 1).saturating_sub(capped_u16(width(&text)));
         let role = if is_cursor { StyleRole::Cursor } else { StyleRole::Dim };
         put(frame, (x, row.y), &text, row.width.into(), appearance.style(role));
     }
@@ -237,12 +238,12 @@ fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, heat: &
         let end = column + width(&label);
         let is_clear_of_cursor = end < cursor_start || cursor_end < column;
         if end <= columns && is_clear_of_cursor {
-            put(frame, (row.x + extent(column), row.y), &label, columns - column, appearance.style(StyleRole::Dim));
+            put(frame, (row.x + capped_u16(column), row.y), &label, columns - column, appearance.style(StyleRole::Dim));
         }
     }
 
     let style = appearance.style(StyleRole::Cursor);
-    put(frame, (row.x + extent(cursor_start), row.y), &cursor_label, columns - cursor_start, style);
+    put(frame, (row.x + capped_u16(cursor_start), row.y), &cursor_label, columns - cursor_start, style);
 }
 
 /// The distance between labels that are `every` steps apart.

@@ -19,7 +19,7 @@ use crate::search::fix::is_wrong;
 use crate::search::safety::{ExtraRuns, Failure, Trigger};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::OutcomeKind;
-use crate::widgets::lines::{LineBuilder, columns_in, lower, paragraph, wrapped, write_all};
+use crate::widgets::lines::{LineBuilder, columns_in, paragraph, skip_rows, wrapped, write_all};
 use crate::widgets::outcome::{OutcomeStyle, outcome_label, outcome_style};
 
 const VALUE_COLUMN: usize = 17;
@@ -41,9 +41,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
     let appearance = input.appearance;
     let scenario = input.trace().scenario();
     let target = scenario.task.effect().reword(search.forbids().0);
-    let area = lower(area, usize::from(area.height >= TALL));
+    let area = skip_rows(area, usize::from(area.height >= TALL));
     write_all(frame, area, Setting::ALL.map(|setting| setting_row(appearance, search, setting, &target)));
-    let area = lower(area, Setting::ALL.len());
+    let area = skip_rows(area, Setting::ALL.len());
     let columns = columns_in(area);
 
     let findings = search.task.latest.as_ref().and_then(Option::as_ref);
@@ -74,7 +74,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
     let area = chrome::headline(frame, area, appearance, &headline, needed);
     let has_room_for_gaps = needed + parts.len() <= usize::from(area.height) + 1;
     let text = if has_room_for_gaps { parts.join(&Line::default()) } else { parts.concat() };
-    lower(paragraph(frame, area, &text), 1)
+    skip_rows(paragraph(frame, area, &text), 1)
 }
 
 /// The text below the bars: an example of a failure or the limits of a pass, and then the faults that were tried.

@@ -19,7 +19,7 @@ use crate::theme::{Appearance, StyleRole, Theme};
 use crate::trace::world::Activity;
 use crate::trace::{OutcomeKind, Report, Snapshot, Tally, Trace};
 use crate::widgets::letters::{self, FULL, QUARTER};
-use crate::widgets::lines::{best_fit, centered, columns_in, extent, first_fitting, join_values, lower, write};
+use crate::widgets::lines::{best_fit, capped_u16, centered, columns_in, first_fitting, join_values, skip_rows, write};
 use crate::widgets::outcome::{WITH_CAVEAT, is_wrong, outcome_style};
 use crate::widgets::{geometry, pane};
 
@@ -79,9 +79,9 @@ fn draw_outcome(
     }
 
     // In large type, the number stands to the left of the text.
-    let [figure, rest] = geometry::split(area, QUARTER.width * extent(number.len()) + 2);
+    let [figure, rest] = geometry::split(area, QUARTER.width * capped_u16(number.len()) + 2);
     if super::is_large(input) && area.height >= QUARTER.height && rest.width >= TEXT_MIN {
-        let figure = lower(figure, usize::from((area.height - QUARTER.height).div_ceil(2)));
+        let figure = skip_rows(figure, usize::from((area.height - QUARTER.height).div_ceil(2)));
         letters::draw_centered(frame, figure, appearance, QUARTER, &number, style(outcome.role));
         area = Rect { width: rest.width - 1, ..rest };
     }
@@ -102,13 +102,13 @@ fn draw_outcome(
     }
     let report = report_labels(run, tally);
 
-    area = lower(area, usize::from(area.height.saturating_sub(2) / 2));
+    area = skip_rows(area, usize::from(area.height.saturating_sub(2) / 2));
     if has_verdict_row {
         centered(frame, area, &best_fit(appearance, &labels, columns), style(StyleRole::Dim));
-        area = lower(area, 1);
+        area = skip_rows(area, 1);
     }
     centered(frame, area, &best_fit(appearance, &ledger, columns), style(outcome.role));
-    centered(frame, lower(area, 1), &best_fit(appearance, &report, columns), style(StyleRole::Text));
+    centered(frame, skip_rows(area, 1), &best_fit(appearance, &report, columns), style(StyleRole::Text));
 }
 
 /// The reports of a run's agents, longest form first.
@@ -197,36 +197,36 @@ fn draw_count(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run: &Tr
 
     // Every noun gets the same columns, so that the number stays in place.
     let effect = run.scenario().task.effect();
-    let noun_columns = extent(width(&effect.plural).max(width(&effect.noun)) + 2).max(TEXT_MIN);
-    let digits = extent(number.len());
+    let noun_columns = capped_u16(width(&effect.plural).max(width(&effect.noun)) + 2).max(TEXT_MIN);
+    let digits = capped_u16(number.len());
     let fonts: &[_] = if super::is_large(input) { &[FULL, QUARTER] } else { &[] };
     let largest =
         fonts.iter().find(|font| font.height <= area.height && font.width * digits + 1 + noun_columns <= area.width);
 
     let Some(&font) = largest else {
         // Normal type: the count above the agent's status.
-        let row = lower(area, usize::from(area.height.saturating_sub(1) / 2));
+        let row = skip_rows(area, usize::from(area.height.saturating_sub(1) / 2));
         centered(frame, row, &best_fit(appearance, &labels, area.width.into()), style);
 
         // A phone has room for the noun only below the number.
         let unit = if role == StyleRole::Good && world.charged() == 1 { effect.noun.as_str() } else { &noun };
         if area.width <= TEXT_MIN && width(&labels[0]) > area.width.into() && width(unit) <= area.width.into() {
-            return centered(frame, lower(row, 1), unit, style);
+            return centered(frame, skip_rows(row, 1), unit, style);
         }
         let status = first_fitting(&agent, columns_in(area)).map_or("", String::as_str);
-        return centered(frame, lower(row, 1), status, agent_style);
+        return centered(frame, skip_rows(row, 1), status, agent_style);
     };
 
     // Large type: the number on the left, and its noun above the agent's status on the right.
     let columns = font.width * digits;
-    let both = lower(
+    let both = skip_rows(
         geometry::centered_columns(area, columns + 1 + noun_columns.max(REPORT_COLUMNS)),
         usize::from((area.height - font.height).div_ceil(2)),
     );
     let [figure, rest] = geometry::split(both, columns + 1);
-    let rest = lower(Rect { width: area.right() - rest.x, ..rest }, usize::from(font.height / 2 - 1));
+    let rest = skip_rows(Rect { width: area.right() - rest.x, ..rest }, usize::from(font.height / 2 - 1));
     let status = first_fitting(&agent, rest.width.into()).map_or("", String::as_str);
     letters::draw_centered(frame, figure, appearance, font, &number, style);
     write(frame, rest, &Line::styled(noun, style));
-    write(frame, lower(rest, 1), &Line::styled(status, agent_style));
+    write(frame, skip_rows(rest, 1), &Line::styled(status, agent_style));
 }

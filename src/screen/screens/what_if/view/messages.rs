@@ -22,7 +22,7 @@ use crate::sim::alternatives::Alternative;
 use crate::stage::comparison;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::trace::{Report, Tally, Trace};
-use crate::widgets::lines::{LineBuilder, best_fit, extent, join_values, lower, write_all};
+use crate::widgets::lines::{LineBuilder, best_fit, capped_u16, join_values, skip_rows, write_all};
 use crate::widgets::list;
 use crate::widgets::outcome::label_with_caveat;
 
@@ -86,9 +86,9 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
     let mut lines = vec![Line::styled(format!(" {heading}"), appearance.style(StyleRole::Title))];
 
     // An option takes two rows, and a blank one above them if all options have room for that.
-    let is_spaced = area.height > 3 * extent(options.len());
+    let is_spaced = area.height > 3 * capped_u16(options.len());
     let option_rows = 2 + u16::from(is_spaced);
-    for index in list::window(what_if.alternative, options.len(), lower(area, 1).height / option_rows) {
+    for index in list::window(what_if.alternative, options.len(), skip_rows(area, 1).height / option_rows) {
         let is_selected = index == what_if.alternative;
         let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Text) };
         let delay = what_if.in_flight().and_then(|message| delay_in(input.trace(), message, &options[index]));
@@ -99,7 +99,7 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
         if is_spaced {
             lines.push(Line::default());
         }
-        let rows = Rect { height: 2, ..lower(area, lines.len()) }.intersection(area);
+        let rows = Rect { height: 2, ..skip_rows(area, lines.len()) }.intersection(area);
         input.add_target(rows, if is_selected { Action::Open } else { Action::Nth(index) });
         lines.push(LineBuilder::list_row(appearance, is_selected).styled_text(format!(" {words} "), style).line());
         lines.push(outcome(appearance, input.trace(), &options[index], columns));

@@ -27,7 +27,7 @@ use crate::stage::{circumstances, comparison};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::geometry::PHONE_BELOW;
 use crate::widgets::lines::{
-    LineBuilder, best_fit, columns_in, extent, lower, paragraph, sentences, wrap, wrap_to_rows, write,
+    LineBuilder, best_fit, capped_u16, columns_in, paragraph, sentences, skip_rows, wrap, wrap_to_rows, write,
 };
 use crate::widgets::outcome::{beside_report, label_with_caveat};
 use crate::widgets::text_block::{Priority, TextBlock};
@@ -77,7 +77,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, lis
     let columns = Columns::within(body);
 
     let scenes: Vec<Scene<'_>> = list.runs.traces().map(|trace| comparison::scene(input, trace)).collect();
-    let list_area = draw_beside_list(frame, body, extent(columns.total()), scenes);
+    let list_area = draw_beside_list(frame, body, capped_u16(columns.total()), scenes);
     draw_list(frame, list_area, input, list, columns);
 }
 
@@ -121,21 +121,21 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &Qu
         .text(StyleRole::Title, format!("What if{}", appearance.glyph(Glyph::Ellipsis)))
         .pad_to(NUMBER_COLUMNS + columns.question)
         .text(StyleRole::Title, "Outcome");
-    let rows_with_heading = extent(Question::ALL.len() + 1);
+    let rows_with_heading = capped_u16(Question::ALL.len() + 1);
     // If the rows are scarce, the headline names the question.
     let has_heading = area.height >= rows_with_heading;
     if has_heading {
         write(frame, area, &heading.line());
     }
 
-    let rows = lower(area, has_heading.into());
+    let rows = skip_rows(area, has_heading.into());
     let pitch = if usize::from(rows.height) > 2 * Question::ALL.len() + 1 { 2 } else { 1 };
     let shown = if input.is_seat() && (2..Question::ALL.len()).contains(&rows.height.into()) {
         draw_page_turn(frame, rows, input, list.selected)
     } else {
         list::window(list.selected, Question::ALL.len(), rows.height / pitch)
     };
-    for (index, row) in shown.zip(lower(rows, usize::from(pitch - 1)).rows().step_by(pitch.into())) {
+    for (index, row) in shown.zip(skip_rows(rows, usize::from(pitch - 1)).rows().step_by(pitch.into())) {
         let is_selected = index == list.selected;
         let key = format!("{} ", keys::of_question(index));
         let question = best_fit(appearance, &Question::ALL[index].clauses(task), columns.question - 1);
@@ -161,7 +161,7 @@ fn draw_page_turn(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sele
     let start = selected / each * each;
     let end = count.min(start + each);
 
-    let row = lower(area, each);
+    let row = skip_rows(area, each);
     let text = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
     write(frame, row, &text.text(StyleRole::Dim, list::beyond(start, count - end)).line());
     input.add_target(row, Action::Nth(end % count));

@@ -18,7 +18,7 @@ use crate::stage::sequence::numbers::NUMBER_COLUMNS;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::{Message, MessageId, Payload};
-use crate::widgets::lines::{LineBuilder, extent, put, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, put, write};
 use crate::widgets::pane::fill;
 
 /// The width of a label's area from which some of the line always stays visible beside the label.
@@ -242,7 +242,7 @@ impl Stage<'_> {
 
     /// Draws as much of a segment as the message has covered, but always enough to hold the label.
     fn draw_labelled(&self, frame: &mut Frame<'_>, area: Rect, segment: &Segment, label: LineBuilder) {
-        let length = if label.width() == 0 { 0 } else { extent(label.width()) + 2 };
+        let length = if label.width() == 0 { 0 } else { capped_u16(label.width()) + 2 };
         let covered = |cells: u16| u16::try_from(u64::from(cells) * segment.progress / COMPLETE).unwrap_or(cells);
         let (tip, left, right) = if segment.from < segment.to {
             let left = area.x.max(segment.from + 1);

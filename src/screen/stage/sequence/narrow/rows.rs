@@ -15,7 +15,7 @@ use crate::stage::sequence::diagram::{Lane, Row, Wire};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::trace::{Message, Payload};
-use crate::widgets::lines::{LineBuilder, extent, put, replacing, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, put, replacing, write};
 use crate::widgets::pane::fill;
 
 /// The width inside the borders from which text keeps a distance from them, and lanes from each other.
@@ -116,7 +116,7 @@ impl Stage<'_> {
         let inside = self.columns.rows();
         let step = 1 + padding(inside);
         let last = (inside.width.saturating_sub(padding(inside) + 2 + WORD_COLUMNS) / step).max(2);
-        inside.x + padding(inside) + step * (extent(lane.track) + 1).min(last)
+        inside.x + padding(inside) + step * (capped_u16(lane.track) + 1).min(last)
     }
 
     /// Draws a row's arrow and words, and returns whether it has any.
@@ -185,7 +185,7 @@ impl Stage<'_> {
         let name = self.scene.trace.message_label(message.id);
         let name = self.label_of(message.agent).with(role, [name]).fit(u16::MAX);
         if name.width() <= room.into() {
-            let x = free_x + 1 + (room - extent(name.width())) / 2;
+            let x = free_x + 1 + (room - capped_u16(name.width())) / 2;
             let padded = LineBuilder::new(appearance).text(role, " ").append(name).text(role, " ");
             write(frame, Rect { x, width: tip - x, ..areas.text }, &padded.line());
         }
@@ -198,7 +198,7 @@ impl Stage<'_> {
         let is_beside_arrow = row.wire.is_some();
         let Some(label) = self.narrow_entry(row).map(|label| self.toned(label, areas.index)) else { return right };
         let words = label.fit(if is_beside_arrow { room.min(ENTRY_COLUMNS) } else { room }).line();
-        let start = right - extent(words.width()).min(room);
+        let start = right - capped_u16(words.width()).min(room);
         write(frame, Rect { x: start, width: right - start, ..areas.text }, &words);
         if self.is_duplicate(row) {
             let area = Rect { x: start - 1, width: right + 1 - start, ..areas.text };

@@ -6,7 +6,7 @@ use crate::theme::{Glyph, StyleRole};
 use crate::trace::event::{agent_event, attempt_event, ledger_event, service_event, wire_event};
 use crate::trace::world::{AttemptEnd, LookupEnd};
 use crate::trace::{Action, ActionSubject, Belief, EventKind, Report, Response, Snapshot, Trace};
-use crate::widgets::lines::extent;
+use crate::widgets::lines::capped_u16;
 use crate::widgets::outcome::{believed, reported};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,7 +39,7 @@ impl Mark {
     }
 
     fn columns(&self) -> u16 {
-        extent(self.word.len()) + u16::from(self.glyph.is_some())
+        capped_u16(self.word.len()) + u16::from(self.glyph.is_some())
     }
 
     pub(super) fn end(&self) -> u16 {
