@@ -32,9 +32,8 @@ pub mod svg;
 pub mod table;
 
 pub(crate) use drawing::live;
-
-use crate::model::Scenario;
-use crate::model::text::width;
+use retryscope_core::model::Scenario;
+use retryscope_core::model::text::width;
 
 /// A file name without extension, such as `retryscope-naive-retry-lost-ack`. It has only letters, digits and hyphens.
 pub fn file_stem(scenario: &Scenario) -> String {
@@ -74,8 +73,9 @@ const STEM_MAX: usize = 80;
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::model::{Fault, Strategy, Text};
+
     use super::*;
-    use crate::model::{Fault, Strategy, Text};
 
     #[test]
     fn a_file_is_named_after_its_run_in_plain_letters() {

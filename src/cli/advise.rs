@@ -5,8 +5,12 @@ mod names;
 use std::path::PathBuf;
 
 use clap::Args;
+use names::{answer_name, choices, question_name};
+use retryscope_core::advise::{Answer, TOO_LONG, default_scenario};
 use retryscope_core::internal::advise::{SpecAdvice, all_questions, answered_spec};
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Contract;
+use retryscope_core::search::fix::NEVER;
 use retryscope_outside::internal::{Length, advice_report};
 
 #[expect(deprecated, reason = "keeps the released paths")]
@@ -16,14 +20,10 @@ use super::output::{Failure, print};
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::{LookOptions, SummaryFormat, named};
 use super::{input, progress};
-use crate::advise::{Answer, TOO_LONG, default_scenario};
-use crate::model::Contract;
 use crate::report;
-use crate::search::fix::NEVER;
 use crate::tui::app::App;
 use crate::tui::keys::Action;
 use crate::tui::lesson::LessonState;
-use names::{answer_name, choices, question_name};
 
 pub const EXAMPLES: &str = "\
 Examples:

@@ -7,8 +7,11 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use retryscope_core::challenge::{Challenge, Kind, facts};
 use retryscope_core::internal::challenge::{ChallengeSpec, Games, HEADINGS};
 use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::{Fault, Scenario, Strategy};
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::challenge::{ChallengeCommand, ChallengeOptions, open};
@@ -17,9 +20,6 @@ use super::room::{self, RoomOptions};
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
 use super::{challenge_progress, input};
-use crate::challenge::{Challenge, Kind, facts};
-use crate::model::number::counted;
-use crate::model::{Fault, Scenario, Strategy};
 use crate::tui::app::App;
 use crate::tui::challenges::{Challenges, Progress};
 use crate::tui::lesson::LessonState;

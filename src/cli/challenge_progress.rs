@@ -4,12 +4,12 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use retryscope_core::model::json;
+use retryscope_core::model::text::cause;
 use retryscope_outside::internal::files;
 
 use super::input;
 use super::out::write_atomically;
-use crate::model::json;
-use crate::model::text::cause;
 use crate::report::json::pretty;
 use crate::tui::challenges::Progress;
 

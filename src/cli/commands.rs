@@ -6,6 +6,11 @@ use std::path::{Path, PathBuf};
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::json::{self, quote};
+use retryscope_core::model::task::Name;
+use retryscope_core::model::{Scenario, Strategy, Text, gallery, key};
+use retryscope_core::sim::key_reuse_under;
+use retryscope_core::trace::Trace;
 use retryscope_outside::internal::{
     CheckOptions, Length, check_advice, check_file, summary_json, write_check_json, write_run_json,
 };
@@ -16,13 +21,8 @@ pub use super::lesson::check as lesson_check;
 use super::output::{Failure, help, print, warn, with_lf, written};
 use super::progress;
 use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which};
-use crate::model::json::{self, quote};
-use crate::model::task::Name;
-use crate::model::{Scenario, Strategy, Text, gallery, key};
 use crate::report;
 use crate::report::check::CheckResult;
-use crate::sim::key_reuse_under;
-use crate::trace::Trace;
 
 /// The longest summary in JSON. That of all presets under all faults is below 1 MiB.
 const SUMMARY_BYTES_MAX: usize = 64 << 20;
@@ -200,7 +200,7 @@ pub fn key(task: &Name, tool: &Name, args: &str) -> Result<String, Failure> {
 }
 
 pub(super) fn study(format: Format) -> String {
-    let parts = progress::shown("study", |_| crate::search::study::study());
+    let parts = progress::shown("study", |_| retryscope_core::search::study::study());
     match format {
         Format::Text => report::study::text(&parts),
         Format::Json => report::study::json(&parts),

@@ -8,6 +8,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use clap::Args;
 use retryscope_core::internal::coverage::without_copies;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::model::fault::OutageResponse;
+use retryscope_core::model::{Contract, Fault, SimDuration, Strategy, Text};
+use retryscope_core::search::bounds::{OUTAGES, outage_name};
+use retryscope_core::search::explore::Exploration;
+use retryscope_core::search::table;
+use retryscope_core::search::{Bounds, Delays, FaultKind, Forbid};
 use retryscope_outside::internal::{Length, explore_text};
 
 use super::interrupt::INTERRUPTED;
@@ -15,13 +21,7 @@ use super::out::Out;
 use super::output::{Failure, print, warn};
 use super::values::{CiFormat, named, named_strategy, policy};
 use super::{input, interrupt, progress};
-use crate::model::fault::OutageResponse;
-use crate::model::{Contract, Fault, SimDuration, Strategy, Text};
 use crate::report;
-use crate::search::bounds::{OUTAGES, outage_name};
-use crate::search::explore::Exploration;
-use crate::search::table;
-use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
 /// Search chunks between progress updates.
 const CHUNKS: usize = 32;

@@ -5,6 +5,8 @@ use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::{Time, gallery};
+use retryscope_core::trace::Trace;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::export::{Export, Format, export, keep, keep_advice, keep_scenario};
@@ -14,8 +16,6 @@ use super::values::Which;
 use super::{input, progress};
 use crate::export::screen::Screen;
 use crate::export::{cast, mermaid, otlp, page, perfetto, svg, table};
-use crate::model::{Time, gallery};
-use crate::trace::Trace;
 use crate::tui::picture::Picture;
 use crate::tui::theme::{Appearance, Theme};
 use crate::tui::view::SIZE_MIN;

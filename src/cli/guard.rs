@@ -4,14 +4,14 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use retryscope_core::model::Text;
+use retryscope_core::model::text::fit;
 use retryscope_outside::guard::{self, Options, Resolution, UnresolvedCall};
 use serde::Serialize;
 
 use super::input;
 use super::output::{Failure, print, warn};
 use super::values::Format;
-use crate::model::Text;
-use crate::model::text::fit;
 use crate::report::json;
 
 const EXAMPLES: &str = r#"Examples:

@@ -10,6 +10,10 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::Args;
+use retryscope_core::model::Text;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::{width, wrap};
+use retryscope_core::trace::record;
 use serde::Serialize;
 
 use self::explain::Explanation;
@@ -21,11 +25,7 @@ use super::output::{Failure, print};
 use super::terminal::on_a_terminal;
 use super::values::{Format, LookOptions};
 use crate::import::{Analysis, Finding, Options, Selection, Summary};
-use crate::model::Text;
-use crate::model::number::counted;
-use crate::model::text::{width, wrap};
 use crate::report;
-use crate::trace::record;
 
 pub(super) const EXAMPLES: &str = "\
 A finding is a lead to check at the service. Secrets are masked on a best-effort \

@@ -6,23 +6,23 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
+use retryscope_core::challenge::Challenge;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::json::explained;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::lesson::Talk;
+use retryscope_core::model::json::{self, BYTES_MAX};
+use retryscope_core::model::text::reason;
+use retryscope_core::model::{Scenario, Text};
+use retryscope_core::trace::Trace;
+use retryscope_core::trace::record::Reader;
 use retryscope_platform::encoding::{InvalidUtf16, to_utf8};
 use serde::Deserializer as _;
 use serde::de::{IgnoredAny, MapAccess, SeqAccess, Visitor};
 use strum::IntoStaticStr;
 
 use super::output::Failure;
-use crate::challenge::Challenge;
-use crate::lesson::Talk;
-use crate::model::json::{self, BYTES_MAX};
-use crate::model::text::reason;
-use crate::model::{Scenario, Text};
 use crate::report::fields;
-use crate::trace::Trace;
-use crate::trace::record::Reader;
 use crate::tui::lesson::LessonState;
 
 /// The kinds of file that the program can be given.

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use retryscope_core::model::text::cause;
 use retryscope_platform::signals;
-
-use crate::model::text::cause;
 
 /// The exit status after Ctrl-C: 128 + SIGINT.
 pub(super) const INTERRUPTED: u8 = 130;

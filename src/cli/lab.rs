@@ -10,6 +10,8 @@ use std::io::{ErrorKind, Write as _, stderr, stdout};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::slice;
 
+use retryscope_core::model::SimDuration;
+use retryscope_core::model::text::cause;
 use retryscope_outside::internal::lab::client_start_error;
 use retryscope_outside::internal::lab::early_reset::{has_streamed_call, stop_streaming};
 
@@ -25,8 +27,6 @@ use crate::lab::save::RecordFile;
 use crate::lab::session::{Session, SessionOptions, Signals, follow};
 use crate::lab::summary::RunSummary;
 use crate::lab::{Lab, table};
-use crate::model::SimDuration;
-use crate::model::text::cause;
 
 /// The default time limit for each run of the client under `--faults`, and for the run that the lab adds.
 const CLIENT_TIMEOUT: SimDuration = SimDuration::secs(120);

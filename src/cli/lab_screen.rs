@@ -4,6 +4,9 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::slice;
 
+use retryscope_core::model::{Fault, Time};
+use retryscope_core::trace::Trace;
+
 use super::lab::{LabOptions, fault_free};
 use super::output::{Failure, print};
 use super::terminal::{appearance, exporting, run};
@@ -13,8 +16,6 @@ use crate::lab::engine::Setup;
 use crate::lab::save::RecordFile;
 use crate::lab::session::{Session, Signals};
 use crate::lab::summary::RunSummary;
-use crate::model::{Fault, Time};
-use crate::trace::Trace;
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
 use crate::tui::live::Feed;

@@ -6,15 +6,15 @@ use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
 use retryscope_core::internal::lesson::{OwnLesson, full_text_with_drift, idle_marks};
+use retryscope_core::lesson;
+use retryscope_core::model::by_name::present;
+use retryscope_core::model::{Task, Text, json};
 use rewording::Rewording;
 use serde::Deserialize;
 
 use super::examples;
 use super::input::{self, Kind};
 use super::output::{Failure, print, print_json_file, warn, with_lf};
-use crate::lesson;
-use crate::model::by_name::present;
-use crate::model::{Task, Text, json};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LessonSubcommand {

@@ -5,6 +5,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::Args;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::{Contract, Fault, Strategy};
+use retryscope_core::search::Chances;
+use retryscope_core::search::odds::USUAL_CUT;
 use retryscope_outside::internal::{odds_json, odds_policy, odds_text};
 
 use super::interrupt::INTERRUPTED;
@@ -12,11 +15,8 @@ use super::output::{Failure, print};
 use super::progress::Progress;
 use super::values::{Format, named, named_strategy, policy};
 use super::{input, interrupt, progress};
-use crate::model::{Contract, Fault, Strategy};
 use crate::report;
 use crate::report::odds::Row;
-use crate::search::Chances;
-use crate::search::odds::USUAL_CUT;
 
 #[derive(Debug, Args)]
 pub(super) struct OddsArgs {

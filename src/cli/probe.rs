@@ -8,6 +8,7 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use retryscope_core::trace::record;
 use retryscope_outside::internal::files::reason;
 
 use super::out::Out;
@@ -15,7 +16,6 @@ use super::output::{Failure, print, warn};
 use super::{input, interrupt};
 use crate::probe::{Check, Error, Format, Options, Probe, Progress, Report};
 use crate::report::json;
-use crate::trace::record;
 
 const EXAMPLES: &str = r#"Examples:
   retryscope probe http://localhost:3000/orders -d "@a.json" --dry-run

@@ -7,8 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use rayon::{ThreadBuilder, ThreadPoolBuilder};
-
-use crate::model::text::cause;
+use retryscope_core::model::text::cause;
 
 const REFRESH_INTERVAL: Duration = Duration::from_millis(200);
 

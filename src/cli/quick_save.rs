@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::trace::Trace;
 use retryscope_outside::internal::{advice_report, files};
 
 use super::input;
 use crate::export::{file_stem, page};
 use crate::report;
-use crate::trace::Trace;
 
 /// The number of numbered file names to try.
 pub(super) const NAMES_MAX: u32 = 100;

@@ -6,6 +6,9 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
+use retryscope_core::lesson::{self, Lesson};
+use retryscope_core::model::Text;
+use retryscope_core::model::text::wrap;
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::quiz::{QuizCommand, QuizOptions, open};
@@ -15,9 +18,6 @@ use super::quiz_results::read;
 use super::room;
 use super::terminal::{self, appearance, exporting, on_a_terminal};
 use super::values::LookOptions;
-use crate::lesson::{self, Lesson};
-use crate::model::Text;
-use crate::model::text::wrap;
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
 

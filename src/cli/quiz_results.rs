@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use retryscope_core::model::{Text, json};
 use retryscope_outside::internal::files;
 use retryscope_platform::files::{create_private_dirs, state_dir};
 use retryscope_screen::internal::{
@@ -15,7 +16,6 @@ use serde::{Deserialize, Serialize};
 use super::input;
 use super::out::write_atomically;
 use super::quick_save::{NAMES_MAX, with_directory, write_new};
-use crate::model::{Text, json};
 use crate::report::json::pretty;
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;

@@ -4,12 +4,12 @@ use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use clap::Args;
+use retryscope_core::model::text::cause;
 use retryscope_screen::internal::{JoinAddress, has_ended_for_good, host, phones_with_addresses, set_earlier_quiz};
 
 use super::output::warn;
 use super::quiz_results;
 use super::terminal::on_a_terminal;
-use crate::model::text::cause;
 use crate::room::handout::offer_lesson;
 use crate::room::memory::{Memory, StartOptions};
 use crate::room::quiz::number_questions;

@@ -13,6 +13,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::model::Time;
+use retryscope_core::trace::Trace;
 use retryscope_screen::internal::{app_of, with_watched_spec};
 
 use super::challenge::{self, ChallengeArgs};
@@ -24,8 +26,6 @@ use super::output::{Failure, print};
 use super::terminal::{appearance, exporting, on_a_terminal, run, run_walkthrough};
 use super::values::{Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{commands, input, room};
-use crate::model::Time;
-use crate::trace::Trace;
 use crate::tui::app::App;
 use crate::tui::grid::Sets;
 use crate::tui::keys::Action;

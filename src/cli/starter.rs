@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use retryscope_core::internal::recipe;
+use retryscope_core::model::text::cause;
 
 use super::input::shown;
 use super::out::Out;
 use super::output::{Failure, print, with_lf};
-use crate::model::text::cause;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use retryscope_core::model::task::Name;
+use retryscope_core::model::{Contract, Scenario};
 
 use super::input;
 use super::output::{Failure, print, with_lf};
@@ -11,8 +13,6 @@ use super::{
     advise, challenge, commands, examples, explore, export, guard, import, lab, lesson, odds, pages, probe, quiz,
     screen, starter,
 };
-use crate::model::task::Name;
-use crate::model::{Contract, Scenario};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {

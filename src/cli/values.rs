@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::model::by_name::Preset;
+use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
+use retryscope_core::trace::Trace;
 
 use super::input::{self, Kind};
-use crate::model::by_name::Preset;
-use crate::model::{Contract, Fault, Scenario, Strategy};
-use crate::trace::Trace;
 use crate::tui::theme::Theme;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

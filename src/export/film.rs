@@ -10,12 +10,12 @@ use std::ops::Not;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
+use retryscope_core::model::Time;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::drawing::{Format, Palette, Shape};
 use super::playback::{Frame, caption_at};
-use crate::model::Time;
 use crate::tui::app::{App, Screen};
 use crate::tui::theme::{StyleRole, Theme};
 

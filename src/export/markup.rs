@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Write as _};
 
-pub use crate::model::text::escape_markup as escape;
+pub use retryscope_core::model::text::escape_markup as escape;
 
 /// An element under construction. Its attributes and its text are always escaped.
 pub(super) struct Element {

@@ -6,10 +6,9 @@
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
 use retryscope_core::internal::{caveat, names};
-
-use crate::model::Time;
-use crate::trace::story::key_words;
-use crate::trace::{Delivery, Event, EventKind, Message, OutcomeKind, Payload, Trace};
+use retryscope_core::model::Time;
+use retryscope_core::trace::story::key_words;
+use retryscope_core::trace::{Delivery, Event, EventKind, Message, OutcomeKind, Payload, Trace};
 
 pub fn diagram(run: &Trace) -> String {
     let mut lines = vec![

@@ -5,14 +5,14 @@
 //! are derived from the scenario and the start time is fixed, so the output is deterministic.
 
 use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::key::hex;
+use retryscope_core::trace::Trace;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use strum::VariantArray as _;
 
 use super::spans::{Actor, IDEMPOTENCY_KEY, REPLAYED, Span, spans};
-use crate::model::key::hex;
 use crate::report::json::pretty;
-use crate::trace::Trace;
 
 /// The instant at which every run starts: 2000-01-01T00:00:00Z, in nanoseconds.
 const START_NS: u64 = 946_684_800_000_000_000;

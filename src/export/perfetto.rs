@@ -3,12 +3,12 @@
 //! Agent, transport, service and store are processes. Overlapping spans get separate threads, and flow arrows link a
 //! span to its children in other processes.
 
+use retryscope_core::model::Time;
+use retryscope_core::trace::Trace;
 use serde_json::{Map, Value, json};
 use strum::VariantArray as _;
 
 use super::spans::{Actor, Span, spans};
-use crate::model::Time;
-use crate::trace::Trace;
 
 pub fn trace(run: &Trace) -> String {
     let spans = spans(run);

@@ -5,11 +5,11 @@
 
 use std::time::Duration;
 
+use retryscope_core::model::Time;
+use retryscope_core::trace::Trace;
 use retryscope_screen::internal::{Pace, Position, Schedule, Span, show_position};
 
 use super::stops::{STOPS_MAX, stops};
-use crate::model::Time;
-use crate::trace::Trace;
 use crate::tui::app::App;
 use crate::tui::theme::StyleRole;
 use crate::tui::view::caption_text;
@@ -113,9 +113,10 @@ fn sample(schedule: &Schedule, mut required: Vec<Duration>) -> Vec<Frame> {
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::model::{Scenario, gallery};
+    use retryscope_core::sim::simulate;
+
     use super::*;
-    use crate::model::{Scenario, gallery};
-    use crate::sim::simulate;
 
     #[test]
     fn every_event_has_a_frame_and_time_never_runs_backwards() {

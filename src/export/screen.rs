@@ -2,8 +2,9 @@
 
 use std::fmt;
 
-use crate::model::Time;
-use crate::trace::Trace;
+use retryscope_core::model::Time;
+use retryscope_core::trace::Trace;
+
 use crate::tui::app::{self, App, Overlay, StatusMessage};
 use crate::tui::keys::Action;
 use crate::tui::lesson::LessonState;

@@ -13,13 +13,14 @@
 
 use std::collections::BTreeMap;
 
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::event::{agent_event, any_event, attempt_event};
+use retryscope_core::trace::story::key_words;
+use retryscope_core::trace::world::{Attempt, AttemptEnd, Lookup, LookupEnd};
+use retryscope_core::trace::{
+    Delivery, Event, EventKind, Key, Message, MessageId, Notice, Payload, Response, Snapshot, Trace,
+};
 use strum::{IntoStaticStr, VariantArray};
-
-use crate::model::{AgentId, Time};
-use crate::trace::event::{agent_event, any_event, attempt_event};
-use crate::trace::story::key_words;
-use crate::trace::world::{Attempt, AttemptEnd, Lookup, LookupEnd};
-use crate::trace::{Delivery, Event, EventKind, Key, Message, MessageId, Notice, Payload, Response, Snapshot, Trace};
 
 /// The names of the attributes that are HTTP headers in OTLP. The public [`Span::facts`] holds only names.
 pub(super) const IDEMPOTENCY_KEY: &str = "idempotency.key";

@@ -1,7 +1,7 @@
 //! Chooses the clock times that become frames of an animated export.
 
-use crate::model::{TICK, Time};
-use crate::trace::Trace;
+use retryscope_core::model::{TICK, Time};
+use retryscope_core::trace::Trace;
 
 pub const STOPS_MAX: usize = 2_000;
 /// The most frames between two events. A longer wait is sampled evenly.
@@ -39,9 +39,10 @@ fn ticks(from: Time, to: Time, most: usize) -> Vec<Time> {
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::model::{Scenario, gallery};
+    use retryscope_core::sim::simulate;
+
     use super::*;
-    use crate::model::{Scenario, gallery};
-    use crate::sim::simulate;
     use crate::tui::clock::next_stop;
 
     #[test]

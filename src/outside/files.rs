@@ -4,7 +4,7 @@ use std::fs::{File, OpenOptions, remove_file};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use crate::model::{Text, text};
+use retryscope_core::model::{Text, text};
 
 /// Creates the first free name among `run.json` (number 1), `run-2.json`, `run-3.json` and so on.
 pub fn numbered(path: &Path, numbers: impl IntoIterator<Item = u32>, text: &str) -> io::Result<(PathBuf, File)> {

@@ -15,14 +15,14 @@ pub fn mask_secrets(text: &str) -> String {
 }
 
 /// Writes the output of `retryscope run --format json` piece by piece, and flushes `out`.
-pub fn write_run_json(run: &crate::trace::Trace, out: impl std::io::Write) -> std::io::Result<()> {
+pub fn write_run_json(run: &retryscope_core::trace::Trace, out: impl std::io::Write) -> std::io::Result<()> {
     crate::report::json::write_run(run, out)
 }
 
 /// The output of `retryscope summary --format json`, unless it is longer than `bytes_max`.
 pub fn summary_json(
-    runs: &[crate::trace::Trace],
-    key_reuse: &crate::sim::KeyReuse,
+    runs: &[retryscope_core::trace::Trace],
+    key_reuse: &retryscope_core::sim::KeyReuse,
     bytes_max: usize,
 ) -> Option<String> {
     crate::report::json::summary_within(runs, key_reuse, bytes_max)
@@ -38,7 +38,11 @@ pub struct CheckOptions {
 }
 
 /// Checks the run of a file.
-pub fn check_file(file: crate::model::Text, run: crate::trace::Trace, options: CheckOptions) -> CheckResult {
+pub fn check_file(
+    file: retryscope_core::model::Text,
+    run: retryscope_core::trace::Trace,
+    options: CheckOptions,
+) -> CheckResult {
     CheckResult::of_file(file, run, options)
 }
 
@@ -53,7 +57,7 @@ pub fn check_advice(checked: &[CheckResult], length: Length) -> Option<String> {
 }
 
 /// The text of `retryscope explore`.
-pub fn explore_text(file: Option<&str>, search: &crate::search::Exploration<'_>, length: Length) -> String {
+pub fn explore_text(file: Option<&str>, search: &retryscope_core::search::Exploration<'_>, length: Length) -> String {
     crate::report::explore::text_of_length(file, search, length)
 }
 
@@ -73,7 +77,7 @@ pub fn odds_policy(spec: &RunSpec) -> String {
 }
 
 /// The story of a run that has no timestamps. Its events are numbered instead.
-pub fn numbered_story(run: &crate::trace::Trace) -> String {
+pub fn numbered_story(run: &retryscope_core::trace::Trace) -> String {
     crate::report::story::text_with(run, crate::report::story::Order::Numbers)
 }
 

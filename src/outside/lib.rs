@@ -22,5 +22,3 @@ mod mcp;
 pub mod probe;
 mod process;
 pub mod report;
-
-use retryscope_core::{advise, model, search, sim, trace};

@@ -6,10 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{fmt, io, thread};
 
+use retryscope_core::model::Text;
+use retryscope_core::model::text::{cause, reason};
 use retryscope_platform::process::{self, ProcessTree};
-
-use crate::model::Text;
-use crate::model::text::{cause, reason};
 
 #[derive(Debug)]
 pub(crate) enum StartError {

@@ -25,13 +25,12 @@ pub mod table;
 
 use std::fmt;
 
-use retryscope_core::internal::spec::HasSpec as _;
-
-use crate::model::Contract;
-pub use crate::model::number::thousands;
-use crate::model::text::shown;
-use crate::trace::{OutcomeKind, Trace, Verdict};
 use deprecated::stable_wording;
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::Contract;
+pub use retryscope_core::model::number::thousands;
+use retryscope_core::model::text::shown;
+use retryscope_core::trace::{OutcomeKind, Trace, Verdict};
 
 /// The number of runs with a duplicate, and how many of those were reported as completed.
 pub fn duplicates(runs: &[Trace]) -> (usize, usize) {

@@ -15,16 +15,16 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use file::{Folder, SavedWorkshop, StateFile};
+use lesson::LessonRecord;
+use retryscope_core::model::text::cause;
 use retryscope_screen::internal::{Checkpoint, JoinNotice, Standing, set_join_notice};
 use serde::{Deserialize, Serialize};
 
 use super::Room;
 use super::ballot::Votes;
 use super::gate::{Device, Signer};
-use crate::model::text::cause;
 use crate::tui::app::App;
-use file::{Folder, SavedWorkshop, StateFile};
-use lesson::LessonRecord;
 
 const SAVE_INTERVAL: Duration = Duration::from_millis(250);
 

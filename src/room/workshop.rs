@@ -10,13 +10,13 @@ use std::sync::Arc;
 use std::{io, thread};
 
 use hyper::body::Bytes;
+use retryscope_core::model::text::cause;
 use retryscope_screen::internal::{Audience, Broadcast, Checkpoint, RightVote, Still, WorkshopServer, host_workshop};
 use serde::Serialize;
 
 use super::Room;
 use super::seats::SeatSite;
 use crate::export::page;
-use crate::model::text::cause;
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
 use crate::tui::challenges::Challenges;

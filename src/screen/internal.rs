@@ -8,27 +8,20 @@ use std::time::Duration;
 use crossterm::event::KeyEvent;
 use retryscope_core::internal::challenge::{ChallengeSpec, Game};
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Fault;
 
 use crate::app::App;
-use crate::keys::ControlFlow;
-use crate::lesson::join_address::AddressChoice;
-use crate::lesson::state::LessonState;
-use crate::lesson::voting::{Ballot, Phones};
-use crate::model::Fault;
-use crate::screens::challenges::state::{Challenges, Progress};
-use crate::screens::findings::state::FindingEntry;
-use crate::screens::run::trail::Trail;
-use crate::screens::summary::view as summary;
-use crate::terminal::runtime::{FileReader, Runtime};
-use crate::terminal::{self, Extensions, Program};
-
 pub use crate::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
 pub use crate::app::workshop::WorkshopServer;
 pub use crate::frame::annotations::Announcement;
+use crate::keys::ControlFlow;
+use crate::lesson::join_address::AddressChoice;
 pub use crate::lesson::join_address::JoinAddress;
 pub use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent, question_scores, total_share};
+use crate::lesson::state::LessonState;
 pub use crate::lesson::state::QuestionBeats;
 pub use crate::lesson::voting::quiz_rounds;
+use crate::lesson::voting::{Ballot, Phones};
 pub use crate::lesson::workshop::{
     Activity, Broadcast, Checkpoint, EarlierQuiz, JoinNotice, Moment, RightVote, Still, WorkshopQuiz,
 };
@@ -36,9 +29,15 @@ pub use crate::runs::pace::Pace;
 pub use crate::runs::schedule::{FRAME, Position, Schedule, Span, Stop};
 pub use crate::runs::task::{Job, Spawner};
 pub use crate::screens::challenges::audience::{Audience, Standing};
+use crate::screens::challenges::state::{Challenges, Progress};
+use crate::screens::findings::state::FindingEntry;
 pub use crate::screens::game::buttons::Button;
+use crate::screens::run::trail::Trail;
+use crate::screens::summary::view as summary;
 pub use crate::terminal::ThemeChoice;
 pub use crate::terminal::output::contain_panic;
+use crate::terminal::runtime::{FileReader, Runtime};
+use crate::terminal::{self, Extensions, Program};
 
 /// Makes the list of challenges show how to join a room, and count its seats.
 pub fn host(app: &mut App, audience: Audience) {
@@ -203,7 +202,7 @@ pub fn advice_to_save(app: &App) -> Option<retryscope_core::internal::advise::Sp
 }
 
 /// The playback of a lesson's open page, which shows these runs.
-pub fn page_schedule(lesson: &LessonState, runs: &[&crate::trace::Trace]) -> Schedule {
+pub fn page_schedule(lesson: &LessonState, runs: &[&retryscope_core::trace::Trace]) -> Schedule {
     lesson.schedule(runs, lesson.page_start())
 }
 

@@ -34,5 +34,3 @@ mod terminal;
 mod theme;
 pub mod tui;
 mod widgets;
-
-use retryscope_core::{advise, challenge, model, search, sim, trace};

@@ -19,13 +19,13 @@ use input::{Inbox, Message};
 use output::Screen;
 use ratatui::Frame;
 use ratatui::layout::{Position, Size};
+use retryscope_core::model::text;
 use retryscope_platform::input::InputEvent;
 use retryscope_platform::terminal::is_closed;
 use retryscope_platform::{SIGHUP, Signal, signals};
 
 use crate::keys::ControlFlow;
 use crate::lesson::state::Page;
-use crate::model::text;
 use crate::runs::task::Spawner;
 use crate::theme::{Appearance, Theme};
 

@@ -126,10 +126,10 @@ pub mod maps {
     /// The state of Map.
     pub mod heat {
         use ratatui::layout::Rect;
+        use retryscope_core::search::map::Map;
 
         pub use crate::screens::search_map::state::heat::{HeatMap, current_cell, values};
         use crate::screens::search_map::state::heat_layout::MapAreas;
-        use crate::search::map::Map;
 
         /// The areas of the headline, y axis, cells, x axis, description and legend.
         #[deprecated(note = "the layout of the map tab is not part of the API")]

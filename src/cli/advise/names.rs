@@ -2,10 +2,9 @@
 //!
 //! The IDs are released, and appear in JSON output. An unclear one has an alias, which help and errors show instead.
 
+use retryscope_core::advise::{Answer, Question};
 use retryscope_core::internal::advise::{RETENTION, retention_answer};
-
-use crate::advise::{Answer, Question};
-use crate::model::json::quote;
+use retryscope_core::model::json::quote;
 
 /// A question's ID, and its alias.
 const QUESTIONS: &[(&str, &str)] = &[
@@ -80,8 +79,9 @@ pub(super) fn parse(all: &[Question], argument: &str) -> Result<Answer, String> 
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use retryscope_core::internal::advise::all_questions;
+
+    use super::*;
 
     #[test]
     fn an_alias_and_its_id_select_the_same_answer() {

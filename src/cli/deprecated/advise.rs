@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use retryscope_core::model::Contract;
 
 use crate::cli::advise::{AdviseArgs, answers_help, run};
 use crate::cli::output::Failure;
 use crate::cli::values::{LookOptions, SummaryFormat, named};
-use crate::model::Contract;
 
 #[derive(Debug, Args)]
 #[deprecated = "run the program, or call `cli::main`"]

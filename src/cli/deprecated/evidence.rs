@@ -2,7 +2,12 @@
 
 use std::path::PathBuf;
 
+// A type alias would break `use Asked::All`, so this deprecation only shows in the documentation.
+#[deprecated = "use `FaultSelector`"]
+pub use FaultSelector as Asked;
 use clap::Args;
+use retryscope_core::model::{Contract, SimDuration, Strategy};
+use retryscope_core::search::{Bounds, Forbid};
 
 use crate::cli::commands;
 pub use crate::cli::explore::FaultSelector;
@@ -10,12 +15,6 @@ use crate::cli::explore::{self, ExploreArgs, outcomes_help};
 use crate::cli::odds::{self, OddsArgs};
 use crate::cli::output::Failure;
 use crate::cli::values::{CiFormat, Format, named, named_strategy};
-use crate::model::{Contract, SimDuration, Strategy};
-use crate::search::{Bounds, Forbid};
-
-// A type alias would break `use Asked::All`, so this deprecation only shows in the documentation.
-#[deprecated = "use `FaultSelector`"]
-pub use FaultSelector as Asked;
 
 #[derive(Debug, Args)]
 #[deprecated = "run the program, or call `cli::main`"]

@@ -3,16 +3,16 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
+use retryscope_core::advise::Advice;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::{Scenario, Time, gallery};
+use retryscope_core::trace::Trace;
 
-use crate::advise::Advice;
 use crate::cli::export::{ExportArgs, ExportFormat, Size};
 use crate::cli::output::Failure;
 use crate::cli::quick_save;
 use crate::cli::values::Which;
 use crate::export::screen::Screen;
-use crate::model::{Scenario, Time, gallery};
-use crate::trace::Trace;
 use crate::tui::theme::Theme;
 
 #[derive(Debug, Args)]

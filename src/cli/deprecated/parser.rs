@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use clap::error::Error;
 use clap::{Args, FromArgMatches as _, Parser, Subcommand};
+use retryscope_core::model::task::Name;
+use retryscope_core::model::{Contract, Time};
 
 use super::{advise, challenge, evidence, export, import, quiz};
 use crate::cli::input::Kind;
@@ -12,8 +14,6 @@ use crate::cli::output::Failure;
 use crate::cli::screen::{WalkthroughArgs, walkthrough};
 use crate::cli::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which, named};
 use crate::cli::{help, lab, parse, room};
-use crate::model::task::Name;
-use crate::model::{Contract, Time};
 
 /// The walkthrough options, or one of the subcommands in [`Command`].
 #[derive(Debug, Parser)]

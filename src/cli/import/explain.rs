@@ -5,14 +5,14 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::scenario::{Charges, Expect};
+use retryscope_core::trace::{EventKind, OutcomeKind, Payload, Trace, Verdict};
 use retryscope_outside::internal::numbered_story;
 
 use crate::cli::input;
 use crate::import::{FindingKind, ImportedRun};
-use crate::model::number::counted;
-use crate::model::scenario::{Charges, Expect};
 use crate::report;
-use crate::trace::{EventKind, OutcomeKind, Payload, Trace, Verdict};
 
 pub(super) struct Explanation {
     pub run: ImportedRun,

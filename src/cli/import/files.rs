@@ -8,13 +8,13 @@ use std::io::{self, BufReader, Cursor, Read};
 use std::path::{Path, PathBuf};
 use std::{fmt, fs};
 
+use retryscope_core::model::Text;
+use retryscope_core::model::number::counted;
 use serde::Serialize;
 
 use crate::cli::input;
 use crate::cli::progress::{self, Progress};
 use crate::import::{self, Analysis, FILE_BYTES_MAX, ImportError, Importer, Options};
-use crate::model::Text;
-use crate::model::number::counted;
 
 /// In a directory, a file with another extension is read only if it starts like JSON. Further extensions may follow
 /// these, as in `spans.json.1.gz`.

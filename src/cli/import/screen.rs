@@ -1,10 +1,11 @@
 //! Opens an import in the TUI: the list of findings, or the run if there is no finding.
 
+use retryscope_core::model::number::counted;
+
 use crate::cli::output::Failure;
 use crate::cli::terminal::{appearance, exporting, run};
 use crate::cli::values::LookOptions;
 use crate::import::{Analysis, Finding, FindingKind};
-use crate::model::number::counted;
 use crate::tui::app::App;
 use crate::tui::findings::{FindingEntry, FindingList, Severity};
 use crate::tui::lesson::LessonState;

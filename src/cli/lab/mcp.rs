@@ -4,6 +4,8 @@ use std::io::{Write as _, stderr, stdout};
 use std::thread;
 
 use clap::{Args, ValueEnum};
+use retryscope_core::model::text::cause;
+use retryscope_core::trace::feed::Feed as _;
 
 use super::countdown::Countdown;
 use super::{LabFormat, LabOptions};
@@ -19,8 +21,6 @@ use crate::lab::session::{POLL_INTERVAL, SessionOptions, Signals};
 use crate::lab::stdio::StdioLab;
 use crate::lab::summary::RunSummary;
 use crate::lab::watched::RemoteLab;
-use crate::model::text::cause;
-use crate::trace::feed::Feed as _;
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
 

@@ -8,6 +8,11 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, ArgGroup, Args, ValueEnum};
+use retryscope_core::model::contract::Keys;
+use retryscope_core::model::fault::RequestDelivery;
+use retryscope_core::model::json::quote;
+use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
+use retryscope_core::sim::live::{CALLS_MAX, FaultSchedule};
 use retryscope_outside::internal::lab::early_reset::for_early_reset;
 use retryscope_outside::internal::lab::{CommandOptions, ContractChoice, breaks_response, mask_command};
 
@@ -19,11 +24,6 @@ use crate::lab::options::Options;
 use crate::lab::session::SessionOptions;
 use crate::lab::upstream::{self, Address, Count, Header, Pattern, Upstream, address, header};
 use crate::lab::{faults, scale};
-use crate::model::contract::Keys;
-use crate::model::fault::RequestDelivery;
-use crate::model::json::quote;
-use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Text};
-use crate::sim::live::{CALLS_MAX, FaultSchedule};
 
 const MAIN: &str = "Main options";
 const FAULTS: &str = "Faults";

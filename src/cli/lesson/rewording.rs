@@ -3,10 +3,9 @@
 //! They come from `model-rewords` in `whatIf`, or else from the strategy's `drift`. The rest of the file may be
 //! missing.
 
+use retryscope_core::model::json::{Document, Errors};
 use serde::Deserialize;
 use serde_json::{Map, Value};
-
-use crate::model::json::{Document, Errors};
 
 #[derive(Default)]
 pub(super) struct Rewording {

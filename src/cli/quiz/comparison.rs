@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
+use retryscope_core::model::text::width;
 use retryscope_screen::internal::{QuestionScore, compared_totals, percent, total_share};
 
 use crate::cli::quiz_results::QuizResults;
-use crate::model::text::width;
 
 /// One question of one quiz.
 #[derive(Clone, Copy)]

@@ -141,11 +141,11 @@ mod tests {
     use std::collections::BTreeMap;
 
     use clap::ValueEnum as _;
+    use retryscope_core::model::{Fault, Scenario, Strategy};
+    use retryscope_core::sim::simulate;
 
     use super::*;
     use crate::export::screen::Screen;
-    use crate::model::{Fault, Scenario, Strategy};
-    use crate::sim::simulate;
 
     #[test]
     fn a_dark_colour_determines_the_light_one() {

@@ -1,11 +1,11 @@
 //! The animation of each page of a lesson. Pages that differ only in their words share one clip.
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::lesson::Staging;
 use retryscope_screen::internal::{Span, page_schedule};
 
 use crate::export::film::{Film, Step};
 use crate::export::playback::{Frame, page_frames};
-use crate::lesson::Staging;
 use crate::tui::app::{App, Screen};
 use crate::tui::code::CodeView;
 use crate::tui::lesson::PageKind;

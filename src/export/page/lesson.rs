@@ -4,6 +4,10 @@ use retryscope_core::internal::lesson::{Bar, bars, decisions, setup, steps, stop
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self as harness, StepKind};
+use retryscope_core::lesson::{Chat, Lesson, Pane, Roles, Slide};
+use retryscope_core::model::Text;
+use retryscope_core::model::text::fit;
+use retryscope_core::trace::{Message, Payload, Snapshot};
 use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_page};
 
 use super::clips::{Clips, discussed_code};
@@ -11,10 +15,6 @@ use super::summary::Summaries;
 use super::{Keys, Page, code, link, progress, question};
 use crate::export::film::{Film, Rows};
 use crate::export::markup::{Element, element};
-use crate::lesson::{Chat, Lesson, Pane, Roles, Slide};
-use crate::model::Text;
-use crate::model::text::fit;
-use crate::trace::{Message, Payload, Snapshot};
 use crate::tui::app::{App, Medium, Screen};
 use crate::tui::choice::StepDirection;
 use crate::tui::keys::Action;

@@ -2,11 +2,11 @@
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::names;
+use retryscope_core::trace::{OutcomeKind, Report};
 use retryscope_screen::internal::fault_description;
 
 use crate::export::film::CellProgress;
 use crate::export::markup::{Element, element};
-use crate::trace::{OutcomeKind, Report};
 use crate::tui::grid::{Cell, Grid};
 
 /// `link` gives the section that a cell leads to. Without `needs_reports`, only a large window shows the reports.

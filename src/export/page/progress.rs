@@ -1,11 +1,11 @@
 //! The clip of a summary, in which all runs play on one clock. It changes the table's cells, and has no picture.
 
 use retryscope_core::internal::names;
+use retryscope_core::trace::{Payload, Report, Snapshot, Trace};
 use retryscope_screen::internal::page_schedule;
 
 use crate::export::film::{CellProgress, Step};
 use crate::export::playback::page_frames;
-use crate::trace::{Payload, Report, Snapshot, Trace};
 use crate::tui::app::App;
 use crate::tui::grid::Cell;
 

@@ -1,7 +1,8 @@
 //! The options of a question, before and after its answer. `assets/export/questions.js` marks the reader's choice.
 
+use retryscope_core::lesson::{Choice, ResolvedQuestion};
+
 use crate::export::markup::{Element, element};
-use crate::lesson::{Choice, ResolvedQuestion};
 
 /// The options as buttons. Nothing in their markup tells them apart.
 pub(super) fn options(question: &ResolvedQuestion) -> Element {

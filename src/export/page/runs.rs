@@ -2,14 +2,14 @@
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Scenario;
+use retryscope_core::trace::{OutcomeKind, Trace};
 
 use super::{Keys, Page, outcomes};
 use crate::export::film::{Film, Rows};
 use crate::export::markup::{Element, element};
 use crate::export::playback::{Ticks, run_frames};
-use crate::model::Scenario;
 use crate::report;
-use crate::trace::{OutcomeKind, Trace};
 use crate::tui::app::{App, Medium};
 use crate::tui::grid::Grid;
 use crate::tui::lesson::LessonState;

@@ -7,11 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use retryscope_core::model::text::{fit, wrap};
+
 use super::{Image, ROW_HEIGHT, elements};
 use crate::export::drawing::{CELL_WIDTH, Format, Palette, Shape};
 use crate::export::markup::{Element, element};
 use crate::export::playback::{Ticks, caption_at, run_frames};
-use crate::model::text::{fit, wrap};
 use crate::tui::app::{App, Medium};
 use crate::tui::theme::{StyleRole, Theme};
 use crate::tui::view::SIZE_MIN;

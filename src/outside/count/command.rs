@@ -5,12 +5,12 @@ use std::io::{self, Read};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use retryscope_core::model::Text;
+use retryscope_core::model::text::{cause, fit};
 use retryscope_platform::process::{ProcessTree, shell};
 use tokio::time::sleep;
 
 use super::output::{self, OutputError, parse_count};
-use crate::model::Text;
-use crate::model::text::{cause, fit};
 
 const STDERR_COLUMNS_MAX: usize = 200;
 

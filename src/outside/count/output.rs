@@ -2,10 +2,10 @@
 
 use std::fmt;
 
+use retryscope_core::model::json::{described, quote};
 use serde_json::Value;
 
 use crate::evidence::payload;
-use crate::model::json::{described, quote};
 
 pub(super) const BYTES_MAX: usize = 16 * 1024 * 1024;
 /// How much of an unreadable output an error shows.

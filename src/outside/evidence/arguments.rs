@@ -7,11 +7,11 @@
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
+use retryscope_core::model::json::plain;
 use serde_json::{Map, Value};
 
 use super::payload::{self, Fingerprint, Fingerprints};
 use super::{caller_ids, fields, json_size, spelling, words};
-use crate::model::json::plain;
 
 /// Longer arguments are compared in full, but kept in shortened form.
 const STORED_BYTES_MAX: usize = 16 * 1024;
@@ -217,7 +217,9 @@ fn stored(value: &Value) -> Stored {
 fn shortened(value: &Value) -> Value {
     let text = plain(value);
     match text.char_indices().nth(SHORTENED_CHARS_MAX) {
-        Some((end, _)) => format!("{}... ({})", &text[..end], crate::model::key::fingerprint(text.as_bytes())).into(),
+        Some((end, _)) => {
+            format!("{}... ({})", &text[..end], retryscope_core::model::key::fingerprint(text.as_bytes())).into()
+        }
         None => value.clone(),
     }
 }

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use retryscope_core::trace::Verdict;
 use serde::Serialize;
 use strum::Display;
-
-use crate::trace::Verdict;
 
 /// The source of a fact, the stronger first.
 #[derive(Clone, Copy, Debug, Display, PartialEq, Eq, PartialOrd, Ord, Serialize)]

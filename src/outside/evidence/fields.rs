@@ -123,5 +123,6 @@ pub(crate) fn identifies_caller(name: &str) -> bool {
 
 /// Whether a header marks a replayed response, as `Idempotent-Replayed: true` does.
 pub fn marks_replay(name: &str, value: &str) -> bool {
-    crate::model::key::names_replay(name) && ["true", "1", "yes", "?1"].contains(&value.trim().to_lowercase().as_str())
+    retryscope_core::model::key::names_replay(name)
+        && ["true", "1", "yes", "?1"].contains(&value.trim().to_lowercase().as_str())
 }

@@ -2,12 +2,12 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use retryscope_core::model::json::plain;
 use retryscope_platform::encoding::from_windows_1252;
 use serde_json::Value;
 
 use super::fields::{self, Role};
 use super::json_size;
-use crate::model::json::plain;
 
 /// A 64-bit hash, comparable within one process. Keeping hashes bounds memory and retains no credentials.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

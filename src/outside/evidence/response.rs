@@ -2,13 +2,13 @@
 
 use std::collections::HashSet;
 
+use retryscope_core::model::json::plain;
+use retryscope_core::trace::Verdict;
 use serde_json::Value;
 
 use super::payload::{self, Fingerprint};
 use super::reader::{self, Call, Input, Kind, Reading, Rule};
 use super::{fields, outline};
-use crate::model::json::plain;
-use crate::trace::Verdict;
 
 /// How a request ended at the service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
+use retryscope_core::model::Text;
+use retryscope_core::model::text::{cause, reason};
 use rusqlite::ErrorCode;
 
-use crate::model::Text;
-use crate::model::text::{cause, reason};
 use crate::process::StartError;
 
 /// The reason that a guard command failed.

@@ -4,12 +4,12 @@ use std::ffi::OsString;
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
+use retryscope_core::model::SimDuration;
 
 use super::coordinator::Settings;
 use super::decision::Policy;
 use super::error::{Error, ErrorKind};
 use super::record::{Client, SECOND};
-use crate::model::SimDuration;
 
 /// Just under the TypeScript SDK's timeout of 60 s.
 const DEFAULT_CLIENT_TIMEOUT: i64 = 59 * SECOND;

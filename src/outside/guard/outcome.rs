@@ -1,5 +1,6 @@
 //! The guard's policy for each kind of response, and for the reason of a cancellation.
 
+use retryscope_core::model::json::plain;
 use serde_json::Value;
 
 use super::coordinator::Reason;
@@ -8,7 +9,6 @@ use super::record::Outcome;
 use super::result_format::is_well_formed;
 use crate::evidence::reader::{self, Call, Input, Kind, Rule};
 use crate::mcp::message::Message;
-use crate::model::json::plain;
 
 pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> Outcome {
     let result = &response.json["result"];

@@ -18,6 +18,7 @@ use std::rc::Rc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use retryscope_core::model::Text;
 use serde_json::Value;
 
 use self::discovery::Discovery;
@@ -34,7 +35,6 @@ use super::record::{Client, Timestamp, now};
 use super::reply::{Replies, Reply, wording};
 use super::request::{ToolRequest, random};
 use super::tools::Catalog;
-use crate::model::Text;
 
 /// The limit on guarded requests without a reply, and on sends without a response.
 const OPEN_CALLS_MAX: usize = 256;

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 
+use retryscope_core::model::key::hex;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -18,7 +19,6 @@ use crate::evidence::fields::is_key;
 use crate::evidence::reader;
 use crate::mcp::message::Message;
 use crate::mcp::{META_CAPABILITIES, META_VERSION};
-use crate::model::key::hex;
 
 /// A call to a guarded tool, as the client sent it.
 #[derive(Debug)]

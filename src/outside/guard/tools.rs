@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 use std::rc::Rc;
 
+use retryscope_core::model::text::fits;
 use serde_json::{Map, Value};
 
 use super::options::Options;
 use super::output_schema::OutputSchema;
 use crate::evidence::fields::{is_key, may_identify_request};
-use crate::model::text::fits;
 
 const TOOLS_MAX: usize = 10_000;
 

@@ -1,9 +1,8 @@
 //! An error response, before it is given a format.
 
 use hyper::StatusCode;
-
-use crate::sim::live::Full;
-use crate::trace::Response;
+use retryscope_core::sim::live::Full;
+use retryscope_core::trace::Response;
 
 /// An invalid request, a refusal or a server error.
 #[derive(Debug)]

@@ -1,9 +1,8 @@
 //! Idempotency keys in requests.
 
 use hyper::header::HeaderName;
+use retryscope_core::model::json::plain;
 use serde_json::Value;
-
-use crate::model::json::plain;
 
 /// The header of draft-ietf-httpapi-idempotency-key-header.
 pub const KEY: HeaderName = HeaderName::from_static("idempotency-key");

@@ -6,6 +6,8 @@ use std::io::{self, Read as _};
 use std::path::Path;
 use std::sync::Arc;
 
+use retryscope_core::model::Text;
+use retryscope_core::model::text::reason;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use tokio_rustls::rustls::client::{WebPkiServerVerifier, verify_server_name};
 use tokio_rustls::rustls::crypto::ring;
@@ -17,8 +19,6 @@ use tokio_rustls::rustls::{
 };
 
 use super::BoxError;
-use crate::model::Text;
-use crate::model::text::reason;
 
 const PEM_BYTES_MAX: u64 = 4 * 1024 * 1024;
 

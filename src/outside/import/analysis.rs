@@ -2,6 +2,9 @@
 
 use std::cmp::Reverse;
 
+use retryscope_core::model::Text;
+use retryscope_core::model::number::thousands;
+use retryscope_core::trace::Trace;
 use serde::Serialize;
 
 use super::finding::{Finding, FindingKind};
@@ -11,9 +14,6 @@ use super::propose::{self, Proposal};
 use super::source_file::SourceFile;
 use super::task::{Call, Task};
 use super::{memory, prepare, run, secrets};
-use crate::model::Text;
-use crate::model::number::thousands;
-use crate::trace::Trace;
 
 /// How much was read, and how many tasks have each verdict.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

@@ -7,12 +7,13 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
+use retryscope_core::model::number::counted;
+
 use super::access::Access;
 use super::failure;
 use super::task::{self, Call, Delivery, Evidence, Key, Task, is_success};
 use super::write_kind::WriteKind;
 use crate::evidence::{self, Fingerprint, Outcome, Source};
-use crate::model::number::counted;
 
 /// With how many earlier objects a response is compared. This keeps the time linear.
 const COMPARED_MAX: usize = 32;

@@ -6,12 +6,13 @@ mod types;
 
 use std::io::{self, BufRead, Read};
 
+pub use conventions::Kept;
+use retryscope_core::model::json::Error;
+use retryscope_core::model::{Scenario, Text};
+use retryscope_core::trace::Trace;
+
 pub use self::types::{Call, Effects, End, Form, Look, Served, Task};
 use super::{Analysis, ImportError, Importer, Options, Proposal, Selection};
-use crate::model::json::Error;
-use crate::model::{Scenario, Text};
-use crate::trace::Trace;
-pub use conventions::Kept;
 
 /// The earlier name of [`Selection`].
 #[deprecated(note = "renamed to `Selection`")]

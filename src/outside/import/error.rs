@@ -2,10 +2,11 @@
 
 use std::{fmt, io};
 
+use retryscope_core::model::json;
+use retryscope_core::model::number::{counted, thousands};
+use retryscope_core::model::text::reason;
+
 use super::memory::{CALL_WEIGHT, RECORDS_MAX, RUN_WEIGHT, TEXT_BYTES_MAX};
-use crate::model::json;
-use crate::model::number::{counted, thousands};
-use crate::model::text::reason;
 
 /// The largest file that is read without `--trace`, in bytes.
 pub const FILE_BYTES_MAX: u64 = 4 << 30;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io::Read;
 use std::ops::Range;
 
+use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
 use super::error::ImportError;
@@ -22,7 +23,6 @@ use super::spans::record::SpanRecord;
 use super::spans::span::{Interner, Span, SpanSource};
 use super::transcript::Transcripts;
 use crate::evidence::spelling;
-use crate::model::json::Error;
 
 /// The contents of one file.
 #[derive(Debug, Default)]

@@ -5,16 +5,16 @@ mod changes;
 
 use std::collections::HashSet;
 
+use retryscope_core::model::Text;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::fit;
+use retryscope_core::trace::Report;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::task::{Call, Found, Key, Outcome, Task};
 use crate::evidence::history::Link;
 use crate::evidence::{self, Source};
-use crate::model::Text;
-use crate::model::number::counted;
-use crate::model::text::fit;
-use crate::trace::Report;
 
 /// How many calls, changes and checks a finding lists.
 pub(super) const LISTED_MAX: usize = 20;

@@ -8,6 +8,10 @@ use std::mem;
 use std::ops::Range;
 use std::sync::Arc;
 
+use retryscope_core::model::Text;
+use retryscope_core::model::number::counted;
+use retryscope_core::trace::Trace;
+
 use super::analysis::{Analysis, AnalysisBuilder};
 use super::error::ImportError;
 use super::file::{self, FileContents, ReadError};
@@ -21,9 +25,6 @@ use super::spans::{self, span::Span};
 use super::task::Task;
 use super::transcript::{self, CallIndex, Owners, Transcripts};
 use super::unmatched::{self, ExcludedFiles};
-use crate::model::Text;
-use crate::model::number::counted;
-use crate::trace::Trace;
 
 /// Collects logs for one [`Analysis`].
 ///

@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
+use retryscope_core::model::number::{counted, thousands};
+
 use super::source_file::SourceFile;
 use crate::evidence::json_size::{OBJECTS_MAX, VALUES_MAX};
-use crate::model::number::{counted, thousands};
 
 /// How many different writes in one command line are followed.
 pub(super) const WRITES_MAX: usize = 16;

@@ -1,13 +1,13 @@
 //! The options that override the importer's conventions.
 
 use clap::Args;
+use retryscope_core::model::text::fits;
 use serde_json::Value;
 
 use super::format::Format;
 use super::pattern::Pattern;
 use super::task::Task;
 use super::unmatched::{MatchedValues, OptionValue};
-use crate::model::text::fits;
 
 // Which calls to import. clap would use a doc comment here as the command's description.
 #[derive(Args, Clone, Debug, Default)]

@@ -2,13 +2,13 @@
 
 use std::fmt::{self, Display};
 
+use retryscope_core::model::Text;
+use retryscope_core::model::number::{counted, thousands};
+use retryscope_core::model::text::{fit, width, wrap};
 use serde_json::Value;
 
 use super::analysis::{Analysis, Summary};
 use super::finding::{ChangedArgument, Finding, FindingCall, FindingKind};
-use crate::model::Text;
-use crate::model::number::{counted, thousands};
-use crate::model::text::{fit, width, wrap};
 
 /// How many findings are printed in full. The rest take one line each.
 const DETAILED_MAX: usize = 10;

@@ -1,11 +1,11 @@
 //! The patterns of `--match` and `--effect`: `POST /charges*`, `INSERT payments` or `tool.name=create_charge`.
 
+use retryscope_core::model::text::fits;
 use serde_json::Value;
 
 use super::spans::record::SpanRecord;
 use super::spans::sql;
 use crate::evidence::payload::find_field;
-use crate::model::text::fits;
 
 /// The HTTP methods (RFC 9110, section 9; RFC 5789).
 const METHODS: [&str; 9] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT"];

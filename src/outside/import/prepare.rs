@@ -3,13 +3,14 @@
 //! A *delivery* is one arrival of a call at the service, and is timed by the service's clock. A *resend* is a retry by
 //! an HTTP library or a proxy, which the caller does not see.
 
+use retryscope_core::model::SimDuration;
+use retryscope_core::model::number::counted;
+
 use super::format::Format;
 use super::input::time::MILLISECOND_NS;
 use super::run;
 use super::task::{Call, Delivery, End, Evidence, Found, Key, Outcome, Task};
 use crate::evidence::Source;
-use crate::model::SimDuration;
-use crate::model::number::counted;
 
 /// A redirect that is followed within this time is not a retry.
 const REDIRECT_WINDOW_NS: u64 = 500 * MILLISECOND_NS;

@@ -15,15 +15,16 @@ mod strategy;
 
 use std::fmt::Display;
 
+use retryscope_core::model::fault::LookupOutcome;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::scenario::Network;
+use retryscope_core::model::task::Name;
+use retryscope_core::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Text};
+
 use super::format::Format;
 use super::input::time::MILLISECOND_NS;
 use super::run::scenario_args;
 use super::task::{Call, Evidence, Key, Task};
-use crate::model::fault::LookupOutcome;
-use crate::model::number::counted;
-use crate::model::scenario::Network;
-use crate::model::task::Name;
-use crate::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Text};
 
 /// The name of an inferred strategy, fault or contract.
 const INFERRED_NAME: &str = "as-seen";

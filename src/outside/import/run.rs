@@ -2,13 +2,13 @@
 
 mod builder;
 
+use retryscope_core::model::json::DEPTH_MAX;
+use retryscope_core::model::task::Args;
+use retryscope_core::trace::Refusal;
 use serde_json::{Map, Value};
 
 pub(super) use self::builder::trace;
 use super::task::{self, Call, Outcome, is_success};
-use crate::model::json::DEPTH_MAX;
-use crate::model::task::Args;
-use crate::trace::Refusal;
 
 /// Leaves room for the levels of a record around the arguments.
 const ARGUMENT_DEPTH_MAX: usize = DEPTH_MAX / 2;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use retryscope_core::trace::{Trace, record};
 use serde_json::Value;
 
 use super::task::{Key, Task};
 pub(super) use crate::evidence::secrets::mask_text;
 use crate::evidence::secrets::{Masker, Pass};
-use crate::trace::{Trace, record};
 
 /// The parts of a record's line that can hold the client's own text.
 const RECORD_POINTERS: [&str; 4] = ["/args", "/run/scenario/task/args", "/run/observed/notes", "/observed/notes"];

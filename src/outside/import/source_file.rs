@@ -1,7 +1,7 @@
 //! A file that the importer has read.
 
-use crate::model::Text;
-use crate::trace::Trace;
+use retryscope_core::model::Text;
+use retryscope_core::trace::Trace;
 
 #[derive(Debug)]
 pub(super) struct SourceFile {

@@ -7,13 +7,14 @@ mod call;
 
 use std::sync::Arc;
 
+use retryscope_core::trace::Report;
+
 pub(super) use self::call::{Call, Delivery, End, Key, Outcome, excerpt, is_success};
 use super::access::Access;
 use super::format::Format;
 use super::tool_kind::ToolKind;
 use crate::evidence::history::Membership;
 use crate::evidence::{self, Fingerprint, Source};
-use crate::trace::Report;
 
 #[derive(Clone, Debug)]
 pub(super) struct Task {

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use retryscope_core::model::number::counted;
+
 use super::options::Options;
-use crate::model::number::counted;
 
 /// One value of an option. A repeatable option has the index of the value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

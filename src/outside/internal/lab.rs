@@ -1,13 +1,13 @@
 //! The parts of the lab that only the `lab` command uses. They are functions, because a method of a public type
 //! would become part of the API.
 
+use retryscope_core::model::Fault;
+use retryscope_core::model::json::plain;
 use serde_json::Value;
 
 use crate::evidence::secrets::Masker;
 use crate::lab::engine::Engine;
 use crate::lab::options::Options;
-use crate::model::Fault;
-use crate::model::json::plain;
 
 /// The settings of the command line that [`Options`] keeps private. The default is what a user of the library gets.
 #[derive(Clone, Debug, Default)]
@@ -67,8 +67,9 @@ pub fn mask_command(words: Vec<String>) -> Vec<String> {
 /// If the mock answers a tool call with an event stream, a reset comes after the response's headers. A client may handle an
 /// earlier reset differently, so the command repeats those faults while the mock answers with JSON.
 pub mod early_reset {
+    use retryscope_core::model::Fault;
+
     use crate::lab::engine::Engine;
-    use crate::model::Fault;
 
     /// Whether the mock has answered a tool call with an event stream.
     pub fn has_streamed_call(engine: &Engine) -> bool {

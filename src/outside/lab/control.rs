@@ -8,6 +8,10 @@ use std::num::NonZeroU32;
 
 use hyper::body::Incoming;
 use hyper::{Request, Response, StatusCode};
+use retryscope_core::model::by_name::present;
+use retryscope_core::model::number::WholeNumber;
+use retryscope_core::model::{Fault, json};
+use retryscope_core::sim::live::CALLS_MAX;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -15,10 +19,6 @@ use serde_json::{Value, json};
 use super::config::faults;
 use super::engine::Engine;
 use crate::http::{BODY_BYTES_MAX, Reply, into_reply, read_body};
-use crate::model::by_name::present;
-use crate::model::number::WholeNumber;
-use crate::model::{Fault, json};
-use crate::sim::live::CALLS_MAX;
 
 /// As for `--expect`.
 const EFFECTS_MAX: u32 = 1_000_000;

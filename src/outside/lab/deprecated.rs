@@ -6,14 +6,14 @@
 pub(super) mod mcp;
 
 use hyper::Method;
+use retryscope_core::model::Text;
+use retryscope_core::model::scenario::Expect;
 
 use super::config::upstream::{Pattern, Upstream};
 use super::report::result::LabResult;
 use super::session::{Session, Signals};
 use crate::evidence::fields;
 pub use crate::http::{client, encoding};
-use crate::model::Text;
-use crate::model::scenario::Expect;
 
 /// The mock payment API's operations, and helpers for HTTP bodies.
 pub mod api {

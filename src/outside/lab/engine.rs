@@ -32,6 +32,10 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use parking_lot::{Mutex, MutexGuard};
+use retryscope_core::model::{AgentId, Fault, Time};
+use retryscope_core::sim::live::{CALLS_MAX, Charge, FaultSchedule, Full, KEYS_MAX, Live, Query};
+use retryscope_core::trace::record::LINES_MAX;
+use retryscope_core::trace::{ChargeId, Report, Response, Trace};
 use tokio::sync::{Notify, oneshot};
 
 pub(super) use self::at_most_once::Violation;
@@ -53,10 +57,6 @@ use super::config::options::Options;
 use super::config::scale;
 pub use super::config::setup::{LossMode, Setup};
 use crate::http::ApiError;
-use crate::model::{AgentId, Fault, Time};
-use crate::sim::live::{CALLS_MAX, Charge, FaultSchedule, Full, KEYS_MAX, Live, Query};
-use crate::trace::record::LINES_MAX;
-use crate::trace::{ChargeId, Report, Response, Trace};
 
 /// The maximum number of events kept for the screen and the record.
 pub const EVENTS_KEPT: usize = 20_000;

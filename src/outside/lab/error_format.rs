@@ -3,11 +3,11 @@
 pub(super) mod mcp;
 pub(super) mod stripe;
 
+use retryscope_core::trace::{Refusal, Response};
 use serde_json::json;
 
 use super::config::options::Options;
 use crate::http::{self, ApiError, BufferedResponse, set_header};
-use crate::trace::{Refusal, Response};
 
 /// The draft asks a service to link to its documentation from the errors about keys.
 const KEY_DOCUMENTATION: &str = "https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/";

@@ -14,6 +14,8 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use retryscope_core::model::text::capital;
+use retryscope_core::model::{SimDuration, Text};
 use retryscope_platform::signals;
 
 use self::child::{Child, Output};
@@ -24,8 +26,6 @@ use super::mock::REPORT_PATH;
 use super::report::result::LabResult;
 use super::report::save::RecordFile;
 use super::server::Lab;
-use crate::model::text::capital;
-use crate::model::{SimDuration, Text};
 use crate::process::StartError;
 
 /// How often a session checks for new events.

@@ -1,10 +1,9 @@
 //! JSON-RPC 2.0 for servers: builds responses, and strictly validates one request at a time.
 
+use retryscope_core::model::Text;
+use retryscope_core::model::json::from_str;
+use retryscope_core::model::text::fit;
 use serde_json::{Map, Value, json};
-
-use crate::model::Text;
-use crate::model::json::from_str;
-use crate::model::text::fit;
 
 const PARSE_ERROR_COLUMNS_MAX: usize = 300;
 /// The limit on a session's in-flight calls, and on its resumable streams.

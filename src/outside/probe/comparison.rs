@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use retryscope_core::model::json::plain;
 use serde_json::Value;
 
 use super::reply::Reply;
 use crate::evidence::{Fingerprint, fields};
-use crate::model::json::plain;
 
 /// Bounds the memory that one response takes.
 const FIELDS_MAX: usize = 5_000;

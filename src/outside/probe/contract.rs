@@ -2,13 +2,14 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use retryscope_core::model::contract::{
+    InProgress, KeyRecording, Keys, Mismatch, Repeat, Retention, Source, StoredOutcomes, UnfinishedKey,
+};
+use retryscope_core::model::{Contract, Scenario, SimDuration, Text};
+
 use super::judge::{Defect, Finding, Status};
 use super::trial::Trial;
 use super::{Check, Report, record};
-use crate::model::contract::{
-    InProgress, KeyRecording, Keys, Mismatch, Repeat, Retention, Source, StoredOutcomes, UnfinishedKey,
-};
-use crate::model::{Contract, Scenario, SimDuration, Text};
 
 impl Report {
     /// A scenario with the measured contract. Its `source.unsaid` lists the assumptions.

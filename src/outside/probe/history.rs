@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::draw::{self, Stream};
+use retryscope_core::model::draw::{self, Stream};
 
 /// Times are in percent of the service's response time, so that a plan fits any service.
 pub(super) type Percent = u32;

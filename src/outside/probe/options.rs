@@ -4,9 +4,9 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::Args;
+use retryscope_core::model::SimDuration;
 
 use super::Check;
-use crate::model::SimDuration;
 
 const REQUEST: &str = "Request";
 const COUNTING: &str = "Counting effects";

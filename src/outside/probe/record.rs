@@ -9,18 +9,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use retryscope_core::model::task::{Args, Name, Task};
+use retryscope_core::model::{AgentId, ArgsId, Fault, Scenario, Strategy, TaskId, Text, Time};
+use retryscope_core::trace::{
+    self, ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Observed, Payload, Recorder as _, Refusal,
+    Response, Trace,
+};
+
 use self::attribution::attribute_effects;
 use super::judge::{Defect, Finding};
 use super::observations::Observations;
 use super::reply::Reply;
 use super::trial::{Ending, Exchange, Role, Trial};
 use super::{Check, Report};
-use crate::model::task::{Args, Name, Task};
-use crate::model::{AgentId, ArgsId, Fault, Scenario, Strategy, TaskId, Text, Time};
-use crate::trace::{
-    self, ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Observed, Payload, Recorder as _, Refusal,
-    Response, Trace,
-};
 
 const ESTIMATES: &str = "Times inside the service, and which of several overlapping requests wrote, are estimates.";
 

@@ -2,13 +2,13 @@
 //!
 //! Request headers, queries and commands are never shown. Bodies are, and a service may echo a credential in one.
 
+use retryscope_core::model::Text;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::Options;
 use crate::evidence::json_text;
 use crate::evidence::secrets::{Declared, Masker, Pass};
-use crate::model::Text;
 
 const EXCERPT_CHARS: usize = 400;
 

@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use hyper::Response;
 use hyper::body::Bytes;
 use hyper::header::{DATE, HeaderMap, LOCATION, RETRY_AFTER};
+use retryscope_core::model::json::plain;
 use serde_json::Value;
 
 use super::comparison::Fields;
@@ -16,7 +17,6 @@ use crate::http::{client, encoding};
 use crate::mcp::http::find_response;
 use crate::mcp::message::Message;
 use crate::mcp::outcome;
-use crate::model::json::plain;
 
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]

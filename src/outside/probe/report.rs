@@ -8,6 +8,7 @@ mod text;
 use std::collections::BTreeMap;
 
 pub(super) use plan::plan;
+use retryscope_core::model::SimDuration;
 use strum::VariantArray as _;
 
 use super::Check;
@@ -15,7 +16,6 @@ use super::judge::{self, Cause, Finding, Status};
 use super::observations::{Counting, Observations};
 use super::target::Target;
 use super::trial::Trial;
-use crate::model::SimDuration;
 
 /// An output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

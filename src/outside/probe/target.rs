@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use hyper::Uri;
 use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, TRANSFER_ENCODING};
+use retryscope_core::model::SimDuration;
 
 use self::templates::{template, variants};
 use super::catalog::RESERVE;
@@ -18,7 +19,6 @@ use super::{Check, Error, Options};
 use crate::count::{Count, CountTool, Counter};
 use crate::http::client::{Client, ClientError, parse_url};
 use crate::http::{self, Header};
-use crate::model::SimDuration;
 
 const URL_BYTES_MAX: usize = 8_000;
 const DEFAULT_SEED: u64 = 1;

@@ -2,8 +2,9 @@
 
 pub(crate) mod spec;
 
+use retryscope_core::advise::Advice;
+
 use super::outline::Length;
-use crate::advise::Advice;
 
 /// The CI commands that guard the recommended policy, joined by `&&`. They leave out what only the service can
 /// prevent.

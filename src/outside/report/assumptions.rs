@@ -2,10 +2,10 @@
 
 use retryscope_core::internal::assumption::{Assumption, Assumptions, FailedAssumption, harm_of, proviso};
 use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::SimDuration;
 use serde_json::{Value, json};
 
 use super::outline::{Cut, Outline};
-use crate::model::SimDuration;
 
 /// Adds a `claim`, which has no full stop, with the assumptions on which it depends.
 pub(super) fn add_claim(report: &mut Outline, claim: &str, named: &[Assumption]) {

@@ -1,10 +1,10 @@
 //! The output of `retryscope cases`.
 
+use retryscope_core::model::Text;
+use retryscope_core::trace::Trace;
 use serde_json::{Value, json};
 
 use super::json::{first_task_charges, pretty, task_json};
-use crate::model::Text;
-use crate::trace::Trace;
 
 /// One paragraph per case.
 pub fn text(cases: &[(&str, Trace)]) -> String {

@@ -3,6 +3,10 @@
 use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR, fails_over_stored_error};
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::{assumption, caveat, outcome};
+use retryscope_core::model::{Scenario, Text};
+use retryscope_core::search::fix::is_wrong;
+use retryscope_core::trace::judgement::AgentResult;
+use retryscope_core::trace::{OutcomeKind, Trace, record};
 use serde::Serialize;
 
 #[expect(deprecated, reason = "keeps the released path")]
@@ -12,10 +16,6 @@ use super::junit::{Case, Found, suite};
 use super::outline::{Length, Outline};
 use super::{excerpt, fix, shown};
 use crate::internal::CheckOptions;
-use crate::model::{Scenario, Text};
-use crate::search::fix::is_wrong;
-use crate::trace::judgement::AgentResult;
-use crate::trace::{OutcomeKind, Trace, record};
 
 /// The result of checking one file.
 #[derive(Clone, Debug)]

@@ -3,10 +3,6 @@
 //! A *plan* is one combination of faults. *Extra runs* try other events, such as a crash. A *witness* is an extra run
 //! in which one of the verdict's assumptions does not hold.
 
-use serde_json::{Value, json};
-
-use super::json::{by_name, line, pretty};
-use super::junit::{Case, Found};
 use retryscope_core::internal::assumption::{Assumptions, PERSON_WAITS, harm_of};
 use retryscope_core::internal::coverage::{
     ExtraOutcome, describe_bounds, describe_ordinary_events, event_of, extra_outcomes, untested,
@@ -14,15 +10,18 @@ use retryscope_core::internal::coverage::{
 use retryscope_core::internal::outcome;
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::number::counted;
+use retryscope_core::search::explore::Exploration;
+use retryscope_core::search::fix::is_wrong;
+use retryscope_core::search::safety::{Failure, Trigger};
+use retryscope_core::search::{Delays, FaultKind};
+use retryscope_core::trace::OutcomeKind;
+use serde_json::{Value, json};
 
+use super::json::{by_name, line, pretty};
+use super::junit::{Case, Found};
 use super::outline::{Length, Outline};
 use super::{assumptions, excerpt, fix, shown, thousands};
-use crate::model::number::counted;
-use crate::search::explore::Exploration;
-use crate::search::fix::is_wrong;
-use crate::search::safety::{Failure, Trigger};
-use crate::search::{Delays, FaultKind};
-use crate::trace::OutcomeKind;
 
 const NEVER_WORKS: &str = "it never takes effect, even without a fault";
 

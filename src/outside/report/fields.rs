@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use retryscope_core::model::json::plain;
+use retryscope_core::model::schema::{SCHEMA, choices, meaning, resolved};
 use serde_json::{Map, Value};
 
 use super::written;
-use crate::model::json::plain;
-use crate::model::schema::{SCHEMA, choices, meaning, resolved};
 
 /// One line per field, or only for the fields called `name` or nested in it. Empty if none matches.
 pub fn text(name: Option<&str>) -> String {

@@ -4,9 +4,8 @@
 //! the same request. The usual sentences for those two messages would contradict each other.
 
 use retryscope_core::internal::names;
-
-use crate::trace::story::{self, Actor};
-use crate::trace::{Delivery, Event, EventKind, Message, MessageId, Payload, Response, Trace};
+use retryscope_core::trace::story::{self, Actor};
+use retryscope_core::trace::{Delivery, Event, EventKind, Message, MessageId, Payload, Response, Trace};
 
 /// How many messages of other requests may lie between a lost response and the gateway's error.
 const DISTANCE_MAX: usize = 256;

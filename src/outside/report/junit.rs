@@ -2,8 +2,9 @@
 
 use std::fmt::Write as _;
 
+use retryscope_core::model::text::escape_markup as escape;
+
 use super::written;
-use crate::model::text::escape_markup as escape;
 
 /// One test case.
 #[derive(Clone, Debug)]

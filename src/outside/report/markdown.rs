@@ -2,12 +2,13 @@
 
 use std::fmt::{self, Write};
 
+use retryscope_core::model::task::money;
+use retryscope_core::model::text::capital;
+use retryscope_core::sim::KeyReuse;
+use retryscope_core::trace::{Trace, Verdict};
+
 use super::summary::answered;
 use super::{named, shown, terms, totals, written};
-use crate::model::task::money;
-use crate::model::text::capital;
-use crate::sim::KeyReuse;
-use crate::trace::{Trace, Verdict};
 
 /// The same as [`summary::text`](super::summary::text), as one table of runs and one of the key-reuse check.
 pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {

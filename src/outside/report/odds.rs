@@ -2,20 +2,19 @@
 
 use std::fmt::Write as _;
 
+use retryscope_core::internal::outcome;
+use retryscope_core::internal::spec::{RunSpec, Setup};
+use retryscope_core::model::json::plain;
+use retryscope_core::model::number::{counted, exactness, percent};
+use retryscope_core::model::{Strategy, Text};
+use retryscope_core::search::Chances;
+use retryscope_core::search::odds::Odds;
+use retryscope_core::search::sample::{Interval, Sample, Z_99, wilson};
+use retryscope_core::trace::OutcomeKind;
 use serde_json::{Value, json};
 
 use super::json::pretty;
-use retryscope_core::internal::outcome;
-use retryscope_core::internal::spec::{RunSpec, Setup};
-
 use super::{service, shown, thousands, written};
-use crate::model::json::plain;
-use crate::model::number::{counted, exactness, percent};
-use crate::model::{Strategy, Text};
-use crate::search::Chances;
-use crate::search::odds::Odds;
-use crate::search::sample::{Interval, Sample, Z_99, wilson};
-use crate::trace::OutcomeKind;
 
 /// Outcome probabilities of several strategies under one contract.
 pub struct OddsReport<'a> {

@@ -4,18 +4,18 @@
 
 use std::fmt::{self, Write};
 
+use retryscope_core::internal::caveat;
 use retryscope_core::internal::details::{Topic, by_topic};
+use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
+use retryscope_core::model::Time;
+use retryscope_core::model::task::Name;
+use retryscope_core::model::text::capital;
+use retryscope_core::trace::story::Actor;
+use retryscope_core::trace::world::Charge;
+use retryscope_core::trace::{Event, OutcomeKind, Trace, Verdict};
 
 use super::gateway::narration_for_people;
 use super::{shown, written};
-use crate::model::Time;
-use crate::model::task::Name;
-use crate::model::text::capital;
-use crate::trace::story::Actor;
-use crate::trace::world::Charge;
-use crate::trace::{Event, OutcomeKind, Trace, Verdict};
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
 
 /// How a story shows the order of its events.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -2,12 +2,12 @@
 
 use std::fmt::Write as _;
 
+use retryscope_core::model::text::wrap;
+use retryscope_core::search::study::{Line, Part};
 use serde_json::{Value, json};
 
 use super::json::pretty;
 use super::written;
-use crate::model::text::wrap;
-use crate::search::study::{Line, Part};
 
 /// Explains the comparison and its limits.
 const PREFACE: &str = "\

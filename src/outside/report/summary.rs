@@ -2,11 +2,12 @@
 
 use std::fmt::{self, Write};
 
+use retryscope_core::model::task::money;
+use retryscope_core::model::text::width;
+use retryscope_core::sim::KeyReuse;
+use retryscope_core::trace::{Response, Trace};
+
 use super::{named, shown, stable_wording, terms, totals, written};
-use crate::model::task::money;
-use crate::model::text::width;
-use crate::sim::KeyReuse;
-use crate::trace::{Response, Trace};
 
 /// The minimum width of the strategy column.
 const TITLE_MIN: usize = 20;

@@ -9,12 +9,12 @@
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
+use retryscope_core::model::number::counted;
 use retryscope_screen::internal::{JoinNotice, QuestionBeats, resume_workshop, set_join_notice, workshop_position};
 
 use super::file::{Folder, SavedWorkshop, StateFile, Unusable};
 use super::first_format;
 use super::lesson::{LessonRecord, SavedLesson};
-use crate::model::number::counted;
 use crate::room::Room;
 use crate::room::ballot::Votes;
 use crate::tui::app::App;

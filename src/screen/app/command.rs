@@ -5,11 +5,12 @@
 //!
 //! A *cover* is an overlay or a list that hides the top place, such as the help or the menu.
 
+use retryscope_core::model::Time;
+
 use super::{App, Layer, Modal, Origin, View};
 use crate::keys::step::StepDirection;
 use crate::keys::{Action, ControlFlow};
 use crate::lesson::state::PageKind;
-use crate::model::Time;
 use crate::runs::grid::Cell;
 use crate::screens::reply::{Reply, Target};
 use crate::screens::{audience_questions, details, menu};

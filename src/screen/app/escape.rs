@@ -18,13 +18,13 @@
 //! - A clicker has no Esc, so its keys lead back to the page from most screens: [`App::clicker_command`].
 
 use crossterm::event::KeyCode;
+use retryscope_core::model::Time;
 
 use super::command::Command;
 use super::{App, Layer, Modal, Opener, Origin, Place, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::StepDirection;
-use crate::model::Time;
 use crate::screens::advice::state::AdviceState;
 use crate::screens::why::state::Why;
 

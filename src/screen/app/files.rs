@@ -1,10 +1,10 @@
 //! The state's side of file handling: reloading a saved scenario, and requests to write a file.
 
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Scenario;
 
 use super::{App, Origin, View};
 use crate::frame::input::StatusMessage;
-use crate::model::Scenario;
 use crate::runs::grid::Grid;
 use crate::screens::reply::SaveRequest;
 

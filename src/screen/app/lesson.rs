@@ -8,7 +8,9 @@ mod unsaved;
 
 use std::time::Duration;
 
+pub(super) use playback::Progress;
 use retryscope_core::lesson::Slide;
+use retryscope_core::model::Text;
 
 use super::command::Command;
 use super::gate::Prompt;
@@ -19,10 +21,7 @@ use crate::keys::step::StepDirection;
 use crate::keys::{Action, Direction};
 use crate::lesson::notes::PresenterNotes;
 use crate::lesson::state::{LessonState, PageKind};
-use crate::model::Text;
 use crate::runs::grid::Cell;
-
-pub(super) use playback::Progress;
 
 impl App {
     /// The lesson, if it currently controls the screen.

@@ -5,12 +5,13 @@
 
 use std::sync::Arc;
 
+use retryscope_core::model::by_name::Preset;
+use retryscope_core::model::{Fault, FaultPlan, SimDuration, Time};
+
 use super::{App, Escape, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::model::by_name::Preset;
-use crate::model::{Fault, FaultPlan, SimDuration, Time};
 use crate::runs::live_feed::{Feed, Live};
 
 /// The resolution of a live run's clock, in milliseconds.

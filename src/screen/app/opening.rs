@@ -4,9 +4,10 @@
 
 use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::model::Time;
+use retryscope_core::trace::{Snapshot, Trace};
 
 use super::{App, Modal, Origin, Overlay, Place, Role, View};
-use crate::model::Time;
 use crate::runs::grid::{Cell, Grid, Sets};
 use crate::screens::advice::state::AdviceState;
 use crate::screens::challenges::state::Challenges;
@@ -14,7 +15,6 @@ use crate::screens::compare::state::{Compare, CompareBy};
 use crate::screens::editor::state::Edit;
 use crate::screens::what_if::state::QuestionList;
 use crate::screens::why::state::Why;
-use crate::trace::{Snapshot, Trace};
 
 impl App {
     /// The run that the top place is about: the selected one in a table or a list, and the played one in a game.

@@ -8,14 +8,14 @@
 
 use std::mem;
 
+use retryscope_core::challenge::Kind;
 use retryscope_core::lesson::View as PageScreen;
+use retryscope_core::model::Time;
 
 use super::lesson::Progress;
 use super::player::Playhead;
 use super::{App, Screen};
-use crate::challenge::Kind;
 use crate::lesson::state::LessonState;
-use crate::model::Time;
 use crate::runs::grid::Grid;
 use crate::runs::message_faults::WhatIf;
 use crate::screens::compare::state::Compare;

@@ -2,10 +2,11 @@
 //!
 //! A *seat* is one browser's own instance of the app. It runs on the computer of the *host*, who presents.
 
+use retryscope_core::model::Text;
+
 use super::{App, Layer, Origin, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
-use crate::model::Text;
 use crate::screens::challenges::audience::Audience;
 use crate::screens::menu::contents::Contents;
 

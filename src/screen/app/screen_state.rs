@@ -3,11 +3,13 @@
 use std::cell::LazyCell;
 use std::path::PathBuf;
 
+use retryscope_core::model::Scenario;
+use retryscope_core::trace::{Snapshot, Trace};
+
 use super::{App, Modal, View};
 use crate::explain::code::CodeView;
 use crate::keys::Context;
 use crate::lesson::voting::Phones;
-use crate::model::Scenario;
 use crate::runs::message_faults::WhatIf;
 use crate::screens::advice::state::{AdviceState, Page};
 use crate::screens::challenges::state::Challenges;
@@ -16,7 +18,6 @@ use crate::screens::editor::state::Edit;
 use crate::screens::incidents::state::Cases;
 use crate::screens::what_if::state::QuestionList;
 use crate::screens::why::state::Why;
-use crate::trace::{Snapshot, Trace};
 
 /// The state of the secondary screens, computed when they open rather than for each frame.
 #[derive(Debug, Default)]

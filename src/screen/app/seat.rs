@@ -8,9 +8,12 @@ mod buttons;
 
 use std::time::Duration;
 
+pub use buttons::SeatButton;
 use ratatui::layout::{Position, Rect, Size};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Talk;
+use retryscope_core::model::{Fault, Scenario, Strategy};
+use retryscope_core::trace::Trace;
 
 use super::{App, Layer, Role, View, draw};
 use crate::frame::annotations::{Annotations, Announcement};
@@ -18,17 +21,13 @@ use crate::frame::input::{Click, StatusMessage};
 use crate::frame::window::SIZE_MIN;
 use crate::keys::{self, Action};
 use crate::lesson::state::LessonState;
-use crate::model::{Fault, Scenario, Strategy};
 use crate::runs::task::{AnyTask as _, Spawner};
 use crate::screens::advice;
 use crate::screens::challenges::audience::Standing;
 use crate::screens::challenges::state::{Catalogue, Challenges, Progress};
 use crate::theme::{Appearance, Theme};
-use crate::trace::Trace;
 use crate::widgets::geometry::PHONE_BELOW;
 use crate::widgets::picture::Picture;
-
-pub use buttons::SeatButton;
 
 /// The most edits that a seat keeps.
 const UNDO_STEPS_MAX: usize = 30;

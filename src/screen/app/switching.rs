@@ -1,14 +1,15 @@
 //! Switches the runs on screen: to another cell, contract or grid, or to the edited run.
 
+use retryscope_core::model::{Contract, Time};
+use retryscope_core::sim::TooManyEvents;
+
 use super::{App, Origin, Place, View};
 use crate::explain::wording;
 use crate::frame::input::StatusMessage;
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::model::{Contract, Time};
 use crate::runs::grid::{Cell, Grid, Sets};
 use crate::screens::reply::SaveRequest;
 use crate::screens::run::state::{CodeSubject, RunState};
-use crate::sim::TooManyEvents;
 
 impl App {
     /// Switches to a cell's run, keeping the clock.

@@ -13,12 +13,12 @@ mod wait;
 
 use retry::Repeat;
 use retryscope_core::internal::steps::HarnessStep;
+use retryscope_core::model::text::capital;
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::world::Charge;
+use retryscope_core::trace::{ChargeId, Event, EventKind, Message, MessageId, Payload, Snapshot, Trace};
 
-use crate::model::text::capital;
-use crate::model::{SimDuration, Time};
 use crate::runs::clock::events_until;
-use crate::trace::world::Charge;
-use crate::trace::{ChargeId, Event, EventKind, Message, MessageId, Payload, Snapshot, Trace};
 
 const CAUSES_MAX: usize = 4;
 

@@ -12,9 +12,8 @@ use harm::Flaw;
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Listing;
-
-use crate::model::Contract;
-use crate::trace::{Snapshot, Trace};
+use retryscope_core::model::Contract;
+use retryscope_core::trace::{Snapshot, Trace};
 
 /// A listing at one instant of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -156,9 +155,10 @@ fn diff<Step: Copy + Ord>(
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::model::Scenario;
+    use retryscope_core::model::by_name::Preset as _;
+
     use super::*;
-    use crate::model::Scenario;
-    use crate::model::by_name::Preset as _;
 
     /// Checks that the diff without its added lines is the old listing, and without its removed lines the new one.
     fn assert_diffs_are_complete<T, Step: Copy + Ord>(versions: &[T], listing: impl Fn(&T) -> Vec<Statement<Step>>) {
@@ -177,7 +177,7 @@ mod tests {
     fn a_diff_contains_both_versions() {
         let first = RunSpec::of(Scenario::presets().next().unwrap());
         let runs: Vec<RunSpec> =
-            crate::model::Strategy::all().iter().map(|strategy| first.with_column(strategy)).collect();
+            retryscope_core::model::Strategy::all().iter().map(|strategy| first.with_column(strategy)).collect();
         assert_diffs_are_complete(&runs, |run| harness::listing(run, &first.plain().task));
         assert_diffs_are_complete(&Contract::all(), service::listing);
     }

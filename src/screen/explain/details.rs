@@ -3,13 +3,13 @@
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::details::{Topic, by_topic};
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
+use retryscope_core::model::text::{capital, shown};
+use retryscope_core::model::{AgentId, Strategy, Time};
+use retryscope_core::sim::details::sources;
+use retryscope_core::trace::{Key, Payload, Trace};
 
 use super::wording;
-use crate::model::text::{capital, shown};
-use crate::model::{AgentId, Strategy, Time};
 use crate::runs::grid::Grid;
-use crate::sim::details::sources;
-use crate::trace::{Key, Payload, Trace};
 
 /// The most keys that are spelled out, and the number of messages that are searched for them.
 const KEYS_MAX: usize = 3;

@@ -5,11 +5,11 @@
 
 use retryscope_core::internal::recipe::{self, fix};
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_core::model::{Contract, Scenario, Strategy, Text};
+use retryscope_core::trace::OutcomeKind;
+use retryscope_core::trace::world::Charge;
 
 use super::causes::History;
-use crate::model::{Contract, Scenario, Strategy, Text};
-use crate::trace::OutcomeKind;
-use crate::trace::world::Charge;
 
 pub(crate) struct Fix {
     /// The three lines of `Why::said`.

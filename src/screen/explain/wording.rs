@@ -3,14 +3,14 @@
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::{caveat, fault, names, outcome};
+use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::key::fingerprint;
+use retryscope_core::model::strategy::{KeyPolicy, Verify};
+use retryscope_core::model::text::width;
+use retryscope_core::model::{AgentId, Contract, Effect, Fault, FaultPlan, Strategy};
+use retryscope_core::trace::{Key, Message, OutcomeKind, Payload, Trace};
 
-use crate::model::by_name::Preset as _;
-use crate::model::key::fingerprint;
-use crate::model::strategy::{KeyPolicy, Verify};
-use crate::model::text::width;
-use crate::model::{AgentId, Contract, Effect, Fault, FaultPlan, Strategy};
 use crate::runs::grid::Grid;
-use crate::trace::{Key, Message, OutcomeKind, Payload, Trace};
 
 /// What happened to the task, and what the agent reported.
 pub(crate) const fn outcome(kind: OutcomeKind) -> &'static str {

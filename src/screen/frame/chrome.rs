@@ -3,11 +3,11 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
+use retryscope_core::model::text::width;
 
 use super::input::ViewInput;
 use super::input::{Medium, StatusMessage};
 use super::key_bar;
-use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, columns_in, cut, paragraph, skip_rows, styled, wrap_to_rows, write};
 use crate::widgets::{headline, pane};

@@ -10,15 +10,15 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::{Pane, Staging};
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::Trace;
 
 use super::annotations::{Annotations, Topic};
 use super::key_bar::KeyHint;
 use crate::keys::Action;
-use crate::model::{SimDuration, Time};
 use crate::runs::grid::{Cell, Grid};
 use crate::runs::schedule::Position;
 use crate::theme::Appearance;
-use crate::trace::Trace;
 use crate::widgets::text_block::TextBlock;
 
 /// The app builds this once for each frame.

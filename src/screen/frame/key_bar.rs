@@ -2,8 +2,8 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::model::text::width;
 
-use crate::model::text::width;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, write};
 

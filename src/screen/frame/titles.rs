@@ -1,14 +1,15 @@
 //! The words of the title bar.
 
+use retryscope_core::internal::names;
+use retryscope_core::model::Contract;
+use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::trace::Trace;
+
 use super::input::{Playback, ViewInput};
 use crate::explain::wording;
-use crate::model::Contract;
-use crate::model::by_name::Preset as _;
 use crate::theme::{Appearance, Glyph};
-use crate::trace::Trace;
 use crate::widgets::geometry::NARROW;
 use crate::widgets::lines::cut;
-use retryscope_core::internal::names;
 
 /// The strategy (or the source of a recorded run) and the fault.
 pub(crate) fn run_name(appearance: Appearance, trace: &Trace) -> String {

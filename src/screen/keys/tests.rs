@@ -165,7 +165,7 @@ fn markdown_table<'a>(title: &str, rows: impl Iterator<Item = (&'a str, &'a str)
     // A pipe ends a cell even inside a code span.
     let code =
         |keys: &str| keys.split(' ').map(|key| format!("`{}`", key.replace('|', "\\|"))).collect::<Vec<_>>().join(", ");
-    let mut table = format!("\n| {} | |\n|---|---|\n", crate::model::text::capital(title));
+    let mut table = format!("\n| {} | |\n|---|---|\n", retryscope_core::model::text::capital(title));
     let mut rows = rows.peekable();
     while let Some((keys, help)) = rows.next() {
         let pair = rows.peek().and_then(|(other_keys, other_help)| Some((*other_keys, paired_help(help, other_help)?)));

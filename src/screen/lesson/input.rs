@@ -1,9 +1,10 @@
 //! The input of a screen that can be a lesson page.
 
+use retryscope_core::model::{Text, Time};
+
 use super::state::LessonState;
 use super::workshop::EarlierQuiz;
 use crate::frame::input::ViewInput;
-use crate::model::{Text, Time};
 
 /// Where the run is, relative to the page's stop.
 #[derive(Clone, Copy, PartialEq, Eq)]

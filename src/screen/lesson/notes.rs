@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use retryscope_core::model::Text;
 use serde::{Deserialize, Serialize};
 
 use super::state::LessonState;
-use crate::model::Text;
 
 /// The current page, its notes and the next page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,21 +9,20 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::lesson::paragraph as joined;
+use retryscope_core::model::Text;
+pub(crate) use score::lines as score;
 
 use super::slide;
 use super::state::{HandoutStatus, LessonState, Link, PageKind};
 use crate::frame::input::Medium;
 use crate::keys::{self, Context};
 use crate::lesson::input::{PageInput, StopProgress};
-use crate::model::Text;
 use crate::stage::caption;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::headline;
 use crate::widgets::lines::{self, LineBuilder, capped_u16, columns_in, paragraph, skip_rows, styled};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
-
-pub(crate) use score::lines as score;
 
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
 pub(crate) const NOTE_ROWS: usize = 4;

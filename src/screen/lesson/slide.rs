@@ -10,17 +10,16 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::lesson::{Bar, bars, decisions, steps};
 use retryscope_core::lesson::Slide;
+use retryscope_core::trace::Snapshot;
+pub(crate) use text::link_lines;
 
 use super::page;
 use crate::frame::{chrome, titles};
 use crate::lesson::input::PageInput;
-use crate::trace::Snapshot;
 use crate::widgets::geometry;
 use crate::widgets::lines::{capped_u16, columns_in, cut, paragraph, skip_rows};
 use crate::widgets::listing::Listing;
 use crate::widgets::text_block::{Priority, TextBlock};
-
-pub(crate) use text::link_lines;
 
 /// The width of a slide in a wide terminal.
 const COLUMNS_MAX: u16 = 140;

@@ -3,13 +3,13 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
+use retryscope_core::trace::Trace;
 
 use crate::lesson::input::PageInput;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
 use crate::stage::status;
 use crate::theme::StyleRole;
-use crate::trace::Trace;
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{skip_rows, write};
 

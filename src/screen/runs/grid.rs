@@ -7,19 +7,19 @@
 mod circumstances;
 mod columns;
 
-use retryscope_core::internal::names;
 use std::sync::{Arc, OnceLock};
 
 use circumstances::Circumstances;
 use columns::Column;
 use retryscope_core::internal::circumstance::CircumstanceKind;
+use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, Policy, RunSpec};
+use retryscope_core::model::by_name::Preset;
+use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time, number};
+use retryscope_core::sim::Simulator;
+use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
 
 use super::clock;
-use crate::model::by_name::Preset;
-use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time, number};
-use crate::sim::Simulator;
-use crate::trace::{OutcomeKind, Report, Tally, Trace};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
@@ -415,7 +415,7 @@ mod tests {
     #[test]
     fn the_scenarios_own_contract_comes_first_and_each_other_once() {
         assert_eq!(Grid::new(base()).contracts().len(), Contract::names().len());
-        let mine = Contract { name: crate::model::Text::new("mine"), ..Contract::default() };
+        let mine = Contract { name: retryscope_core::model::Text::new("mine"), ..Contract::default() };
         let grid = Grid::new(Scenario { contract: mine.clone(), ..base() });
         assert_eq!(grid.contracts().len(), Contract::names().len() + 1);
         assert_eq!((&grid.contracts()[0], grid.contract_index()), (&mine, 0));
@@ -423,7 +423,7 @@ mod tests {
 
     #[test]
     fn a_custom_strategy_survives_a_change_of_contract() {
-        let mine = Strategy { name: crate::model::Text::new("mine"), ..Strategy::presets()[1].clone() };
+        let mine = Strategy { name: retryscope_core::model::Text::new("mine"), ..Strategy::presets()[1].clone() };
         let mut grid = Grid::new(Scenario { strategy: mine, ..base() });
         grid.chosen.strategy = 0;
         for contract in [&grid.contracts()[3], &grid.base.contract] {

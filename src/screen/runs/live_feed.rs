@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use crate::model::Time;
-use crate::trace::Trace;
-
-pub use crate::trace::feed::Feed;
+use retryscope_core::model::Time;
+use retryscope_core::trace::Trace;
+pub use retryscope_core::trace::feed::Feed;
 
 pub const POLL_INTERVAL: Duration = Duration::from_millis(50);
 

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use retryscope_core::model::Time;
+use retryscope_core::sim::alternatives::{Alternative, AlternativesError, alternatives};
+use retryscope_core::trace::{Message, MessageId, Payload, Snapshot, Tally, Trace};
+
 use super::side_by_side::{Row, Runs};
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
 use crate::keys::{Action, Direction};
-use crate::model::Time;
-use crate::sim::alternatives::{Alternative, AlternativesError, alternatives};
-use crate::trace::{Message, MessageId, Payload, Snapshot, Tally, Trace};
 
 /// Messages, with the selected message and alternative.
 #[derive(Clone, Debug)]

@@ -19,12 +19,12 @@ mod segments;
 use std::time::Duration;
 
 use captions::Caption;
+use retryscope_core::model::Time;
+use retryscope_core::trace::Trace;
 use segments::{Segment, SegmentKind};
 
 use super::clock::tick_at_or_before;
 use super::pace::{Pace, Picture};
-use crate::model::Time;
-use crate::trace::Trace;
 
 /// The time between two frames of a moving picture.
 pub const FRAME: Duration = Duration::from_millis(33);

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use rayon::prelude::*;
+use retryscope_core::trace::{Divergence, IdlePeriods, Trace, first_divergence};
 
 use super::grid::Cell;
-use crate::trace::{Divergence, IdlePeriods, Trace, first_divergence};
 
 /// Runs that share one clock and one time axis.
 #[derive(Clone, Debug)]

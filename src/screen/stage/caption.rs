@@ -6,16 +6,16 @@
 use retryscope_core::internal::Argument;
 use retryscope_core::internal::names::{Vocabulary, headline_in, of_report};
 use retryscope_core::internal::steps;
+use retryscope_core::model::text::capital;
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::world::{Activity, Gap};
+use retryscope_core::trace::{Belief, Delivery, EventKind, Key, Payload, Snapshot};
 
 use super::opening;
 use super::scene::Scene;
 use crate::explain::causes::{Explanation, History};
 use crate::explain::wording::{agent_name, key_name, message_name, operation_of};
-use crate::model::text::capital;
-use crate::model::{AgentId, Time};
 use crate::theme::StyleRole;
-use crate::trace::world::{Activity, Gap};
-use crate::trace::{Belief, Delivery, EventKind, Key, Payload, Snapshot};
 use crate::widgets::lines::{self, sentences, wrap};
 use crate::widgets::outcome::{WITH_CAVEAT, outcome_style};
 

@@ -2,12 +2,12 @@
 
 use ratatui::text::Line;
 use retryscope_core::internal::names;
+use retryscope_core::model::FaultPlan;
+use retryscope_core::model::text::{capital, width};
 
 use crate::explain::wording;
 use crate::frame::input::ViewInput;
 use crate::frame::titles;
-use crate::model::FaultPlan;
-use crate::model::text::{capital, width};
 use crate::runs::grid::Cell;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{LineBuilder, best_fit};

@@ -3,17 +3,17 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::model::Time;
+use retryscope_core::model::text::{capital, width};
+use retryscope_core::sim::TooManyEvents;
+use retryscope_core::trace::Trace;
 
 use super::scene::Scene;
 use super::{caption, circumstances};
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
-use crate::model::Time;
-use crate::model::text::{capital, width};
 use crate::runs::side_by_side::Runs;
-use crate::sim::TooManyEvents;
 use crate::theme::{Appearance, StyleRole};
-use crate::trace::Trace;
 use crate::widgets::headline;
 use crate::widgets::lines::{best_fit, columns_in, paragraph, styled};
 use crate::widgets::text_block::{Priority, TextBlock};

@@ -2,12 +2,12 @@
 
 use retryscope_core::internal::Argument;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
+use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
+use retryscope_core::model::strategy::{Reaction, Verify};
+use retryscope_core::model::text::capital;
+use retryscope_core::trace::Trace;
 
 use crate::explain::wording;
-use crate::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
-use crate::model::strategy::{Reaction, Verify};
-use crate::model::text::capital;
-use crate::trace::Trace;
 
 /// `The job is one charge: acme $49.00.`
 pub(super) fn job(trace: &Trace) -> String {

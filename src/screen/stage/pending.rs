@@ -4,12 +4,12 @@
 //! because anything else would give the outcome away.
 
 use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_core::model::AgentId;
+use retryscope_core::trace::world::Activity;
+use retryscope_core::trace::{Belief, EventKind, MessageId, Payload, Snapshot, Trace};
 
 use super::scene::Scene;
-use crate::model::AgentId;
 use crate::runs::clock::events_until;
-use crate::trace::world::Activity;
-use crate::trace::{Belief, EventKind, MessageId, Payload, Snapshot, Trace};
 
 /// How many of the latest events or steps are read, which keeps the cost of a frame independent of the run's length.
 const RECENT: usize = 48;

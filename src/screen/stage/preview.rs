@@ -3,12 +3,12 @@
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
+use retryscope_core::trace::Trace;
 
 use super::scene::Scene;
 use super::sequence::{Heights, Stage};
 use super::status;
 use crate::theme::Appearance;
-use crate::trace::Trace;
 use crate::widgets::geometry;
 use crate::widgets::lines::{paragraph, skip_rows};
 

@@ -8,16 +8,16 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::text::width;
+use retryscope_core::model::{SimDuration, TICK, Time};
+use retryscope_core::trace::{EventKind, Trace};
 
 use super::scene::Scene;
 use crate::frame::input::{Click, ViewInput};
 use crate::frame::titles;
-use crate::model::text::width;
-use crate::model::{SimDuration, TICK, Time};
 use crate::runs::clock::{events_until, tick_at_or_before};
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::trace::{EventKind, Trace};
 use crate::widgets::lines::{capped_u16, put};
 use crate::widgets::pane::fill;
 

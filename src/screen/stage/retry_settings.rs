@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use ratatui::text::Line;
 use retryscope_core::internal::spec::Policy;
+use retryscope_core::model::Strategy;
+use retryscope_core::model::text::capital;
+use retryscope_core::trace::Trace;
 
 use crate::explain::wording::listed;
-use crate::model::Strategy;
-use crate::model::text::capital;
 use crate::theme::{Appearance, StyleRole};
-use crate::trace::Trace;
 use crate::widgets::lines::best_fit;
 
 /// A number that can decide a run, and that a strategy's name does not state.

@@ -134,8 +134,9 @@ impl Drop for Presenter {
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::model::Text;
+
     use super::*;
-    use crate::model::Text;
 
     fn prompt(note: &str) -> PresenterNotes {
         PresenterNotes {

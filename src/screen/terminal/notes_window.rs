@@ -17,6 +17,7 @@ use crossterm::event::KeyEvent;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::model::Text;
 
 use super::Program;
 use super::notes_files::{NotesFolder, Publication};
@@ -24,7 +25,6 @@ use crate::frame::chrome;
 use crate::frame::window::replace_non_ascii;
 use crate::keys::{self, Action, Context, ControlFlow};
 use crate::lesson::notes::PresenterNotes;
-use crate::model::Text;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{columns_in, paragraph, skip_rows, wrap, write};
 

@@ -2,20 +2,20 @@
 
 use ratatui::layout::Size;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Scenario;
+use retryscope_core::sim::TooManyEvents;
+use retryscope_core::trace::Trace;
 
 use crate::app::App;
 use crate::keys::Tab;
 use crate::lesson::state::LessonState;
-use crate::model::Scenario;
 use crate::runs::task::{Publisher, Task};
 use crate::screens::advice::state::AdviceState;
 use crate::screens::search_map::state::heat::HeatMap;
 use crate::screens::search_map::state::search::Search;
 use crate::screens::search_map::state::{Evidence, USUAL_SIZE, without_fault};
-use crate::sim::TooManyEvents;
 use crate::terminal::threads;
 use crate::theme::Appearance;
-use crate::trace::Trace;
 
 impl App {
     /// Simulates a scenario and opens it paused at the start, without starting the lesson.

@@ -9,15 +9,14 @@ use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::Modifier;
 use ratatui::text::Line;
+use retryscope_core::internal::lesson::fold_statement;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::width;
 
 use super::geometry::split;
 use super::lines::{LineBuilder, capped_u16, skip_rows, write};
 use super::{list, pane};
-use retryscope_core::internal::lesson::fold_statement;
-
 use crate::explain::code::{Change, CodeLine, CodeView};
-use crate::model::number::counted;
-use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 
 /// The least width of generated code. Most listings fit in it, so the text beside them stays in place as the strategy

@@ -4,10 +4,10 @@ pub(crate) mod double;
 
 use ratatui::style::Style;
 use ratatui::text::Line;
+use retryscope_core::model::text::width;
 
 use super::lines::wrap;
 use super::text_block::{Priority, TextBlock};
-use crate::model::text::width;
 use crate::theme::{Appearance, StyleRole};
 
 pub(crate) fn lines(appearance: Appearance, headline: &str, columns: usize) -> Vec<Line<'static>> {

@@ -5,19 +5,17 @@ mod builder;
 
 use std::borrow::Borrow;
 
+pub(crate) use buffer::{cells, diff_option, put, replacing, write};
+pub(crate) use builder::LineBuilder;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
+use retryscope_core::model::SimDuration;
+pub(crate) use retryscope_core::model::text::wrap;
+use retryscope_core::model::text::{fit, width};
 
-use crate::model::SimDuration;
-use crate::model::text::{fit, width};
 use crate::theme::{Appearance, Glyph, StyleRole};
-
-pub(crate) use buffer::{cells, diff_option, put, replacing, write};
-pub(crate) use builder::LineBuilder;
-
-pub(crate) use crate::model::text::wrap;
 
 /// Formats a duration so that every second changes it: `90 s`, `59 min 58 s`, `1 h 5 s`.
 pub(crate) fn time_left(span: SimDuration) -> String {

@@ -5,10 +5,10 @@ use std::fmt::Display;
 use ratatui::style::{Modifier, Style};
 use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::judgement::Judgement;
+use retryscope_core::trace::{Belief, OutcomeKind, Report, Trace};
 
 use super::lines::LineBuilder;
 use crate::theme::{Appearance, Glyph, StyleRole, Theme};
-use crate::trace::{Belief, OutcomeKind, Report, Trace};
 
 #[derive(Clone, Copy)]
 pub(crate) struct OutcomeStyle {

@@ -5,8 +5,8 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
+use retryscope_core::model::text::width;
 
-use crate::model::text::width;
 use crate::theme::rgb::{GROUND, Rgb, TEXT, rgb};
 
 #[derive(Clone, Debug, PartialEq, Eq)]

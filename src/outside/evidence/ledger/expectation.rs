@@ -6,11 +6,12 @@
 
 use std::collections::HashSet;
 
+use retryscope_core::trace::Verdict;
+
 use super::judgement::Judge;
 use super::lost_tasks::MatchingTotal;
 use super::{Counting, Ledger, Relation};
 use crate::evidence::{Assessment, Doubt, Expectation, Outcome, Remark};
-use crate::trace::Verdict;
 
 impl Judge<'_> {
     /// Revises the verdict that was inferred from the requests, now that the intended number of effects is known.

@@ -81,11 +81,11 @@ impl Judge<'_> {
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::trace::Verdict;
     use serde_json::json;
 
     use super::*;
     use crate::evidence::{Assessment, Counting, Expectation, Identity, Response};
-    use crate::trace::Verdict;
 
     /// Two orders share a key. Two copies of the first take effect, and its reworded retry gets an unmarked replay. The
     /// second is rejected. All of this overlaps, so the ledger credits one of the effects to the retry.

@@ -10,12 +10,12 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap};
 
+use retryscope_core::model::draw::{self, Stream};
+use retryscope_core::trace::Verdict;
 use serde_json::json;
 
 use super::{Counting, DeliveryId, Ledger};
 use crate::evidence::{Assessment, Doubt, Expectation, Identity, Response};
-use crate::model::draw::{self, Stream};
-use crate::trace::Verdict;
 
 const TASKS: usize = 2;
 const ATTEMPTS: usize = 3;

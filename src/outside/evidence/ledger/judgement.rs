@@ -5,11 +5,12 @@
 
 use std::collections::HashSet;
 
+use retryscope_core::trace::Verdict;
+
 use super::coverage::Coverage;
 use super::links::{Link, Links};
 use super::{Counting, Delivery, Ledger, Relation};
 use crate::evidence::{Assessment, Doubt, Expectation, Fingerprint, Outcome, Remark, Source, estimate};
-use crate::trace::Verdict;
 
 /// Why a task has no effect.
 pub(super) enum Absence {

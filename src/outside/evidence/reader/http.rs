@@ -1,11 +1,11 @@
 //! HTTP statuses, and the bodies with which a service answers a repeated request.
 
+use retryscope_core::model::json::plain;
 use serde_json::Value;
 
 use super::json::Content;
 use super::phrases::{List, Matches};
 use super::{Kind, Reading, Rule, lines, rpc};
-use crate::model::json::plain;
 
 pub(super) fn read(status: u16, body: Option<&Value>, content: Content<'_>) -> Reading {
     match (status, body) {

@@ -6,6 +6,7 @@
 //! outcome is *reported* if the response itself failed, as in `{"error": "timed out"}`. Anywhere else it is a *guess*,
 //! because it may be stored data.
 
+use retryscope_core::model::json::plain;
 use serde_json::{Map, Value};
 
 use super::arguments::Arguments;
@@ -13,7 +14,6 @@ use super::phrases::{self, List, Matches};
 use super::wrappers::{exceeds_parser_depth, is_block, is_tool_result, python_to_json};
 use super::{Kind, Origin, Reading, Rule, http, lines, page, text};
 use crate::evidence::{object_id, payload};
-use crate::model::json::plain;
 
 /// The limit on nesting. An object, an array and a string that holds JSON each count as one level.
 pub(super) const DEPTH_MAX: usize = 32;

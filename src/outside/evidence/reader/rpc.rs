@@ -4,11 +4,11 @@
 //! first comes before the tool runs and the second after it, and only the SDK's wording tells them apart. That wording
 //! proves a rejection, so it is parsed exactly, and not matched as a phrase.
 
+use retryscope_core::model::json::plain;
 use serde_json::Value;
 
 use super::json::{self, Content};
 use super::{Kind, Reading, Rule};
-use crate::model::json::plain;
 
 pub(crate) const INVALID_PARAMS: i64 = -32_602;
 const INTERNAL_ERROR: i64 = -32_603;

@@ -4,11 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use retryscope_core::model::json::plain;
 use serde_json::Value;
 
 use super::names;
 use crate::evidence::fields;
-use crate::model::json::plain;
 
 /// Masking shorter values would garble ordinary text.
 const SECRET_BYTES_MIN: usize = 4;

@@ -1,12 +1,12 @@
 //! One reading of a masker's input. The first collects the secrets and changes nothing, and the second replaces them.
 
+use retryscope_core::model::json::plain;
 use serde_json::{Map, Value};
 
 use super::echoes::{Echo, Echoes};
 use super::names::{self, Secrecy};
 use super::{Masker, PLAIN_MASK, declared, scan, shapes};
 use crate::evidence::{Fingerprint, fields};
-use crate::model::json::plain;
 
 /// The limits on the idempotency keys that are recognised where a text quotes them.
 const KEYS_MAX: usize = 8;

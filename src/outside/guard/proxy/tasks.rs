@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
+use retryscope_core::model::json::plain;
 use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
@@ -17,7 +18,6 @@ use crate::guard::record::{Outcome, Timestamp, now};
 use crate::guard::request::{member, with_member};
 use crate::mcp::message::Message;
 use crate::mcp::rpc::{self, ErrorCode};
-use crate::model::json::plain;
 
 #[derive(Debug)]
 pub(super) struct TaskRequest {

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use retryscope_core::model::Text;
+
 use super::types::{Call, Effects, End, Form, Look, Served, Task};
 use crate::evidence::arguments::Arguments;
 use crate::import::format::Format;
 use crate::import::task::{self, Delivery, Evidence, Key, Lookup, Outcome, TimedReport};
-use crate::model::Text;
 
 impl From<Format> for Form {
     fn from(format: Format) -> Self {

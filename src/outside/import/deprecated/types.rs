@@ -1,10 +1,10 @@
 //! A task as earlier releases exposed it. Times are nanoseconds from a common origin.
 
+use retryscope_core::model::Text;
+use retryscope_core::trace::Report;
 use serde_json::{Map, Value};
 
 use crate::import::task::{Found, is_success};
-use crate::model::Text;
-use crate::trace::Report;
 
 /// The format of a file. Zipkin counts as Jaeger, and a transcript as an event log.
 #[deprecated(note = "use `Finding::format`")]

@@ -1,10 +1,10 @@
 //! The arguments that differ between attempts, cut to the part that differs.
 
+use retryscope_core::model::Text;
+use retryscope_core::model::json::plain;
 use serde_json::Value;
 
 use super::{ChangedArgument, FindingCall, LISTED_MAX};
-use crate::model::Text;
-use crate::model::json::plain;
 
 /// A shorter value is shown whole.
 const VALUE_CHARS: usize = 80;

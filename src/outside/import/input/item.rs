@@ -1,8 +1,7 @@
 //! Typed access to the members of a record, with errors that name the member.
 
+use retryscope_core::model::json::{Error, described};
 use serde_json::{Map, Number, Value};
-
-use crate::model::json::{Error, described};
 
 /// Named values: span attributes, tags or headers.
 pub(in crate::import) type Attributes = Vec<(String, Value)>;
@@ -39,7 +38,7 @@ impl Item {
         let camel_case = |name: String| {
             let mut words = name.split('_');
             let first = words.next().unwrap_or_default().to_owned();
-            words.map(crate::model::text::capital).fold(first, |name, word| name + &word)
+            words.map(retryscope_core::model::text::capital).fold(first, |name, word| name + &word)
         };
         Self(members.into_iter().map(|(name, value)| (camel_case(name), value)).collect())
     }

@@ -5,6 +5,7 @@ mod lines;
 use std::fmt;
 use std::io::Read;
 
+use retryscope_core::model::json;
 use serde::Deserializer as _;
 use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;
@@ -13,7 +14,6 @@ use super::flat_span::FlatSpan;
 use crate::evidence::json_size::{self, SAFE_BYTES};
 use crate::evidence::payload::repair_unicode;
 use crate::import::{ImportError, limit};
-use crate::model::json;
 
 /// The largest span, entry or message.
 const VALUE_BYTES_MAX: usize = 64 << 20;

@@ -8,6 +8,8 @@ use std::fmt::Write as _;
 use std::io::Read;
 use std::ops::Range;
 
+use retryscope_core::model::json;
+use retryscope_core::model::text::{Text, fit};
 use serde_json::{Map, Value};
 
 use super::kind::{Expected, RecordKind, record_kind};
@@ -15,8 +17,6 @@ use super::stream::{JsonStream, Position, StreamError, error_at};
 use super::unsupported::{self, Unsupported};
 use crate::import::ImportError;
 use crate::import::transcript::unread;
-use crate::model::json;
-use crate::model::text::{Text, fit};
 
 /// How deeply containers may be nested.
 const DEPTH_MAX: usize = 32;

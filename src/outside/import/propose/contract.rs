@@ -5,15 +5,15 @@
 
 use std::collections::BTreeMap;
 
+use retryscope_core::model::contract::{InProgress, Keys, Repeat, Retention};
+use retryscope_core::model::json::plain;
+use retryscope_core::model::strategy::Verify;
+use retryscope_core::model::{SimDuration, Text};
 use serde_json::json;
 
 use super::{Certainty, INFERRED_NAME, Proposal, rounded};
 use crate::import::format::Format;
 use crate::import::task::{Call, Delivery, Key, Task};
-use crate::model::contract::{InProgress, Keys, Repeat, Retention};
-use crate::model::json::plain;
-use crate::model::strategy::Verify;
-use crate::model::{SimDuration, Text};
 
 const TYPICAL_RETENTION: SimDuration = SimDuration::hours(24);
 /// No service that stores keys forgets them sooner.

@@ -5,18 +5,18 @@
 //! It is *stale* if it misses an effect that has already happened.
 
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::contract::InProgress;
+use retryscope_core::model::fault::{
+    self, CallFault, Copies, LookupFault, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome,
+};
+use retryscope_core::model::{Fault, Scenario, SimDuration};
+use retryscope_core::trace::{EventKind, Payload, Report};
 
 use super::rounded;
 use crate::import::finding::FindingKind;
 use crate::import::input::time::{MILLISECOND_NS, SECOND_NS};
 use crate::import::run::received_response;
 use crate::import::task::{Call, Delivery, Evidence, Found, Outcome, Task, is_success};
-use crate::model::contract::InProgress;
-use crate::model::fault::{
-    self, CallFault, Copies, LookupFault, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome,
-};
-use crate::model::{Fault, Scenario, SimDuration};
-use crate::trace::{EventKind, Payload, Report};
 
 /// Real latencies vary. A difference within this is no fault.
 const JITTER: SimDuration = SimDuration::ms(50);

@@ -3,17 +3,19 @@
 //! An *attempt* is a call together with any resends by its HTTP library, so it is a slice of calls. Each method sets
 //! one field of the strategy, and explains how certain that value is.
 
+use retryscope_core::model::json::plain;
+use retryscope_core::model::number::{WholeNumber, counted};
+use retryscope_core::model::strategy::{
+    Attempts, Backoff, Factor, KeyPolicy, OnExhausted, Reaction, RetryOn, Transport, Verify,
+};
+use retryscope_core::model::{SimDuration, Strategy};
+use retryscope_core::trace::Report;
 use serde_json::json;
 
 use super::{Certainty, Proposal, rounded};
 use crate::import::format::Format;
 use crate::import::run::refusal;
 use crate::import::task::{Call, Found, Key, Lookup, Task};
-use crate::model::json::plain;
-use crate::model::number::{WholeNumber, counted};
-use crate::model::strategy::{Attempts, Backoff, Factor, KeyPolicy, OnExhausted, Reaction, RetryOn, Transport, Verify};
-use crate::model::{SimDuration, Strategy};
-use crate::trace::Report;
 
 const NO_TIMESTAMPS: &str = "the log has no timestamps";
 

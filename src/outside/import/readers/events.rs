@@ -8,6 +8,9 @@ mod units;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use retryscope_core::model::json::Error;
+use retryscope_core::model::number::counted;
+use retryscope_core::trace::Report;
 use serde_json::{Map, Value};
 use strum::EnumString;
 
@@ -23,9 +26,6 @@ use crate::import::memory;
 use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Delivery, End, Key, Outcome, Task, TimedReport, split_into_tasks};
 use crate::import::tool::Payload;
-use crate::model::json::Error;
-use crate::model::number::counted;
-use crate::trace::Report;
 
 /// In the order in which they happen to one call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString)]

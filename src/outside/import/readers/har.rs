@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
 use crate::evidence::{self, payload};
@@ -9,7 +10,6 @@ use crate::import::input::item::{Attributes, Item, invalid, missing};
 use crate::import::input::time::{self, TIMESTAMP_EXAMPLE};
 use crate::import::spans::record::{Kind, SpanId, SpanRecord};
 use crate::import::spans::request::{payload_from_form, payload_from_pairs};
-use crate::model::json::Error;
 
 /// `number` must be unique in the file and not 0.
 pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Result<SpanRecord, Error> {

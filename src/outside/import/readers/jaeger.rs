@@ -1,11 +1,11 @@
 //! The spans of Jaeger's UI and HTTP API (<https://www.jaegertracing.io/docs/latest/apis/>).
 
+use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
 use super::otlp::{add_event, hex_id};
 use crate::import::input::item::{Item, missing};
 use crate::import::spans::record::{Kind, SpanId, SpanRecord, text_of};
-use crate::model::json::Error;
 
 /// The log fields in which `OpenTracing` libraries describe an error.
 const ERROR_FIELDS: [&str; 5] = ["event", "message", "error", "error.kind", "error.object"];

@@ -2,13 +2,13 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use retryscope_core::model::json::Error;
+use retryscope_core::model::key::hex;
 use serde_json::{Map, Value};
 
 use crate::import::input::item::{Attributes, Item, invalid, missing};
 use crate::import::spans::genai::ARGUMENTS_EVENT;
 use crate::import::spans::record::{Kind, SpanId, SpanRecord};
-use crate::model::json::Error;
-use crate::model::key::hex;
 
 pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
     let mut span = Item::with_camel_case(members);

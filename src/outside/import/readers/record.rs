@@ -6,6 +6,11 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use retryscope_core::model::AgentId;
+use retryscope_core::model::task::payee;
+use retryscope_core::trace::event::{agent_event, any_event};
+use retryscope_core::trace::{self, Event, EventKind, Message, MessageId, Payload, Response, Trace, Verdict};
+
 use crate::evidence::arguments::Arguments;
 use crate::evidence::history::{self, Link, LoggedCall};
 use crate::evidence::{self, Fingerprint, Source};
@@ -15,10 +20,6 @@ use crate::import::options::TrackedOptions;
 use crate::import::task::{
     Call, Delivery, End, Evidence, Found, Key, Lookup, Outcome, Task, TimedReport, split_into_tasks,
 };
-use crate::model::AgentId;
-use crate::model::task::payee;
-use crate::trace::event::{agent_event, any_event};
-use crate::trace::{self, Event, EventKind, Message, MessageId, Payload, Response, Trace, Verdict};
 
 /// The tasks of the agents that `--trace` allows.
 pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<Task> {

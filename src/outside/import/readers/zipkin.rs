@@ -1,12 +1,12 @@
 //! Zipkin v2 spans (<https://zipkin.io/zipkin-api/>).
 
+use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
 use super::jaeger::microseconds;
 use super::otlp::hex_id;
 use crate::import::input::item::Item;
 use crate::import::spans::record::{Kind, SpanId, SpanRecord};
-use crate::model::json::Error;
 
 pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
     let mut span = Item(members);

@@ -6,14 +6,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use retryscope_core::model::{AgentId, ArgsId, Scenario, TaskId, Text, Time, key};
+use retryscope_core::trace::observed::Observed;
+use retryscope_core::trace::{
+    ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Payload, Recorder as _, Response, Trace,
+};
+
 use super::{ReceivedResponse, received_response, refusal, scenario_args};
 use crate::import::input::time::MILLISECOND_NS;
 use crate::import::task::{self, Call, Outcome, Task};
-use crate::model::{AgentId, ArgsId, Scenario, TaskId, Text, Time, key};
-use crate::trace::observed::Observed;
-use crate::trace::{
-    ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Payload, Recorder as _, Response, Trace,
-};
 
 /// `source` names the file, and `scenario` is the one that explains the task.
 pub(in crate::import) fn trace(task: &Task, scenario: Scenario, source: Text) -> Trace {

@@ -4,9 +4,8 @@
 
 use serde_json::{Map, Value};
 
-use crate::evidence::json_size;
-
 use super::syntax::assignment;
+use crate::evidence::json_size;
 use crate::evidence::{fields, words};
 
 /// Options that change how long a command waits, or how it prints its result. Each takes a value.
@@ -61,7 +60,7 @@ impl Identity {
     /// A name that is used again gets a number.
     pub(super) fn add(&mut self, name: &str, value: Value) {
         if fields::is_key(name) {
-            self.key = Some(crate::model::json::plain(&value));
+            self.key = Some(retryscope_core::model::json::plain(&value));
         } else if self.fields.contains_key(name) {
             self.fields.insert(format!("{name} {}", self.fields.len()), value);
         } else {

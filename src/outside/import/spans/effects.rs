@@ -6,6 +6,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use retryscope_core::model::number::counted;
+
 use super::calls::{Calls, DeliveryRef};
 use super::roles::PathRole;
 use super::span::{Role, Span};
@@ -17,7 +19,6 @@ use crate::import::limit::{CALLERS_MAX, Limit};
 use crate::import::options::TrackedOptions;
 use crate::import::task::Delivery;
 use crate::import::write_kind::WriteKind;
-use crate::model::number::counted;
 
 struct Write {
     delivery: DeliveryRef,

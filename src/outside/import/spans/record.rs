@@ -3,6 +3,7 @@
 
 use std::borrow::Cow;
 
+use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
 use crate::evidence::{self, fields};
@@ -10,7 +11,6 @@ use crate::import::failure;
 use crate::import::input::item::{Attributes, invalid, keyword, number_text};
 use crate::import::input::time::SECOND_NS;
 use crate::import::task::{Outcome, is_success};
-use crate::model::json::Error;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::import) enum Kind {

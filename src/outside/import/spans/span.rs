@@ -3,6 +3,8 @@
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 
+use retryscope_core::trace::Report;
+
 use super::record::{Kind, SpanId, SpanRecord};
 use super::request::{Protocol, Request};
 use super::sql::{self, Boundary, Statement};
@@ -15,7 +17,6 @@ use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
 use crate::import::task::Outcome;
 use crate::import::unmatched::OptionValue;
-use crate::trace::Report;
 
 /// Shares one allocation among equal strings.
 #[derive(Debug, Default)]

@@ -5,6 +5,9 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use retryscope_core::model::number::counted;
+use retryscope_core::trace::Report;
+
 use super::calls::CallNode;
 use super::request::{Protocol, Request};
 use super::span::{Annotations, Role, Span};
@@ -12,8 +15,6 @@ use super::tree::{Nearest, SpanTree};
 use crate::evidence::Fingerprint;
 use crate::import::access::{self, Access};
 use crate::import::task::{Found, Lookup, Outcome, TimedReport};
-use crate::model::number::counted;
-use crate::trace::Report;
 
 /// How many reads during a task are examined.
 const READS_MAX: usize = 200;

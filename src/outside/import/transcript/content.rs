@@ -3,6 +3,7 @@
 //! A *block* is one item of content, such as `{"type": "text", "text": "ok"}`. An *envelope* is an object around the
 //! content, such as `{"content": [...], "isError": true}`. Both are *wrappers*, and may be nested.
 
+use retryscope_core::model::json::plain;
 use serde_json::{Value, json};
 
 use super::ToolResult;
@@ -10,7 +11,6 @@ use crate::evidence::json_size;
 use crate::import::input::time;
 use crate::import::limit::RESULT_DEPTH_MAX;
 use crate::import::{failure, shell};
-use crate::model::json::plain;
 
 /// An id or name. Empty if absent.
 pub(super) fn id(value: &Value) -> String {

@@ -15,6 +15,7 @@ use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
 
+use retryscope_core::model::json::plain;
 use serde_json::{Map, Value};
 
 use self::events::Events;
@@ -30,7 +31,6 @@ use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, End, Found, Lookup, Outcome, excerpt};
 use crate::import::tool::{ToolUse, ToolUses, identified_result, named_arguments};
 use crate::import::tool_kind::ToolKind;
-use crate::model::json::plain;
 
 /// The arguments with which an agent polls a running command.
 const HANDLE_FIELDS: [&str; 5] = ["session_id", "cell_id", "bash_id", "shell_id", "task_id"];

@@ -3,10 +3,9 @@
 use std::sync::LazyLock;
 
 use hyper::StatusCode;
-
-use crate::model::by_name::Preset as _;
-use crate::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
-use crate::model::{Fault, Scenario, SimDuration, Text, json};
+use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
+use retryscope_core::model::{Fault, Scenario, SimDuration, Text, json};
 
 /// Simultaneous copies expose a service that checks for a key without locking it.
 const CONCURRENT: &str = r#"{"name": "concurrent", "plan": [{"call": 1, "request": {"copies": 4, "apart": "0ms"}}]}"#;

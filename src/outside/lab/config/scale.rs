@@ -1,8 +1,8 @@
 //! Applies `--time-scale` to a scenario's delays.
 
-use crate::model::contract::{Reads, Retention};
-use crate::model::fault::{LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
-use crate::model::{Contract, Fault, Scenario, SimDuration};
+use retryscope_core::model::contract::{Reads, Retention};
+use retryscope_core::model::fault::{LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
+use retryscope_core::model::{Contract, Fault, Scenario, SimDuration};
 
 /// The least value of a duration that must not be zero.
 const NONZERO_MIN: SimDuration = SimDuration::ms(1);

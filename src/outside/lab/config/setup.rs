@@ -1,10 +1,10 @@
 //! The configuration of one run.
 
 use clap::ValueEnum;
+use retryscope_core::model::Scenario;
+use retryscope_core::sim::live::FaultSchedule;
 
 use super::mcp::{Annotations, Errors};
-use crate::model::Scenario;
-use crate::sim::live::FaultSchedule;
 
 /// How a lost response appears to the client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]

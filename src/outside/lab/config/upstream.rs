@@ -4,13 +4,13 @@ use std::str::FromStr;
 
 use hyper::Method;
 pub use hyper::Uri as Address;
+use retryscope_core::model::text::fits;
+use retryscope_core::model::{Effect, Text};
 
 pub use crate::count::Count;
 use crate::http::client::parse_url;
 use crate::http::split_request;
 pub use crate::http::{Header, header};
-use crate::model::text::fits;
-use crate::model::{Effect, Text};
 
 /// Selects requests by method, path and optionally body text, as in `POST /rpc create_order`. `*` is a wildcard.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,6 +4,8 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use hyper::StatusCode;
+use retryscope_core::model::Fault;
+use retryscope_core::sim::live::FaultSchedule;
 use serde_json::{Value, json};
 
 use super::ControlError;
@@ -11,8 +13,6 @@ use crate::lab::config::scale;
 use crate::lab::engine::suite::{Position, Traffic};
 use crate::lab::engine::{Engine, Setup};
 use crate::lab::report::suite::{OVERLAP, is_unread, run_failure, unread_failure};
-use crate::model::Fault;
-use crate::sim::live::FaultSchedule;
 
 /// Begins a test that intends `expect` effects.
 pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expect: Option<NonZeroU32>) -> Value {

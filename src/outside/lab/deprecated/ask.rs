@@ -6,12 +6,12 @@ use std::time::Duration;
 use hyper::StatusCode;
 use hyper::body::{Bytes, Incoming as IncomingBody};
 use hyper::header::{HeaderMap, HeaderName};
+use retryscope_core::sim::live::Query;
 use serde_json::Value;
 
 use crate::lab::api::{self, ApiError, ApiRequest, ApiResponse, BufferedResponse};
 pub use crate::lab::api::{ApiRequest as Ask, ApiResponse as Said};
 use crate::lab::engine::{CallHooks, Engine};
-use crate::sim::live::Query;
 
 pub type Answered = BufferedResponse;
 pub type Broken = api::BoxError;

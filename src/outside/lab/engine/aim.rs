@@ -5,9 +5,10 @@
 
 use std::collections::HashSet;
 
+use retryscope_core::sim::live::{FaultSchedule, Live};
+
 use super::Setup;
 use crate::evidence::{Fingerprint, Identity, Ledger, Prelude};
-use crate::sim::live::{FaultSchedule, Live};
 
 /// What tells the lab which requests write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

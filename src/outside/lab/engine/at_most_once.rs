@@ -1,9 +1,10 @@
 //! `--at-most-once`: a task may stay undone, but none may take effect twice, and the client's report must be true.
 
+use retryscope_core::trace::{Report, Verdict};
+
 use super::state::State;
 use crate::evidence::{Assessment, Ledger, Source};
 use crate::lab::config::options::Options;
-use crate::trace::{Report, Verdict};
 
 /// Why `--at-most-once` fails a run that shows no duplicate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,6 +12,7 @@ use hyper::StatusCode;
 use hyper::body::Bytes;
 use hyper::header::{AUTHORIZATION, CONTENT_LENGTH, PROXY_AUTHORIZATION};
 use hyper::http::request::Parts;
+use retryscope_core::sim::live::Live;
 
 use self::suspicions::{Suspicion, Suspicions};
 use super::Engine;
@@ -24,7 +25,6 @@ use super::state::State;
 use crate::evidence::Expectation;
 use crate::http::Reply;
 use crate::http::broken::is_broken;
-use crate::sim::live::Live;
 
 /// The limits on the requests that are kept for comparison. The latest two are kept whatever their size.
 const KEPT_MAX: usize = 64;

@@ -5,6 +5,9 @@ use std::time::SystemTime;
 use hyper::body::Bytes;
 use hyper::header::{COOKIE, HeaderMap};
 use hyper::http::request::Parts;
+use retryscope_core::model::json;
+use retryscope_core::model::key::fingerprint;
+use retryscope_core::model::task::Args;
 use serde_json::{Map, Value};
 
 use super::key::{CandidateIds, FoundKey, KeyPlace, KeyRule, KeySources, VendorRule};
@@ -14,9 +17,6 @@ use crate::http::client::header_pairs;
 use crate::http::key::{take_key, truncate_key};
 use crate::http::multipart::Multipart;
 use crate::http::{ApiError, encoding, form};
-use crate::model::json;
-use crate::model::key::fingerprint;
-use crate::model::task::Args;
 
 /// Larger payloads appear in the trace as a size and a fingerprint.
 const SHOWN_BYTES_MAX: usize = 4 * 1024;

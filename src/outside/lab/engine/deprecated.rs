@@ -4,13 +4,13 @@
 
 use std::time::Duration;
 
+use retryscope_core::model::Time;
+use retryscope_core::sim::live::{Live, Query, UpstreamOutcome};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
 use super::upstream::UpstreamLink;
 use super::{CallResult, CountRequest, Dispatch, Engine, InvalidRequests, LookupResponse, Setup, Ticket};
 use crate::evidence::Counting;
-use crate::model::Time;
-use crate::sim::live::{Live, Query, UpstreamOutcome};
 
 pub(super) mod aliases {
     // A re-export, because `use` cannot import variants through an alias.

@@ -3,6 +3,9 @@
 use std::time::Duration;
 
 use hyper::StatusCode;
+use retryscope_core::model::Text;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::{capital, fit};
 use serde::Serialize;
 
 use super::Engine;
@@ -10,9 +13,6 @@ use super::state::State;
 use crate::evidence::Doubt;
 use crate::evidence::secrets::mask_text;
 use crate::http::ApiError;
-use crate::model::Text;
-use crate::model::number::counted;
-use crate::model::text::{capital, fit};
 
 #[derive(Default)]
 pub(super) struct Diagnostics {

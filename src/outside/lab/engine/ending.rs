@@ -7,12 +7,13 @@
 use std::sync::mpsc::{TryRecvError, channel};
 use std::time::{Duration, Instant};
 
+use retryscope_core::model::number::counted;
+use retryscope_core::model::{SimDuration, Time};
+
 use super::Engine;
 use super::state::State;
 use super::upstream::{LAND_TIMEOUT, LONG_QUIET};
 use crate::count::settle_limit;
-use crate::model::number::counted;
-use crate::model::{SimDuration, Time};
 
 /// How long the upstream may take to respond and be counted after the user has asked to exit.
 const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -7,6 +7,14 @@ use std::collections::HashSet;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
+use retryscope_core::model::contract::Retention;
+use retryscope_core::model::fault::ServiceOutcome;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::{capital, fit};
+use retryscope_core::model::{SimDuration, Text, Time};
+use retryscope_core::sim::live::{FaultSchedule, Live};
+use retryscope_core::trace::{Refusal, Report, Verdict};
+
 use super::at_most_once::Violation;
 use super::attempts::Attempts;
 use super::doubts::doubt_warning;
@@ -18,13 +26,6 @@ use super::state::State;
 use super::{Engine, Setup};
 use crate::evidence::{Assessment, Expectation, Ledger};
 use crate::lab::config::options::Options;
-use crate::model::contract::Retention;
-use crate::model::fault::ServiceOutcome;
-use crate::model::number::counted;
-use crate::model::text::{capital, fit};
-use crate::model::{SimDuration, Text, Time};
-use crate::sim::live::{FaultSchedule, Live};
-use crate::trace::{Refusal, Report, Verdict};
 
 /// How many tasks a warning names.
 const TASKS_SHOWN: usize = 5;

@@ -13,13 +13,14 @@ mod vendors;
 
 use std::borrow::Cow;
 
+use retryscope_core::model::Contract;
+
 pub(super) use self::candidates::CandidateIds;
 pub(crate) use self::places::{KeyPlace, KeyPlaces};
 pub(crate) use self::sources::KeySources;
 pub(crate) use self::vendors::{STANDARD_HEADER, VendorRule};
 use crate::evidence::{fields, words};
 use crate::lab::config::options::Options;
-use crate::model::Contract;
 
 /// The nouns with which `--key` names a task or its caller, as in `order_id`. Few services deduplicate by such a value.
 const TASK_NOUNS: &str = "order invoice customer user account ticket task job item product sku cart booking to from \

@@ -5,14 +5,14 @@
 
 use std::collections::HashMap;
 
+use retryscope_core::model::task::Args;
+use retryscope_core::sim::live::{ARGS_BYTES_MAX, Charge, Full};
 use serde_json::Value;
 
 use super::call::Call;
 use crate::evidence::Fingerprint;
 use crate::evidence::secrets::Masker;
 use crate::http::key::truncate_key;
-use crate::model::task::Args;
-use crate::sim::live::{ARGS_BYTES_MAX, Charge, Full};
 
 /// The ledger of the mock payment API looks up charges by these arguments, so they are never masked.
 const LEDGER_FIELDS: [&str; 4] = ["customer", "amountCents", "object", "payment_intent"];

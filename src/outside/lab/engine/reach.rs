@@ -3,14 +3,15 @@
 
 use std::collections::HashSet;
 
+use retryscope_core::model::SimDuration;
+use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery};
+use retryscope_core::sim::live::Live;
+use retryscope_core::trace::{Report, Verdict};
+
 use super::LossMode;
 use super::state::State;
 use crate::evidence::{Assessment, Fingerprint, Prelude};
 use crate::lab::config::options::Options;
-use crate::model::SimDuration;
-use crate::model::fault::{CallFault, MessageDelivery, RequestDelivery};
-use crate::sim::live::Live;
-use crate::trace::{Report, Verdict};
 
 /// What a run without a fault has shown about the client.
 #[derive(Clone, Debug, Default)]

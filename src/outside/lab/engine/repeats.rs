@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use retryscope_core::model::fault::RequestDelivery;
+use retryscope_core::sim::live::{Entry, Live};
+use retryscope_core::trace::Verdict;
+
 use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, Names};
-use crate::model::fault::RequestDelivery;
-use crate::sim::live::{Entry, Live};
-use crate::trace::Verdict;
 
 /// Two effects of one task that come from separate deliveries.
 #[derive(Clone, Debug)]

@@ -7,6 +7,9 @@ use std::time::{Instant, SystemTime};
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{declare_next_write, fail_at_gateway, lost_response};
+use retryscope_core::model::{AgentId, SimDuration, Time};
+use retryscope_core::sim::live::{Charge, Full, Live, Outgoing};
+use retryscope_core::trace::{ChargeId, MessageId, Refusal, Report, Response};
 use tokio::sync::oneshot;
 
 use super::aim::{self, Aim, WriteEvidence};
@@ -24,9 +27,6 @@ use crate::evidence::{Counting, Expectation, Fingerprint, Ledger};
 use crate::http::broken::Breaker;
 use crate::lab::config::faults::{Substitute, substitute, with_overlapping_copies};
 use crate::lab::config::options::Options;
-use crate::model::{AgentId, SimDuration, Time};
-use crate::sim::live::{Charge, Full, Live, Outgoing};
-use crate::trace::{ChargeId, MessageId, Refusal, Report, Response};
 
 const BROKEN_RESPONSE: &str =
     "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";

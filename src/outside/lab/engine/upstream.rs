@@ -4,14 +4,14 @@ use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 use retryscope_core::internal::live::break_off_upstream;
+use retryscope_core::sim::live::UpstreamOutcome;
+use retryscope_core::trace::{MessageId, Refusal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::judgement::Evidence;
 use super::state::State;
 use super::{Engine, Ticket};
 use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Response};
-use crate::sim::live::UpstreamOutcome;
-use crate::trace::{MessageId, Refusal};
 
 /// How long an HTTP upstream may take to respond once the run is ending.
 pub(crate) const LAND_TIMEOUT: Duration = Duration::from_secs(30);

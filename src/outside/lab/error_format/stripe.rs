@@ -1,10 +1,10 @@
 //! Errors in the shape of <https://docs.stripe.com/api/errors>.
 
 use hyper::StatusCode;
+use retryscope_core::trace::{Refusal, Response};
 use serde_json::{Map, Value, json};
 
 use crate::http::{self, ApiError, BufferedResponse};
-use crate::trace::{Refusal, Response};
 
 /// `details` are further fields of the error object.
 pub(in crate::lab) fn response(error: &ApiError, details: &Map<String, Value>) -> BufferedResponse {

@@ -6,6 +6,7 @@ use std::io;
 use hyper::body::{Bytes, Incoming};
 use hyper::http::request::Parts;
 use hyper::{Method, Request};
+use retryscope_core::trace::{self, ChargeId};
 use serde_json::json;
 
 use crate::http::buffer::RequestBuffer;
@@ -14,7 +15,6 @@ use crate::lab::engine::call::{Call, validate_key};
 use crate::lab::engine::key::{KeyRule, VendorRule};
 use crate::lab::engine::{Attempt, CallHooks, Engine, UrlWrite};
 use crate::lab::error_format::{ErrorFormat, mark_replayed, with_guessed_type};
-use crate::trace::{self, ChargeId};
 
 #[derive(Clone, Debug)]
 pub(super) struct AnyPath {

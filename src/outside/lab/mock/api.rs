@@ -2,14 +2,14 @@
 
 use hyper::header::HeaderMap;
 use hyper::{Method, StatusCode};
+use retryscope_core::model::task::Args;
+use retryscope_core::sim::live::{Charge, LIST_MAX, Query};
+use retryscope_core::trace::{Report, Response};
 use serde_json::{Value, json};
 
 use super::identity::{Payer, identify};
 use crate::http::ApiError;
 use crate::lab::engine::{CallHooks, Engine, charge_id};
-use crate::model::task::Args;
-use crate::sim::live::{Charge, LIST_MAX, Query};
-use crate::trace::{Report, Response};
 
 /// An operation of the mock API.
 #[derive(Debug)]

@@ -1,13 +1,13 @@
 //! Describes a charge request to [`evidence`](crate::evidence), which decides its task.
 
 use hyper::header::HeaderMap;
+use retryscope_core::model::task::Args;
+use retryscope_core::trace::Response;
 use serde_json::Value;
 
 use crate::evidence::{Identity, fields, payload};
 use crate::lab::engine::call::Call;
 use crate::lab::engine::{CallError, CallHooks, CallResult, ChargeResponse, Engine};
-use crate::model::task::Args;
-use crate::trace::Response;
 
 /// Card tokens are single-use, so a retry has a new one and they identify no task.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];

@@ -1,12 +1,12 @@
 //! Takes the idempotency key out of a request to the mock payment API.
 
 use hyper::header::HeaderMap;
+use retryscope_core::model::Contract;
 use serde_json::{Map, Value};
 
 use crate::http::{ApiError, BufferedRequest};
 use crate::lab::engine::call::read_query;
 use crate::lab::engine::key::{FoundKey, KeySources, VendorRule};
-use crate::model::Contract;
 
 /// Reads the `Idempotency-Key` header, quoted as in the IETF draft or bare as at Stripe.
 pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {

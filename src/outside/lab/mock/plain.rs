@@ -3,6 +3,12 @@
 //! Idempotency keys follow draft-ietf-httpapi-idempotency-key-header, and errors follow RFC 9457.
 
 use hyper::{Method, StatusCode};
+use retryscope_core::model::Time;
+use retryscope_core::model::contract::Keys;
+use retryscope_core::model::json::from_str;
+use retryscope_core::model::task::Args;
+use retryscope_core::sim::live::{LIST_MAX, Query};
+use retryscope_core::trace::Report;
 use serde_json::Value;
 
 use super::api::{self, ApiRequest, ApiResponse, Purpose};
@@ -11,12 +17,6 @@ use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form, utf8}
 use crate::lab::engine::key::FoundKey;
 use crate::lab::engine::{CallHooks, Engine};
 use crate::lab::error_format::{ErrorFormat, mark_replayed};
-use crate::model::Time;
-use crate::model::contract::Keys;
-use crate::model::json::from_str;
-use crate::model::task::Args;
-use crate::sim::live::{LIST_MAX, Query};
-use crate::trace::Report;
 
 /// The report endpoint that also works behind the proxy, where `/report` belongs to the upstream.
 pub(in crate::lab) const REPORT_PATH: &str = "/retryscope/report";

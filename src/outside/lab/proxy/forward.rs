@@ -8,6 +8,7 @@ use hyper::ext::on_informational;
 use hyper::header::{LOCATION, SET_COOKIE};
 use hyper::http::request::Parts;
 use hyper::{Request, Response, StatusCode, Uri};
+use retryscope_core::model::text::capital;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::disconnect::Disconnect;
@@ -20,7 +21,6 @@ use crate::http::connection::Interim;
 use crate::http::{ApiError, BoxError, Reply, into_reply, reset};
 use crate::lab::engine::Engine;
 use crate::lab::error_format::ErrorFormat;
-use crate::model::text::capital;
 
 const REDIRECTS_MAX: usize = 5;
 

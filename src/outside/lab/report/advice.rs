@@ -4,6 +4,8 @@ mod context;
 mod remedies;
 
 use retryscope_core::internal::recipe;
+use retryscope_core::model::text::wrap;
+use retryscope_core::trace::Refusal;
 use serde::Serialize;
 
 pub(super) use self::context::Context;
@@ -11,9 +13,7 @@ use self::context::Service;
 use super::problem::Problem;
 use crate::evidence::Doubt;
 use crate::lab::engine::{DefectKind, Shortfall, Violation};
-use crate::model::text::wrap;
 use crate::report::markdown::cell;
-use crate::trace::Refusal;
 
 const GUARD: &str = "If you cannot change the agent, put `retryscope guard` in front of the server.";
 const NEVER_RESEND: &str = "Turn off retries for this call, also in the SDK.";

@@ -2,10 +2,11 @@
 
 use std::io::{self, Write};
 
+use retryscope_core::model::{Scenario, Time};
+use retryscope_core::trace::Trace;
+
 use crate::lab::engine::Engine;
-use crate::model::{Scenario, Time};
 use crate::report::{json, story};
-use crate::trace::Trace;
 
 /// Follows a run and prints each event once.
 #[derive(Debug)]

@@ -6,15 +6,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use retryscope_core::model::contract::{Keys, StoredOutcomes};
+use retryscope_core::model::fault::{CallFault, ServiceOutcome};
+use retryscope_core::sim::live::Live;
+use retryscope_core::trace::{OutcomeKind, Refusal, Verdict};
+
 use super::result::KeyUse;
 use super::summary::RunSummary;
 use crate::evidence::{Doubt, Names, Remark};
 use crate::lab::config::options::Options;
 use crate::lab::engine::{DefectKind, Judgement, RepeatedEffect, Shortfall, Violation};
-use crate::model::contract::{Keys, StoredOutcomes};
-use crate::model::fault::{CallFault, ServiceOutcome};
-use crate::sim::live::Live;
-use crate::trace::{OutcomeKind, Refusal, Verdict};
 
 /// What the evidence of a failed run points to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
+use retryscope_core::model::Text;
+use retryscope_core::model::scenario::Expect;
+use retryscope_core::sim::live::Live;
+use retryscope_core::trace::{OutcomeKind, Verdict};
 use serde::Serialize;
 
 use crate::evidence::{Expectation, Source};
 use crate::lab::config::options::Options;
 pub use crate::lab::deprecated::result::*;
 use crate::lab::engine::{Engine, InvalidRequests, Judgement};
-use crate::model::Text;
-use crate::model::scenario::Expect;
-use crate::sim::live::Live;
-use crate::trace::{OutcomeKind, Verdict};
 
 pub(super) const NOT_KNOWN: &str = "not known";
 pub(super) const QUIET_DUPLICATE: &str = "A quiet duplicate is one that the client reported as completed.";

@@ -4,11 +4,12 @@ use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use retryscope_core::model::Time;
+use retryscope_core::trace::record::Writer;
+
 pub use crate::files::{new_file, numbered, problem, reason};
 pub use crate::lab::deprecated::save::*;
 use crate::lab::engine::Engine;
-use crate::model::Time;
-use crate::trace::record::Writer;
 
 const RUNS_MAX: u32 = 10_000;
 

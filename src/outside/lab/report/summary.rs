@@ -1,5 +1,10 @@
 //! A run's result together with its evidence, and the rules of `--strict` and `--at-most-once`.
 
+use retryscope_core::model::Text;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::scenario::Expect;
+use retryscope_core::model::text::capital;
+use retryscope_core::trace::{OutcomeKind, Report, Verdict};
 use serde::Serialize;
 
 use super::advice::{Advice, Context};
@@ -9,11 +14,6 @@ use super::result::{LabResult, NOT_KNOWN, outcome_words};
 use super::suite::SuiteResult;
 use crate::evidence::{Doubt, Expectation, Source};
 use crate::lab::engine::{Baseline, Engine, Judgement, Shortfall, Violation};
-use crate::model::Text;
-use crate::model::number::counted;
-use crate::model::scenario::Expect;
-use crate::model::text::capital;
-use crate::trace::{OutcomeKind, Report, Verdict};
 
 const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it was not checked that it completes \
     without a fault. To check that, run it with --faults and include none.";

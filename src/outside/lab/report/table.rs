@@ -3,17 +3,18 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use retryscope_core::model::text::{fit, width};
+use retryscope_core::trace::{OutcomeKind, Verdict};
+
 use super::advice::Advice;
 use super::basis::Basis;
 use super::result::{LabResult, QUIET_DUPLICATE, seconds};
 use super::summary::RunSummary;
 use crate::lab::config::faults::{EARLY_RESET_SUFFIX, RESET_SUFFIX};
 use crate::lab::engine::{InvalidRequests, NEVER_RETRIED, TRY_RESET};
-use crate::model::text::{fit, width};
 use crate::report::json::pretty;
 use crate::report::junit::{self, Case, Found};
 use crate::report::markdown::cell;
-use crate::trace::{OutcomeKind, Verdict};
 
 /// A warning about more runs than this gives their number instead.
 const FAULTS_NAMED_MAX: usize = 4;

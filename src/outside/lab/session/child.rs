@@ -10,11 +10,11 @@ use std::thread;
 use std::time::{Duration, SystemTime};
 
 use parking_lot::Mutex;
+use retryscope_core::model::Text;
+use retryscope_core::trace::Report;
 
 use crate::lab::mock::mcp;
-use crate::model::Text;
 use crate::process::{Process, StartError};
-use crate::trace::Report;
 
 pub(crate) const ADDRESS_VARIABLES: [&str; 2] = ["RETRYSCOPE_URL", "STRIPE_API_BASE"];
 pub(crate) const MCP_VARIABLE: &str = "RETRYSCOPE_MCP_URL";

@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use retryscope_core::model::Text;
+use retryscope_core::model::text::cause;
 use retryscope_platform::files;
 use retryscope_platform::ipc::{Listener, ServerStream};
 use serde_json::{Value, json};
@@ -19,8 +21,6 @@ use tokio::sync::Semaphore;
 use crate::lab::config::faults;
 use crate::lab::engine::Engine;
 use crate::lab::report::save::Follower;
-use crate::model::Text;
-use crate::model::text::cause;
 
 /// How often new events are sent.
 pub(crate) const SEND_INTERVAL: Duration = Duration::from_millis(30);

@@ -4,15 +4,15 @@ use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use retryscope_core::model::{Fault, Time};
+use retryscope_core::trace::Trace;
+use retryscope_core::trace::feed::Feed;
+use retryscope_core::trace::record::Reader;
 use retryscope_platform::ipc::{self, ClientStream};
 use serde_json::{Value, json};
 
 use super::watch::{self, WatchError};
 use crate::lab::engine::sync_trace;
-use crate::model::{Fault, Time};
-use crate::trace::Trace;
-use crate::trace::feed::Feed;
-use crate::trace::record::Reader;
 
 /// How long to wait for a lab's first line.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

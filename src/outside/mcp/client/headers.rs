@@ -3,9 +3,8 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
+use retryscope_core::model::json::plain;
 use serde_json::Value;
-
-use crate::model::json::plain;
 
 /// Adds `Mcp-Param-NAME` for each argument whose schema has `x-mcp-header`, at any depth of `properties`.
 pub(super) fn add_parameters(headers: &mut HeaderMap, schema: &Value, arguments: &Value) {

@@ -1,9 +1,9 @@
 //! The text and Markdown reports.
 
 use retryscope_core::internal::recipe;
+use retryscope_core::model::text::{fit, wrap};
 
 use super::Report;
-use crate::model::text::{fit, wrap};
 use crate::probe::Check;
 use crate::probe::judge::Status;
 use crate::probe::record::millis;

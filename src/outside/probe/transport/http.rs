@@ -121,7 +121,7 @@ fn serialize(request: &hyper::Request<String>) -> Vec<u8> {
     let length = request.body().len().into();
     for (name, value) in request.headers().iter().chain([(&CONTENT_LENGTH, &length)]) {
         // Title case, as curl and browsers send it, for servers that compare names exactly.
-        let name = name.as_str().split('-').map(crate::model::text::capital).collect::<Vec<_>>().join("-");
+        let name = name.as_str().split('-').map(retryscope_core::model::text::capital).collect::<Vec<_>>().join("-");
         bytes.extend([name.as_bytes(), b": ", value.as_bytes(), b"\r\n"].concat());
     }
     bytes.extend(b"\r\n");

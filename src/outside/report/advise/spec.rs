@@ -2,12 +2,12 @@
 
 use std::fmt::{self, Write};
 
+use retryscope_core::advise::{Question, Remedy};
 use retryscope_core::internal::advise::{CiSearch, SpecAdvice, all_questions, answer_text_in, given_in, is_relevant};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use serde_json::{Value, json};
 
-use crate::advise::{Question, Remedy};
 use crate::report::json::pretty;
 use crate::report::markdown::cell;
 use crate::report::outline::{Length, Outline};

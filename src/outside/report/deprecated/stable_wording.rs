@@ -1,7 +1,7 @@
 //! The text of `retryscope summary` is a stable format that scripts compare, while the descriptions it quotes may be
 //! reworded. Each table here maps a current phrase to the phrase that `summary` prints.
 
-use crate::model::{Contract, FaultPlan};
+use retryscope_core::model::{Contract, FaultPlan};
 
 const FAULT: &[(&str, &str)] = &[
     ("the response", "the answer"),

@@ -1,11 +1,11 @@
 //! The steps of a run's harnesses as JSON: `harnessSteps`.
 
 use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
+use retryscope_core::trace::{Refusal, Response, Trace};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use super::merge_non_null;
-use crate::trace::{Refusal, Response, Trace};
 
 /// A run's steps, converted one at a time. Some repeat the task's arguments, which may be large.
 pub(super) struct Steps<'a>(&'a Trace);

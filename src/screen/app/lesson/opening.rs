@@ -4,11 +4,11 @@
 
 use retryscope_core::internal::lesson::quiz_about;
 use retryscope_core::lesson::Talk;
+use retryscope_core::model::Task;
 
 use crate::app::{App, Origin, Place, View};
 use crate::keys::Action;
 use crate::lesson::state::LessonState;
-use crate::model::Task;
 
 impl App {
     /// Starts the program with the lesson.

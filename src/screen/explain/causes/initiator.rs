@@ -1,9 +1,9 @@
 //! Who caused each request of an agent after its first. The network's copies are not requests of an agent.
 
 use retryscope_core::internal::steps;
+use retryscope_core::trace::{Event, EventKind, Message, Payload};
 
 use super::History;
-use crate::trace::{Event, EventKind, Message, Payload};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Initiator {

@@ -2,10 +2,10 @@
 
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
 use retryscope_core::internal::{steps, why_not_deduplicated};
+use retryscope_core::trace::world::Charge;
+use retryscope_core::trace::{EventKind, Key};
 
 use super::{Cause, History, Place};
-use crate::trace::world::Charge;
-use crate::trace::{EventKind, Key};
 
 impl History<'_> {
     pub(super) fn why_unrecognised(self, original: &Charge, duplicate: &Charge) -> Cause {

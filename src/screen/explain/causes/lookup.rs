@@ -1,9 +1,10 @@
 //! Why a lookup did not prevent a retry.
 
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::world::Charge;
+use retryscope_core::trace::{Event, EventKind, Message, Payload};
+
 use super::History;
-use crate::model::{SimDuration, Time};
-use crate::trace::world::Charge;
-use crate::trace::{Event, EventKind, Message, Payload};
 
 /// Why a lookup gave no result.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -7,12 +7,12 @@
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::{caveat, steps};
+use retryscope_core::model::text::{capital, shown};
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::{ChargeId, Event, EventKind, Message, MessageId, OutcomeKind, Payload, Report};
 
 use super::{CAUSES_MAX, Cause, Explanation, History, Place};
 use crate::explain::wording::agent_name;
-use crate::model::text::{capital, shown};
-use crate::model::{AgentId, Time};
-use crate::trace::{ChargeId, Event, EventKind, Message, MessageId, OutcomeKind, Payload, Report};
 
 /// How many of the service's latest actions are searched, which keeps the cost independent of the run's length.
 const ACTIONS_SEARCHED: usize = 32;

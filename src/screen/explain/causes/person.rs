@@ -2,10 +2,10 @@
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
+use retryscope_core::model::AgentId;
+use retryscope_core::trace::{EventKind, Message};
 
 use super::{Cause, History, Place};
-use crate::model::AgentId;
-use crate::trace::{EventKind, Message};
 
 impl<'a> History<'a> {
     /// The decision of "failed" that made an agent send `next`, if one came after `previous`.

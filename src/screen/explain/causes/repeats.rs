@@ -2,9 +2,10 @@
 //!
 //! For example: `Response 1 was lost, so the agent retried, and the same happened again.`
 
+use retryscope_core::trace::world::Charge;
+
 use super::retry::Reason;
 use super::{History, sentence};
-use crate::trace::world::Charge;
 
 /// How many effects are compared, which keeps the cost independent of the run's length.
 const EFFECTS_COMPARED: usize = 16;

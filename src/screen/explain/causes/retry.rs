@@ -5,15 +5,15 @@
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
+use retryscope_core::model::{AgentId, SimDuration};
+use retryscope_core::trace::world::Charge;
+use retryscope_core::trace::{Event, EventKind, Message, MessageId};
 
 use super::initiator::{Initiator, Interval};
 use super::lookup::LookupMiss;
 use super::wait::{Obstacle, Problem};
 use super::{Cause, History, Place};
 use crate::explain::wording::{agent_name, message_name};
-use crate::model::{AgentId, SimDuration};
-use crate::trace::world::Charge;
-use crate::trace::{Event, EventKind, Message, MessageId};
 
 /// Why a task reached the service once more.
 pub(super) struct Repeat {

@@ -4,11 +4,11 @@
 //! that the request or its response reached, as in `response 1 was lost, so the agent timed out`.
 
 use retryscope_core::internal::names::{NO_CONNECTION, RESET, UNAVAILABLE, refusal_clause};
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::{Event, EventKind, Message, Payload, Refusal, Response};
 
 use super::{Cause, History, Place};
 use crate::explain::wording::{agent_name, message_name};
-use crate::model::{SimDuration, Time};
-use crate::trace::{Event, EventKind, Message, Payload, Refusal, Response};
 
 /// What stood between a request and a successful response.
 pub(super) struct Obstacle {

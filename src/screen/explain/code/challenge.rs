@@ -1,11 +1,11 @@
 //! The harness's code in a game, which stays the same whatever moves the player makes.
 
 use retryscope_core::internal::challenge::{Game, Trick};
+use retryscope_core::model::Time;
+use retryscope_core::trace::Snapshot;
 
 use super::harness::{self, Step};
 use super::{CodeView, diff};
-use crate::model::Time;
-use crate::trace::Snapshot;
 
 impl CodeView {
     /// The code for every circumstance that a trick can add, with the line marked that is executing at this time.

@@ -3,14 +3,14 @@
 //! A line that is merely risky is not marked: the same code has no mark in a run that goes well.
 
 use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::contract::{KeyRecording, Keys};
+use retryscope_core::model::strategy::KeyPolicy;
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::world::Charge;
+use retryscope_core::trace::{EventKind, Snapshot, Trace};
 
 use super::{harness, service};
 use crate::explain::causes::History;
-use crate::model::contract::{KeyRecording, Keys};
-use crate::model::strategy::KeyPolicy;
-use crate::model::{AgentId, Time};
-use crate::trace::world::Charge;
-use crate::trace::{EventKind, Snapshot, Trace};
 
 pub(super) struct Flaw<Step> {
     pub(super) step: Step,

@@ -22,11 +22,11 @@ use retryscope_core::internal::names::{
     CONFLICT, Names, RATE_LIMITED, REFUSED, RESET, SERVER_ERROR, SUCCESS, UNAVAILABLE,
 };
 use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
+use retryscope_core::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
+use retryscope_core::model::text::fit;
+use retryscope_core::model::{Scenario, SimDuration, Strategy, Task};
 
 use super::Statement;
-use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
-use crate::model::text::fit;
-use crate::model::{Scenario, SimDuration, Strategy, Task};
 
 /// The role of a line. A listing has at most one line per step, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

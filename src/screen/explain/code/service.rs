@@ -1,10 +1,13 @@
 //! A contract as the pseudocode of a request handler, and the line that the latest request has reached.
 
+use retryscope_core::model::contract::{
+    InProgress, KeyRecording, Keys, Mismatch, Repeat, StoredOutcomes, UnfinishedKey,
+};
+use retryscope_core::model::{Contract, SimDuration, Time};
+use retryscope_core::trace::event::{agent_event, any_event, attempt_event, wire_event};
+use retryscope_core::trace::{EventKind, Refusal, Trace};
+
 use super::Statement;
-use crate::model::contract::{InProgress, KeyRecording, Keys, Mismatch, Repeat, StoredOutcomes, UnfinishedKey};
-use crate::model::{Contract, SimDuration, Time};
-use crate::trace::event::{agent_event, any_event, attempt_event, wire_event};
-use crate::trace::{EventKind, Refusal, Trace};
 
 /// How many of the service's latest actions are read, which keeps the cost of a frame independent of the run's length.
 const HISTORY: usize = 16;
@@ -131,10 +134,11 @@ pub(super) fn current_step(trace: &Trace, now: Time) -> Option<Step> {
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::model::by_name::Preset as _;
+    use retryscope_core::model::{Fault, Scenario, Strategy, json};
+    use retryscope_core::sim::simulate;
+
     use super::*;
-    use crate::model::by_name::Preset as _;
-    use crate::model::{Fault, Scenario, Strategy, json};
-    use crate::sim::simulate;
 
     #[test]
     fn the_highlighted_line_does_what_the_simulator_did() {

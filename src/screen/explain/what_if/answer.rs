@@ -11,11 +11,11 @@
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::names;
 use retryscope_core::internal::what_if::{Obstacle, Question};
+use retryscope_core::model::text::capital;
+use retryscope_core::model::{Effect, Scenario};
+use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
 
 use crate::explain::wording;
-use crate::model::text::capital;
-use crate::model::{Effect, Scenario};
-use crate::trace::{OutcomeKind, Report, Tally, Trace};
 
 /// The end of a run, as far as an answer states it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,10 +8,10 @@
 use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
 use retryscope_core::internal::recipe::fix;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, Parts};
+use retryscope_core::model::AgentId;
+use retryscope_core::trace::{OutcomeKind, Trace};
 
 use super::facts::Facts;
-use crate::model::AgentId;
-use crate::trace::{OutcomeKind, Trace};
 
 /// How a run ends once its harness is told the key's true lifetime.
 #[derive(Clone, Copy)]

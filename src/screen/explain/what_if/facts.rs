@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, Pin};
 use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_core::model::strategy::KeyPolicy;
+use retryscope_core::model::{AgentId, SimDuration};
+use retryscope_core::trace::{EventKind, Key, Message, OutcomeKind, Payload, Refusal, Response, Snapshot, Trace};
 
 use crate::explain::causes::History;
 use crate::explain::causes::initiator::Initiator;
 use crate::explain::wording::has_changed_call;
-use crate::model::strategy::KeyPolicy;
-use crate::model::{AgentId, SimDuration};
-use crate::trace::{EventKind, Key, Message, OutcomeKind, Payload, Refusal, Response, Snapshot, Trace};
 
 /// What can be said about a finished run. The agent is the first one.
 #[derive(Clone, Copy)]

@@ -9,13 +9,13 @@ use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Pin};
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::what_if::{Obstacle, Question, has_restart};
+use retryscope_core::model::AgentId;
+use retryscope_core::model::strategy::Verify;
+use retryscope_core::trace::{EventKind, OutcomeKind, Refusal, Report, Response, Trace};
 
 use super::counterfactual::TrueLifetime;
 use super::facts::Facts;
 use crate::explain::causes::initiator::Initiator;
-use crate::model::AgentId;
-use crate::model::strategy::Verify;
-use crate::trace::{EventKind, OutcomeKind, Refusal, Report, Response, Trace};
 
 pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> String {
     let before = Facts(original);

@@ -8,12 +8,12 @@
 //! ```
 
 use ratatui::text::Line;
+use retryscope_core::model::text::width;
 
 use crate::lesson::input::PageInput;
 use crate::lesson::quiz_score::{QuestionScore, compared_totals, percent};
 use crate::lesson::state::LessonState;
 use crate::lesson::workshop::WorkshopQuiz;
-use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
 use crate::widgets::lines::{LineBuilder, wrapped};

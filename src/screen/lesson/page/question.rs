@@ -9,12 +9,12 @@
 
 use ratatui::text::Line;
 use retryscope_core::lesson::{Choice, ResolvedQuestion};
+use retryscope_core::model::text::width;
 
 use super::{add_sentences, narration};
 use crate::keys::Action;
 use crate::lesson::input::PageInput;
 use crate::lesson::state::{LessonState, PageKind};
-use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
 use crate::widgets::lines::{self, LineBuilder, best_fit};

@@ -1,13 +1,13 @@
 //! The score of a lesson and the results of a quiz.
 
 use ratatui::text::Line;
+use retryscope_core::model::text::width;
 
 use super::comparison::Comparison;
 use crate::lesson::input::PageInput;
 use crate::lesson::quiz_score::{QuestionScore, total_share};
 use crate::lesson::state::{LessonState, Score};
 use crate::lesson::workshop::WorkshopQuiz;
-use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
 use crate::widgets::lines::{LineBuilder, cut, styled, wrapped};

@@ -12,10 +12,10 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
 use retryscope_core::internal::lesson::Bar;
+use retryscope_core::model::text::width;
 
 use super::link_lines;
 use crate::lesson::input::PageInput;
-use crate::model::text::width;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::letters::{self, FULL, QUARTER};
 use crate::widgets::lines::{capped_u16, cut, put, skip_rows, write_all};

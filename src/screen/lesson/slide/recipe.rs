@@ -13,12 +13,12 @@ use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
 use retryscope_core::internal::lesson::{NextStep, RecipeDecision, Step};
+use retryscope_core::model::text::width;
+use retryscope_core::trace::OutcomeKind;
 
 use crate::lesson::input::PageInput;
 use crate::lesson::page;
-use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::trace::OutcomeKind;
 use crate::widgets::geometry;
 use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, paragraph, skip_rows, write, write_all};
 use crate::widgets::outcome::outcome_style;

@@ -5,9 +5,9 @@ use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::Modifier;
 use ratatui::text::Line;
+use retryscope_core::model::text::{fit, width};
 
 use crate::lesson::input::PageInput;
-use crate::model::text::{fit, width};
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::letters::{self, FULL, QUARTER};
 use crate::widgets::lines::{capped_u16, skip_rows, wrap, write, write_all};

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use retryscope_core::internal::lesson::{self, StopPoint};
 use retryscope_core::lesson::View;
+use retryscope_core::model::{Text, Time};
+use retryscope_core::trace::{EventKind, Trace};
 
 use super::{LessonState, PageKind};
-use crate::model::{Text, Time};
 use crate::runs::clock;
 use crate::runs::pace::Pace;
 use crate::runs::schedule::{Schedule, Span, Stop};
-use crate::trace::{EventKind, Trace};
 
 /// A short run starts later, so that its setup sentence stays for this long.
 const SETUP_TIME_MIN: Duration = Duration::from_secs(3);

@@ -8,13 +8,13 @@ use std::sync::LazyLock;
 use retryscope_core::internal::lesson::{self, Step, answer_note, bars, decisions, steps, tried_fix};
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::lesson::{Code, Pane, Slide, Staging};
+use retryscope_core::model::strategy::KeyPolicy;
+use retryscope_core::model::{Contract, Text, Time};
+use retryscope_core::trace::{Snapshot, Trace};
 
 use super::{LessonState, Page, PageKind};
 use crate::explain::code::CodeView;
 use crate::frame::input::Medium;
-use crate::model::strategy::KeyPolicy;
-use crate::model::{Contract, Text, Time};
-use crate::trace::{Snapshot, Trace};
 
 /// The presentation of a page that has none of its own.
 static PLAIN: LazyLock<Staging> = LazyLock::new(Staging::default);

@@ -6,9 +6,9 @@
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, found_in};
 use retryscope_core::internal::what_if::RunChange;
+use retryscope_core::model::{Scenario, SimDuration};
 
 use super::{Cell, Grid, Sets};
-use crate::model::{Scenario, SimDuration};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Circumstances {

@@ -3,10 +3,10 @@
 //! The *recipe* is the pinned key. It has two preset names, which share one column.
 
 use retryscope_core::internal::spec::{KeySource, Parts, Policy, RunSpec};
+use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::{SimDuration, Strategy};
 
 use super::Sets;
-use crate::model::by_name::Preset as _;
-use crate::model::{SimDuration, Strategy};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Column {

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use retryscope_core::model::Time;
+
 use super::segments::{Segment, SegmentKind};
-use crate::model::Time;
 
 /// No caption is replaced sooner than this.
 const READING_MIN: Duration = Duration::from_secs(1);

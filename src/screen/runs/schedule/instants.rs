@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_core::model::Time;
+use retryscope_core::trace::event::{agent_event, any_event, attempt_event, ledger_event, service_event};
+use retryscope_core::trace::{Event, EventKind, Payload, Trace};
 
 use super::Span;
-use crate::model::Time;
 use crate::runs::pace::Pace;
-use crate::trace::event::{agent_event, any_event, attempt_event, ledger_event, service_event};
-use crate::trace::{Event, EventKind, Payload, Trace};
 
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]

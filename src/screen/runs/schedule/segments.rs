@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::Trace;
+
 use super::Span;
 use super::instants::{self, Instant};
-use crate::model::{SimDuration, Time};
 use crate::runs::pace::{Pace, Picture};
-use crate::trace::Trace;
 
 /// A faster network is paced as if it had this latency, so that a pause of a few milliseconds is not a wait.
 const LATENCY_MIN: SimDuration = SimDuration::ms(100);

@@ -3,21 +3,21 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use retryscope_core::advise::{self, Advice, Answer, Question};
 use retryscope_core::internal::advise::{
     RETENTION, SpecAdvice, all_questions, answered_spec, faultless, given_in, is_relevant, is_same_spec,
     retention_answer, usual_task,
 };
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::contract::Retention;
+use retryscope_core::model::{Contract, Scenario};
+use retryscope_core::trace::Trace;
 
-use crate::advise::{self, Advice, Answer, Question};
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::model::by_name::Preset as _;
-use crate::model::contract::Retention;
-use crate::model::{Contract, Scenario};
 use crate::runs::grid::named_contracts;
 use crate::runs::task::{Spawner, Task};
-use crate::trace::Trace;
 
 /// The longest text of a typed retention.
 const TYPED_MAX: usize = 12;

@@ -5,24 +5,23 @@ mod questions;
 mod recipe;
 mod verdict;
 
+pub(super) use details::continuation;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::advise::TOO_LONG;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::recipe::fix::FixLine;
+use retryscope_core::model::number::counted;
 
 use super::state::{AdviceState, Page};
-use crate::advise::TOO_LONG;
 use crate::explain::wording;
 use crate::frame::annotations::Topic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
-use crate::model::number::counted;
 use crate::runs::task::AnyTask as _;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{self, LineBuilder, columns_in, paragraph, skip_rows};
-
-pub(super) use details::continuation;
 
 /// Sentences that are longer than this are hard to read, however wide the terminal is.
 const COLUMNS_MAX: u16 = 120;

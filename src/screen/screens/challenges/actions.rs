@@ -1,16 +1,16 @@
 //! Actions in the list of challenges and in an open challenge.
 
+use retryscope_core::challenge::{Grade, Kind};
 use retryscope_core::internal::challenge::Submission;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::strategy::Verify;
 use retryscope_core::search::safety::Failure;
 
 use super::settings::Setting;
 use super::state::Challenges;
 use super::state::grading::Finished;
-use crate::challenge::{Grade, Kind};
 use crate::keys::step::StepDirection;
 use crate::keys::{Action, Context, Direction};
-use crate::model::strategy::Verify;
 use crate::runs::task::Spawner;
 use crate::screens::editor::actions as editor;
 use crate::screens::editor::state::Edit;

@@ -3,11 +3,11 @@
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, Parts, Pin, RunSpec};
+use retryscope_core::model::SimDuration;
+use retryscope_core::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
 
 use crate::explain::wording;
 use crate::keys::step::StepDirection;
-use crate::model::SimDuration;
-use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Setting {

@@ -7,19 +7,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use grading::{Grades, Grading};
+use retryscope_core::challenge::{Challenge, Grade, Kind};
 use retryscope_core::internal::challenge::{ChallengeSpec, Game, HEADINGS, Trick};
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Task;
 use retryscope_core::search::safety::Failure;
+use retryscope_core::trace::{MessageId, Trace};
 
 use super::audience::Standing;
 use super::settings::Setting;
-use crate::challenge::{Challenge, Grade, Kind};
-use crate::model::Task;
 use crate::runs::message_faults::WhatIf;
 use crate::runs::task::Spawner;
 use crate::screens::editor::state::Edit;
 use crate::screens::game::state::GameState;
-use crate::trace::{MessageId, Trace};
 
 /// The solved challenges, each with whether the solution was optimal. Keys of user files start with `own: `.
 pub type Progress = BTreeMap<String, bool>;

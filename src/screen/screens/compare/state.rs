@@ -2,9 +2,9 @@
 
 use rayon::prelude::*;
 use retryscope_core::internal::names;
+use retryscope_core::model::strategy::Verify;
 
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::model::strategy::Verify;
 use crate::runs::grid::{Cell, Grid};
 use crate::runs::side_by_side::{Row, Runs};
 

@@ -4,13 +4,13 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::details::Topic;
+use retryscope_core::trace::Trace;
 
 use crate::explain::{details, wording};
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
 use crate::stage::preview;
 use crate::theme::StyleRole;
-use crate::trace::Trace;
 use crate::widgets::lines::{LineBuilder, beside, columns_in};
 
 const HEADING_COLUMNS: usize = 10;

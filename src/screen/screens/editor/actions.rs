@@ -1,11 +1,11 @@
 //! Actions in the editor, and typing a value.
 
 use crossterm::event::{KeyEvent, KeyModifiers};
+use retryscope_core::model::text::is_hidden;
 
 use super::state::{Edit, Row, RowKind, ValueKind};
 use crate::keys::step::StepDirection;
 use crate::keys::{self, Action, Context, Direction, latin};
-use crate::model::text::is_hidden;
 use crate::screens::reply::{Reply, SaveRequest};
 
 /// The limit on typed text, equal to the longest allowed name.

@@ -7,15 +7,14 @@ mod steps;
 use std::collections::BTreeSet;
 
 use form::NUMBERED;
+pub use form::{Row, RowKind, ValueKind, rows, shown};
 use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::json::Errors;
+use retryscope_core::model::{Contract, Fault, FaultPlan, Scenario};
 use serde_json::{Map, Value, json};
 
 use crate::keys::step::StepDirection;
-use crate::model::by_name::Preset as _;
-use crate::model::json::Errors;
-use crate::model::{Contract, Fault, FaultPlan, Scenario};
-
-pub use form::{Row, RowKind, ValueKind, rows, shown};
 
 /// The suffix for the name of a modified strategy, fault or contract.
 const EDITED: &str = "-edited";

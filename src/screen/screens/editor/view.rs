@@ -5,13 +5,13 @@ pub(crate) mod labels;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::Text;
 
 use super::state::{Edit, RowKind, shown};
 use crate::explain::wording;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
-use crate::model::number::counted;
-use crate::model::text::Text;
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::{Appearance, StyleRole};

@@ -14,11 +14,11 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
+use retryscope_core::model::text::{fit, width};
 
 use super::state::{FindingEntry, ListState, Severity};
 use crate::frame::chrome;
 use crate::frame::window::{SIZE_MIN, replace_non_ascii, too_small};
-use crate::model::text::{fit, width};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, beside, columns_in, paragraph, tail, write};
 use crate::widgets::list;

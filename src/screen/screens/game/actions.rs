@@ -1,6 +1,7 @@
 //! Actions in a game.
 
 use retryscope_core::internal::challenge::{Game, Move, Stop};
+use retryscope_core::sim::TooManyEvents;
 
 use super::buttons;
 use super::state::{GameState, Phase};
@@ -8,7 +9,6 @@ use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection::Forward;
 use crate::keys::{Action, Context};
 use crate::screens::reply::{Reply, SaveRequest, Target};
-use crate::sim::TooManyEvents;
 
 /// A result has other keys than a stop, so that one key too many never skips it.
 pub(crate) fn context(state: &GameState) -> Context {

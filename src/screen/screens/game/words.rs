@@ -5,15 +5,15 @@ use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::RunFix;
 use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::capital;
+use retryscope_core::model::{AgentId, SimDuration, Time};
+use retryscope_core::trace::event::any_event;
+use retryscope_core::trace::{Event, EventKind, Message, MessageId, Payload, Refusal, Response, Snapshot, Trace};
 
 use super::buttons::{switch_clause, trick_label};
 use crate::explain::causes::{History, Place};
 use crate::explain::wording::{agent_name, message_name};
-use crate::model::number::counted;
-use crate::model::text::capital;
-use crate::model::{AgentId, SimDuration, Time};
-use crate::trace::event::any_event;
-use crate::trace::{Event, EventKind, Message, MessageId, Payload, Refusal, Response, Snapshot, Trace};
 
 /// What has happened since the previous stop, and what the player has to decide.
 pub(super) fn question(game: &Game) -> String {

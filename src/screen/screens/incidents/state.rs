@@ -1,10 +1,10 @@
 //! The state of the browser for the built-in cases.
 
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::{Text, gallery};
+use retryscope_core::trace::Trace;
 
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::model::{Text, gallery};
-use crate::trace::Trace;
 
 #[derive(Clone, Debug)]
 pub struct Cases {

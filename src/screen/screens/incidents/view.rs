@@ -6,6 +6,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::internal::outcome;
+use retryscope_core::trace::{OutcomeKind, Trace};
 
 use super::state::Cases;
 use crate::explain::wording;
@@ -13,7 +14,6 @@ use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::stage::preview;
 use crate::theme::{Appearance, StyleRole};
-use crate::trace::{OutcomeKind, Trace};
 use crate::widgets::lines::{
     LineBuilder, best_fit, capped_u16, columns_in, flow, indented, paragraph, replacing, skip_rows, wrapped, write,
     write_all,

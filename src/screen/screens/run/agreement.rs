@@ -1,7 +1,7 @@
 //! How the reports of a run compare with its ledger at one moment.
 
-use crate::model::Time;
-use crate::trace::{Report, Snapshot, Trace};
+use retryscope_core::model::Time;
+use retryscope_core::trace::{Report, Snapshot, Trace};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Agreement {

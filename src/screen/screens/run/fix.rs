@@ -2,9 +2,9 @@
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::{caveat, judgement};
+use retryscope_core::trace::{OutcomeKind, Trace};
 
 use crate::runs::grid::{Cell, Grid};
-use crate::trace::{OutcomeKind, Trace};
 
 /// The strategies that a digit selects.
 const NUMBERED: usize = 9;

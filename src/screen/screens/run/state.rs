@@ -1,10 +1,11 @@
 //! The state of the run screen, apart from its run and its clock.
 
+use retryscope_core::trace::{Snapshot, Trace};
+
 use super::trail::Trail;
 use crate::explain::code::CodeView;
 use crate::lesson::state::LessonState;
 use crate::runs::grid::Grid;
-use crate::trace::{Snapshot, Trace};
 
 #[derive(Debug, Default)]
 pub(crate) struct RunState {

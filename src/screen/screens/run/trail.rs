@@ -6,11 +6,11 @@
 
 use retryscope_core::internal::lesson::tried_fix;
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::Text;
 
 use super::agreement::Agreement;
 use crate::lesson::input::PageInput;
 use crate::lesson::state::{LessonState, PageKind};
-use crate::model::Text;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::LineBuilder;
 

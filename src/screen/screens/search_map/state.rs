@@ -11,14 +11,14 @@ pub(crate) mod search;
 
 use deprecated::{chance, policy, risk};
 use ratatui::layout::Size;
+use retryscope_core::advise;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::{Scenario, Text};
+use retryscope_core::trace::Trace;
 
-use crate::advise;
 use crate::keys::Tab;
-use crate::model::{Scenario, Text};
 use crate::runs::task::{AnyTask, Spawner};
 use crate::theme::Appearance;
-use crate::trace::Trace;
 
 /// The size of the terminal until it is known.
 pub(crate) const USUAL_SIZE: Size = Size::new(80, 24);

@@ -2,12 +2,12 @@
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::what_if::Question;
+use retryscope_core::model::Time;
 
 use super::state::QuestionList;
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::model::Time;
 use crate::runs::grid::Grid;
 use crate::runs::message_faults::WhatIf;
 use crate::screens::reply::Reply;

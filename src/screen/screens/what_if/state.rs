@@ -7,13 +7,13 @@ use retryscope_core::internal::caveat;
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::internal::what_if::{Obstacle, Question, RunChange};
+use retryscope_core::sim::Simulator;
+use retryscope_core::trace::Trace;
 
 use crate::explain::what_if::answer::Ending;
 use crate::explain::what_if::reason;
 use crate::runs::grid::Grid;
 use crate::runs::side_by_side::{Row, Runs};
-use crate::sim::Simulator;
-use crate::trace::Trace;
 
 #[derive(Clone, Debug)]
 pub(crate) struct QuestionList {

@@ -1,9 +1,10 @@
 //! Actions on the Why screen.
 
+use retryscope_core::trace::Trace;
+
 use super::state::Why;
 use crate::keys::{Action, Direction};
 use crate::screens::reply::Reply;
-use crate::trace::Trace;
 
 pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
     match action {

@@ -1,18 +1,18 @@
 //! The state of the Why screen: the causes of a duplicate or of another outcome, and the fix.
 
+use retryscope_core::advise::prevent::Prevention;
 use retryscope_core::internal::judgement::Judgement;
 use retryscope_core::internal::recipe::fix::fails_over_key;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Time;
+use retryscope_core::trace::cause::LinkKind;
+use retryscope_core::trace::world::Charge;
+use retryscope_core::trace::{Link, Snapshot, Trace};
 
-use crate::advise::prevent::Prevention;
 use crate::explain::causes::{Explanation, History, Place};
 use crate::explain::fix;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
-use crate::model::Time;
 use crate::runs::task::Task;
-use crate::trace::cause::LinkKind;
-use crate::trace::world::Charge;
-use crate::trace::{Link, Snapshot, Trace};
 
 #[derive(Debug)]
 pub struct Why {

@@ -7,16 +7,16 @@ use ratatui::Frame;
 use ratatui::style::Style;
 use retryscope_core::internal::{names, steps};
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::text::width;
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::event::any_event;
+use retryscope_core::trace::{EventKind, Key, MessageId, Payload, Report, Response};
 
 use super::Stage;
 use super::diagram::{Activity, AgentEntry, Cell, Highlight, Origin, Row, longest_pause};
 use super::label::{Label, Rank};
 use crate::explain::wording::key_name;
-use crate::model::text::width;
-use crate::model::{AgentId, Time};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::event::any_event;
-use crate::trace::{EventKind, Key, MessageId, Payload, Report, Response};
 use crate::widgets::lines::{approximately, time_left, write};
 use crate::widgets::outcome::reported;
 

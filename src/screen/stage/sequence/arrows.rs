@@ -15,14 +15,14 @@ mod horizontal;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::model::Time;
+use retryscope_core::trace::{Message, Trace};
 
 use super::Stage;
 use super::diagram::{Lane, Wire};
 use super::label::Label;
-use crate::model::Time;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::trace::{Message, Trace};
 use crate::widgets::lines::{capped_u16, put, time_left, write};
 
 /// The columns that the lanes leave for labels. Further lanes share the last track.

@@ -12,10 +12,10 @@
 use ratatui::Frame;
 use ratatui::style::Style;
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::Time;
 
 use super::Stage;
 use super::diagram::{Diagram, RowKind};
-use crate::model::Time;
 use crate::stage::scene::Scene;
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};

@@ -3,16 +3,16 @@
 //! A retry shows only the arguments that changed. Each text is a [`Label`] with several *forms*, of which the longest
 //! that fits is drawn.
 
-use retryscope_core::internal::Argument;
 use std::collections::{BTreeMap, BTreeSet};
 
+use retryscope_core::internal::Argument;
 use retryscope_core::internal::Currency;
+use retryscope_core::model::task::Args;
+use retryscope_core::model::{AgentId, ArgsId, Effect, Text};
 use serde_json::Value;
 
 use super::Stage;
 use super::label::{Label, Rank, abbreviations, argument_forms};
-use crate::model::task::Args;
-use crate::model::{AgentId, ArgsId, Effect, Text};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::tail;
 

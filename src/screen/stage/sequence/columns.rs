@@ -7,9 +7,9 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::width;
 
-use crate::model::number::counted;
-use crate::model::text::width;
 use crate::stage::scene::Scene;
 use crate::theme::symbols::{DOWN, UP};
 use crate::theme::{Appearance, Glyph, StyleRole};

@@ -12,16 +12,16 @@
 
 use ratatui::style::Modifier;
 use retryscope_core::internal::Argument;
+use retryscope_core::model::task::Args;
+use retryscope_core::model::text::width;
+use retryscope_core::trace::world::Charge;
+use retryscope_core::trace::{EventKind, Key};
 
 use super::Stage;
 use super::diagram::LedgerEntry;
 use super::label::{Label, Rank, argument_forms};
 use super::ledger::Entry;
-use crate::model::task::Args;
-use crate::model::text::width;
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::world::Charge;
-use crate::trace::{EventKind, Key};
 use crate::widgets::lines::{capped_u16, cut, first_fitting};
 
 const FLAG: &str = "DUPLICATE";

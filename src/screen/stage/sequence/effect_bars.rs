@@ -9,14 +9,14 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::EventKind;
+use retryscope_core::trace::world::Charge;
 
 use super::Stage;
 use super::diagram::{LedgerEntry, Row};
-use crate::model::{SimDuration, Time};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, Stroke, UP};
-use crate::trace::EventKind;
-use crate::trace::world::Charge;
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{approximately, capped_u16, put, time_left, write};
 

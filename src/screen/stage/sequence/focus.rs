@@ -5,6 +5,7 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::trace::{Message, MessageId};
 
 use super::Stage;
 use super::arrows::turns_at;
@@ -12,7 +13,6 @@ use super::diagram::{Diagram, Row};
 use super::label::Label;
 use crate::explain::causes::History;
 use crate::stage::scene::Scene;
-use crate::trace::{Message, MessageId};
 use crate::widgets::lines::cells;
 
 #[derive(Default)]

@@ -10,13 +10,13 @@
 //! ```
 
 use retryscope_core::internal::steps::{HarnessStep, RecordState, StepKind};
+use retryscope_core::model::AgentId;
+use retryscope_core::trace::Key;
 
 use super::Stage;
 use super::label::{Label, Rank};
 use super::record::ROLE;
-use crate::model::AgentId;
 use crate::theme::StyleRole;
-use crate::trace::Key;
 
 impl Stage<'_> {
     /// The model's call, in a run in which its words do not matter.

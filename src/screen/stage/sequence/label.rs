@@ -5,8 +5,8 @@
 
 use ratatui::style::Style;
 use retryscope_core::internal::Argument;
+use retryscope_core::model::text::width;
 
-use crate::model::text::width;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, cut};
 

@@ -8,17 +8,17 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::internal::names::{self, SERVER_ERROR};
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::contract::StoredOutcomes;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::width;
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::{ChargeId, EventKind, Expiry, Key, MessageId, Payload};
 
 use super::Stage;
 use super::diagram::{Cell, LedgerEntry, Row, Wire};
 use super::label::{Label, Rank};
 use super::numbers::NUMBER_COLUMNS;
-use crate::model::contract::StoredOutcomes;
-use crate::model::number::counted;
-use crate::model::text::width;
-use crate::model::{SimDuration, Time};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::{ChargeId, EventKind, Expiry, Key, MessageId, Payload};
 use crate::widgets::lines::{capped_u16, put, replacing, write};
 
 /// A narrower column shows fractions of a second only if the axis does.

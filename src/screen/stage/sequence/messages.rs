@@ -4,13 +4,13 @@
 //! *forms*, of which the longest that fits is drawn.
 
 use retryscope_core::internal::names::{self, Names};
+use retryscope_core::trace::{Key, Message, Payload, Response, Trace};
 
 use super::Stage;
 use super::diagram::{AgentEntry, Origin, Wire};
 use super::label::{Label, Rank};
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
-use crate::trace::{Key, Message, Payload, Response, Trace};
 
 /// Whether a message is the error that a request gets if its connection is refused.
 pub(super) const fn is_connection_refusal(message: &Message) -> bool {

@@ -16,16 +16,16 @@
 use ratatui::style::Modifier;
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::{HasSpec as _, changes_only_prose};
+use retryscope_core::model::text::width;
+use retryscope_core::model::{AgentId, Text};
+use retryscope_core::trace::Trace;
 use serde_json::{Map, Value};
 
 use super::Stage;
 use super::calls::{FIELDS_MAX, distinct, quoted};
 use super::diagram::ModelCall;
 use super::label::{Label, Rank};
-use crate::model::text::width;
-use crate::model::{AgentId, Text};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::trace::Trace;
 
 /// The error that the model reads after a timeout, longest first.
 const TIMEOUT_ERRORS: [&str; 2] = ["reads \"Error: request timed out\"", "reads \"Error: timed out\""];

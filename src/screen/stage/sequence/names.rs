@@ -1,10 +1,11 @@
 //! The names of several agents on the stage: their operation IDs, or their numbers if two work on the same operation.
 
+use retryscope_core::model::AgentId;
+use retryscope_core::model::text::width;
+
 use super::label::{Label, Rank};
 use super::{COLUMNS_MIN, Stage};
 use crate::explain::wording::operation_of;
-use crate::model::AgentId;
-use crate::model::text::width;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::tail;
 

@@ -30,16 +30,16 @@ mod words;
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use retryscope_core::internal::outcome;
+use retryscope_core::model::Time;
+use retryscope_core::trace::OutcomeKind;
 
 use super::axis::{self, ROOMY_FROM};
 use super::columns::Columns;
 use super::diagram::{Aligned, Diagram};
 use super::{ROWS_AHEAD, Stage, script};
-use crate::model::Time;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::theme::symbols::UP;
-use crate::trace::OutcomeKind;
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{best_fit, capped_u16, centered, put, skip_rows};
 use crate::widgets::outcome::{WITH_CAVEAT, bar, beside_report, is_wrong, outcome_style};

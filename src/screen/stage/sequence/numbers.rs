@@ -8,13 +8,13 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
 use retryscope_core::lesson::Pane;
+use retryscope_core::trace::{Event, EventKind};
 
 use super::Stage;
 use super::diagram::{AgentEntry, LedgerEntry};
 use super::label::{Label, Rank};
 use crate::explain::causes::Place;
 use crate::theme::StyleRole;
-use crate::trace::{Event, EventKind};
 use crate::widgets::lines::{capped_u16, put};
 
 /// The columns of a number with its padding.

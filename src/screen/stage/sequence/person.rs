@@ -13,15 +13,15 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
+use retryscope_core::model::Time;
+use retryscope_core::trace::{EventKind, Report, Trace};
 
 use super::Stage;
 use super::columns::text_area;
 use super::diagram::{AgentEntry, Row, RowKind};
 use super::label::{Label, Rank};
-use crate::model::Time;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::trace::{EventKind, Report, Trace};
 use crate::widgets::lines::{put, time_left, write};
 use crate::widgets::pane::Border;
 

@@ -15,12 +15,12 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use retryscope_core::internal::Argument;
+use retryscope_core::model::text::width;
+use retryscope_core::model::{AgentId, ArgsId, Time};
 
 use super::diagram::{AgentEntry, ModelCall, Origin, RecordRow, Row};
 use super::label::{Label, Rank, argument_forms};
 use super::{Stage, script};
-use crate::model::text::width;
-use crate::model::{AgentId, ArgsId, Time};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::geometry::split;

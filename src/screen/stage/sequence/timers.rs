@@ -9,15 +9,15 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::model::text::width;
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::world::{Activity, Attempt};
 
 use super::Stage;
 use super::diagram::{AgentEntry, Row};
 use super::label::Label;
-use crate::model::text::width;
-use crate::model::{AgentId, Time};
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::world::{Activity, Attempt};
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{LineBuilder, capped_u16, put, time_left, write};
 

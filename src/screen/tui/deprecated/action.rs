@@ -1,12 +1,13 @@
 //! The released [`Action`] enum and the methods that take it, as adapters to `keys::Action`.
 
+use retryscope_core::trace::Trace;
+
 use crate::app::{App, Screen};
 use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection;
 use crate::keys::{self, Context, ControlFlow, Direction};
 use crate::runs::message_faults::WhatIf;
 use crate::screens::search_map::state::search::{Search, Setting};
-use crate::trace::Trace;
 
 /// An action for [`App::update`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

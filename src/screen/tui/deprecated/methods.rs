@@ -5,28 +5,28 @@ use std::path::Path;
 use std::time::Duration;
 
 use ratatui::style::Style;
+use retryscope_core::advise::Advice;
+use retryscope_core::challenge::{Grade, Kind};
+use retryscope_core::model::{FaultPlan, Scenario, Text};
+use retryscope_core::sim::TooManyEvents;
+use retryscope_core::trace::{MessageId, Trace};
 use serde_json::Value;
 
-use crate::advise::Advice;
 use crate::app::App;
-use crate::challenge::{Grade, Kind};
 use crate::keys::Tab;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::lesson::notes::PresenterNotes;
 use crate::lesson::state::LessonState;
 use crate::lesson::voting::Phones;
-use crate::model::{FaultPlan, Scenario, Text};
 use crate::runs::grid::{Cell, Grid};
 use crate::runs::message_faults::WhatIf;
 use crate::screens::advice::state::AdviceState;
 use crate::screens::challenges::state::Challenges;
 use crate::screens::compare::state::Compare;
 use crate::screens::editor::state::{Edit, Row};
-use crate::sim::TooManyEvents;
 use crate::terminal::notes_files::{NotesFolder, Presenter};
 use crate::terminal::runtime::Runtime;
 use crate::theme::Appearance;
-use crate::trace::{MessageId, Trace};
 use crate::tui::keys::{Action, KeyContext};
 
 impl App {

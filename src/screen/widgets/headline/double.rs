@@ -7,8 +7,8 @@
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
+use retryscope_core::model::text::width;
 
-use crate::model::text::width;
 use crate::widgets::lines::capped_u16;
 
 /// Marks the cells of a headline until [`take_marked`] removes it. ratatui has no use for this bit.

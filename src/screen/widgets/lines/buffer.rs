@@ -7,8 +7,7 @@ use ratatui::buffer::{Buffer, Cell, CellDiffOption};
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
-
-use crate::model::text::{plain_width, width};
+use retryscope_core::model::text::{plain_width, width};
 
 /// Writes a line into the first row of an area, with an ellipsis if it is too long.
 pub(crate) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {

@@ -4,9 +4,9 @@ use std::borrow::Cow;
 
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
+use retryscope_core::model::text::width;
 
 use super::cut;
-use crate::model::text::width;
 use crate::theme::{Appearance, Glyph, StyleRole};
 
 /// A builder for a line of styled spans.

@@ -5,11 +5,11 @@
 
 use std::collections::HashMap;
 
+use retryscope_core::model::SimDuration;
 use serde_json::Value;
 
 use super::{Event, EventKind};
 use crate::import::input::time::{self, MILLISECOND_NS, Number, SECOND_NS};
-use crate::model::SimDuration;
 
 const REMEDY: &str = "To state the unit, write ISO 8601 times, or milliseconds since 1970.";
 /// If a call takes more units than this, they are more likely milliseconds than seconds.

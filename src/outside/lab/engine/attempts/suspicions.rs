@@ -5,11 +5,12 @@
 
 use std::collections::HashSet;
 
+use retryscope_core::sim::live::Live;
+use retryscope_core::trace::Verdict;
+
 use super::Ending;
 use crate::lab::engine::judgement::Judgement;
 use crate::lab::engine::retry::{Certainty, DefectKind, RetryDefect};
-use crate::sim::live::Live;
-use crate::trace::Verdict;
 
 const SUSPICIONS_MAX: usize = 256;
 

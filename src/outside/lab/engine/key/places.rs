@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use retryscope_core::model::Text;
+use retryscope_core::model::text::shown;
+
 use super::FoundKey;
 use crate::lab::engine::Engine;
-use crate::model::Text;
-use crate::model::text::shown;
 
 /// How many different places a run lists.
 const PLACES_MAX: usize = 4;

@@ -1,13 +1,13 @@
 //! Reads a value from one place in a request.
 
 use hyper::header::HeaderMap;
+use retryscope_core::model::json::plain;
+use retryscope_core::model::text::capital;
 use serde_json::Value;
 
 use super::{KeyPlace, Matching};
 use crate::evidence::{fields, payload};
 use crate::http::client::header_pairs;
-use crate::model::json::plain;
-use crate::model::text::capital;
 
 /// The parts of a request that can hold a key.
 #[derive(Clone, Copy)]

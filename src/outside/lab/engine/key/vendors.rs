@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use retryscope_core::model::Contract;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -10,7 +11,6 @@ use super::sources::unquote;
 use super::{KeyPlace, KeyRule, KeySources, Matching};
 use crate::http::ApiError;
 use crate::http::key::KEY_BYTES_MAX;
-use crate::model::Contract;
 
 pub(crate) const STANDARD_HEADER: &str = "Idempotency-Key";
 

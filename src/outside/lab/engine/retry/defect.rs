@@ -1,12 +1,13 @@
 //! A *defect* is something that a retry has lost, garbled or repeated. This module has its kinds, and the words for
 //! them.
 
+use retryscope_core::model::Text;
+use retryscope_core::model::number::{counted, thousands};
+use retryscope_core::model::text::shown;
+
 use super::difference::{DefectiveField, Differences, FieldDefect, NAMES_MAX};
 use crate::evidence::secrets;
 use crate::lab::engine::key::KeyPlace;
-use crate::model::Text;
-use crate::model::number::{counted, thousands};
-use crate::model::text::shown;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct RetryDefect {

@@ -8,6 +8,7 @@ use hyper::body::Bytes;
 use hyper::header::{CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, HeaderMap};
 use hyper::http::request::Parts;
 use hyper::{Method, Request};
+use retryscope_core::model::Contract;
 
 use super::defect::PathChange;
 use super::difference::NullMeaning;
@@ -18,7 +19,6 @@ use crate::http::client::header_pairs;
 use crate::lab::config::options::Options;
 use crate::lab::engine::call::{Call, candidate_ids};
 use crate::lab::engine::key::{CandidateIds, FoundKey, KeyPlace, KeyRule};
-use crate::model::Contract;
 
 pub(in crate::lab::engine) struct SentRequest {
     head: Parts,

@@ -7,8 +7,8 @@
 //! - A result is read although no request has arrived, or while a client is waiting.
 //! - A reset follows a failed request, so that its retry would arrive in the next run.
 
-use crate::sim::live::Live;
-use crate::trace::{EventKind, Payload, Response};
+use retryscope_core::sim::live::Live;
+use retryscope_core::trace::{EventKind, Payload, Response};
 
 #[derive(Clone, Default)]
 pub(in crate::lab) struct Overlap {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use hyper::header::HeaderMap;
 use parking_lot::Mutex;
+use retryscope_core::model::json::quote;
 use serde_json::{Map, Value, json};
 
 use super::sessions::{InFlightCall, Session, Sessions};
@@ -14,7 +15,6 @@ use crate::lab::engine::{CallHooks, Engine};
 use crate::lab::error_format::mcp::failure;
 use crate::lab::mock::api::ApiRequest;
 use crate::mcp::rpc::{self, ErrorCode, Message};
-use crate::model::json::quote;
 
 /// The revisions that `initialize` can negotiate, newest first. 2025-03-26 is omitted because it requires batches.
 pub const HANDSHAKE_VERSIONS: [&str; 3] = ["2025-11-25", "2025-06-18", "2024-11-05"];

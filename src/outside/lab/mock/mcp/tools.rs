@@ -2,18 +2,18 @@
 
 use std::sync::LazyLock;
 
+use retryscope_core::model::contract::{InProgress, KeyRecording, Keys, ReadPath, Retention};
+use retryscope_core::model::json::quote;
+use retryscope_core::model::task::Args;
+use retryscope_core::model::{Contract, SimDuration};
+use retryscope_core::sim::live::{LIST_MAX, Query};
+use retryscope_core::trace::Report;
 use serde_json::{Map, Value, json};
 
 use crate::http::ApiError;
 use crate::lab::config::mcp::Annotations;
 use crate::lab::mock::api::{self, ApiRequest, ApiResponse};
 use crate::mcp::rpc::{self, excerpt};
-use crate::model::contract::{InProgress, KeyRecording, Keys, ReadPath, Retention};
-use crate::model::json::quote;
-use crate::model::task::Args;
-use crate::model::{Contract, SimDuration};
-use crate::sim::live::{LIST_MAX, Query};
-use crate::trace::Report;
 
 const KEY: &str = "idempotencyKey";
 

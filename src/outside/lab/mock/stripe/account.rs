@@ -5,6 +5,8 @@ use std::time::SystemTime;
 
 use hyper::StatusCode;
 use hyper::body::Body as _;
+use retryscope_core::sim::live::KEYS_MAX;
+use retryscope_core::trace::{ChargeId, Refusal, Response};
 use serde_json::{Value, json};
 
 use super::caller::Caller;
@@ -16,8 +18,6 @@ use super::settlement::Settlement;
 use crate::evidence::Fingerprint;
 use crate::http::{ApiError, BufferedResponse};
 use crate::lab::engine::Engine;
-use crate::sim::live::KEYS_MAX;
-use crate::trace::{ChargeId, Refusal, Response};
 
 /// The limit on the total size of the stored requests and responses.
 const BYTES_MAX: u64 = 32 * 1024 * 1024;

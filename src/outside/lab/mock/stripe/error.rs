@@ -1,13 +1,13 @@
 //! The ways in which a Stripe request fails.
 
 use hyper::{Method, StatusCode};
+use retryscope_core::model::json::quote;
+use retryscope_core::sim::live::Full;
 use serde_json::{Map, Value};
 
 use crate::http::{ApiError, BufferedResponse};
 use crate::lab::engine::CallError;
 use crate::lab::error_format::{ErrorFormat, add_error_headers, stripe};
-use crate::model::json::quote;
-use crate::sim::live::Full;
 
 #[derive(Debug)]
 pub(super) enum StripeError {

@@ -2,6 +2,8 @@
 //!
 //! One that succeeds with `confirm=true` needs no record here: `pi_3` is a view of the ledger's `ch_3`.
 
+use retryscope_core::sim::live::Charge;
+use retryscope_core::trace::ChargeId;
 use serde_json::Value;
 
 use super::account::{Account, unix_time_s};
@@ -9,8 +11,6 @@ use super::error::StripeError;
 use super::objects;
 use super::params::Params;
 use crate::lab::engine::charge_id;
-use crate::sim::live::Charge;
-use crate::trace::ChargeId;
 
 #[derive(Debug)]
 pub(super) struct Intent {

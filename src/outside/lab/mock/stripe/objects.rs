@@ -1,5 +1,6 @@
 //! Renders charges and payment intents as Stripe's JSON objects.
 
+use retryscope_core::sim::live::{CONFIRMATION, Charge};
 use serde_json::{Value, json};
 
 use super::account::Account;
@@ -8,7 +9,6 @@ use super::params::Params;
 use super::payments::{CONFIRMED_ON_CREATION, GUEST};
 use super::settlement::Settlement;
 use super::{cards, customers};
-use crate::sim::live::{CONFIRMATION, Charge};
 
 /// Stripe's limit on the depth of an `expand` path.
 const EXPAND_DEPTH_MAX: usize = 4;

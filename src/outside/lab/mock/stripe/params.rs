@@ -1,10 +1,10 @@
 //! Typed access to request parameters. One that affects the movement of money is honoured or refused, never ignored.
 
+use retryscope_core::model::task::Args;
 use serde_json::{Map, Value};
 
 use super::caller::ACCOUNT_FIELD;
 use super::error::StripeError;
-use crate::model::task::Args;
 
 /// Parameters that send money elsewhere, or pay with something that the lab cannot inspect.
 const UNSUPPORTED: [&str; 9] = [

@@ -1,6 +1,10 @@
 //! Requests that authorise a card. Each is a call of the run, and each success is a charge in the ledger.
 
 use hyper::header::HeaderMap;
+use retryscope_core::model::Contract;
+use retryscope_core::model::task::Args;
+use retryscope_core::sim::live::CONFIRMATION;
+use retryscope_core::trace::{Refusal, Response};
 
 use super::account::Account;
 use super::error::StripeError;
@@ -14,10 +18,6 @@ use crate::lab::engine::key::STANDARD_HEADER;
 use crate::lab::error_format::mark_replayed;
 use crate::lab::mock::api::{self, ApiResponse};
 use crate::lab::mock::identity::{Payer, identify};
-use crate::model::Contract;
-use crate::model::task::Args;
-use crate::sim::live::CONFIRMATION;
-use crate::trace::{Refusal, Response};
 
 /// The ledger's `customer` for a guest.
 pub(super) const GUEST: &str = "no customer";

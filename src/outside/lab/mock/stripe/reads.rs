@@ -1,6 +1,9 @@
 //! GET requests. Reading a charge or a payment intent is a lookup of the run, so it can lag, fail or be lost.
 
 use hyper::Method;
+use retryscope_core::model::json::quote;
+use retryscope_core::sim::live::{Charge, Newest, Query};
+use retryscope_core::trace::ChargeId;
 use serde_json::{Value, json};
 
 use super::account::Table;
@@ -11,9 +14,6 @@ use super::{Stripe, objects};
 use crate::http::ApiError;
 use crate::lab::engine::charge_id;
 use crate::lab::mock::api;
-use crate::model::json::quote;
-use crate::sim::live::{Charge, Newest, Query};
-use crate::trace::ChargeId;
 
 const DEFAULT_LIMIT: usize = 10;
 

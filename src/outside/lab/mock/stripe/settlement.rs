@@ -1,5 +1,6 @@
 //! Captures and refunds. They change the state of a charge and add nothing to the ledger.
 
+use retryscope_core::sim::live::Charge;
 use serde_json::{Value, json};
 
 use super::account::Account;
@@ -7,7 +8,6 @@ use super::error::StripeError;
 use super::objects;
 use super::params::Params;
 use crate::lab::engine::charge_id;
-use crate::sim::live::Charge;
 
 const UNTESTED: &str = "No fault is injected into captures or refunds, and a refund does not undo a duplicate.";
 const REPEATED_REFUND: &str = "A charge received two identical refunds, so one may be a duplicate. If both are \

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use hyper::header::HeaderMap;
 use parking_lot::Mutex;
+use retryscope_core::model::text::fits;
 use serde_json::Value;
 use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::sync::watch;
@@ -24,7 +25,6 @@ use crate::mcp::message::Message;
 use crate::mcp::pending::{PendingRequests, fresh_id};
 use crate::mcp::pipes::{Line, Pipes, start_server};
 use crate::mcp::rpc::{CALLS_MAX, too_many_calls};
-use crate::model::text::fits;
 use crate::process::Process;
 
 /// How long the server may take to finish its calls after the client has gone, and then again to exit.

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use retryscope_core::model::number::counted;
+use retryscope_core::sim::live::Live;
+
 use crate::lab::engine::Engine;
-use crate::model::number::counted;
-use crate::sim::live::Live;
 
 /// The run's warnings, then the number of executions of each task. Duplicates are marked with `!`.
 pub fn executions(engine: &Engine) -> String {

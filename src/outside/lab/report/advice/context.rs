@@ -3,13 +3,14 @@
 //! Advice must work: an option that it names is allowed in this set-up, and comes with any other option that it needs.
 //! Advice never blames an option that the user did not give.
 
+use retryscope_core::model::SimDuration;
+use retryscope_core::sim::live::FaultSchedule;
+
 use crate::evidence::Source;
 use crate::lab::config::options::Options;
 use crate::lab::engine::key::{KeyPlace, VendorRule};
 use crate::lab::engine::{Engine, Judgement, LossMode, Shortfall, Violation};
 use crate::lab::report::problem::Problem;
-use crate::model::SimDuration;
-use crate::sim::live::FaultSchedule;
 
 const UNREAD_ERROR: &str = "The client stopped at an error that the lab injected, and may not have understood that error's \
     body, whose format can differ from the real service's. Its output shows whether it failed to parse the body.";

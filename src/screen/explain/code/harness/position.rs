@@ -2,12 +2,12 @@
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, RecordState, StepKind};
+use retryscope_core::model::strategy::Reaction;
+use retryscope_core::model::{AgentId, Strategy, Time};
+use retryscope_core::trace::world::{Activity, AttemptEnd, LookupEnd};
+use retryscope_core::trace::{ActionSubject, EventKind, Refusal, Report, Response, Snapshot, Trace};
 
 use super::{Step, after_last_attempt, record};
-use crate::model::strategy::Reaction;
-use crate::model::{AgentId, Strategy, Time};
-use crate::trace::world::{Activity, AttemptEnd, LookupEnd};
-use crate::trace::{ActionSubject, EventKind, Refusal, Report, Response, Snapshot, Trace};
 
 /// The line that the first agent is executing, or returned from. `None` while it is not running. If it has completed,
 /// and the cache has swallowed another agent's operation since, it is that line.

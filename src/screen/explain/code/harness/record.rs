@@ -7,10 +7,10 @@ use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
 use retryscope_core::internal::names::{RATE_LIMITED, REFUSED, RESET};
 use retryscope_core::internal::spec::{Pin, RunSpec};
 use retryscope_core::internal::steps::patience;
+use retryscope_core::model::strategy::Reaction;
+use retryscope_core::model::text::{fit, shown};
 
 use super::{LOOKUP_FAILED, Step, after_failed_lookup, after_last_attempt, any_of, exit, results, statement};
-use crate::model::strategy::Reaction;
-use crate::model::text::{fit, shown};
 
 const AMOUNT: &str = "amountCents";
 /// The most columns of an argument's name.

@@ -13,14 +13,14 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::advise::Question;
 use retryscope_core::internal::advise::{RETENTION, answer_text_in, faultless, given_in};
+use retryscope_core::model::text::width;
 
-use crate::advise::Question;
 use crate::frame::annotations::Topic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::keys::Action;
-use crate::model::text::width;
 use crate::screens::advice::state::AdviceState;
 use crate::stage::preview;
 use crate::theme::StyleRole;

@@ -15,12 +15,12 @@ use ratatui::text::Line;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::assumption::proviso;
 use retryscope_core::internal::recipe::fix::FixLine;
+use retryscope_core::model::number::counted;
 
 use super::{prompt, styled};
 use crate::frame::annotations::Topic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
-use crate::model::number::counted;
 use crate::screens::advice::state::AdviceState;
 use crate::stage::preview;
 use crate::stage::scene::Scene;

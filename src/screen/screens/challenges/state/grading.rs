@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use retryscope_core::challenge::Kind;
 use retryscope_core::internal::challenge::{ChallengeSpec, Monitor, Submission};
 use retryscope_core::internal::spec::RunSpec;
 
 use super::results::{Results, Slot};
-use crate::challenge::Kind;
 use crate::runs::task::{AnyTask as _, Spawner, Task};
 
 /// The results of the searches so far.

@@ -11,11 +11,11 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::width;
 
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
-use crate::model::number::counted;
-use crate::model::text::width;
 use crate::screens::challenges::audience::{Audience, Counts};
 use crate::screens::challenges::state::Challenges;
 use crate::theme::{Appearance, StyleRole};

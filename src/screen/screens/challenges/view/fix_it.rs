@@ -14,6 +14,7 @@ use ratatui::Frame;
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::{Layout, Rect};
 use ratatui::text::Line;
+use retryscope_core::model::text::width;
 
 use super::open::ChallengeInput;
 use super::{result, setting_rows};
@@ -22,7 +23,6 @@ use crate::explain::wording;
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
-use crate::model::text::width;
 use crate::screens::challenges::settings::Setting;
 use crate::screens::challenges::state::OpenChallenge;
 use crate::screens::challenges::view as challenges;

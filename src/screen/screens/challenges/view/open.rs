@@ -3,14 +3,14 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
+use retryscope_core::challenge::{Challenge, Kind, facts};
+use retryscope_core::model::strategy::KeyPolicy;
 
 use super::{announce_status, fix_it, given, grading, hint, status, task, title};
-use crate::challenge::{Challenge, Kind, facts};
 use crate::explain::wording;
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
-use crate::model::strategy::KeyPolicy;
 use crate::screens::challenges::state::{Challenges, OpenChallenge};
 use crate::screens::editor::state::Edit;
 use crate::screens::editor::view::{self as editor, labels};

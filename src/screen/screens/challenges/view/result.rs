@@ -1,13 +1,13 @@
 //! What the screen says about a submitted fix.
 
+use retryscope_core::challenge::Grade;
 use retryscope_core::internal::recipe;
+use retryscope_core::trace::Snapshot;
 
 use super::open::ChallengeInput;
-use crate::challenge::Grade;
 use crate::explain::causes::History;
 use crate::screens::game::buttons;
 use crate::screens::game::view::win::{Note, Weight, Win};
-use crate::trace::Snapshot;
 
 pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
     let challenge = input.challenges.chosen_spec();

@@ -4,16 +4,16 @@
 //! `all` is like "4 runs", and `once` is like "exactly one charge".
 
 use retryscope_core::internal::judgement::{self, Judgement};
+use retryscope_core::model::Fault;
+use retryscope_core::model::text::capital;
+use retryscope_core::search::fix::is_unsafe;
+use retryscope_core::trace::OutcomeKind;
 
 use crate::explain::wording::{self, listed};
 use crate::frame::input::ViewInput;
-use crate::model::Fault;
-use crate::model::text::capital;
 use crate::runs::side_by_side::Row;
 use crate::screens::compare::state::{Compare, CompareBy};
-use crate::search::fix::is_unsafe;
 use crate::stage::comparison;
-use crate::trace::OutcomeKind;
 
 /// The most runs that a headline names.
 const NAMED_MAX: usize = 3;

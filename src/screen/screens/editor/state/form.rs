@@ -1,9 +1,9 @@
 //! The editor's rows, generated from the scenario's JSON Schema so that new fields appear automatically.
 
+use retryscope_core::model::schema::{SCHEMA, choices, meaning, resolved};
 use serde_json::{Map, Value, json};
 
 use super::key_options;
-use crate::model::schema::{SCHEMA, choices, meaning, resolved};
 
 /// A field, a list item, or an "add" button.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -1,10 +1,10 @@
 //! Stepping through a field's values: constants, then durations or numbers, then objects.
 
+use retryscope_core::model::SimDuration;
 use serde_json::Value;
 
 use super::form::{Row, RowKind, ValueKind};
 use crate::keys::step::StepDirection;
-use crate::model::SimDuration;
 
 /// Round durations, in milliseconds.
 const SPANS: [u64; 36] = [

@@ -1,8 +1,8 @@
 //! The editor's words for the fields of a scenario file.
 
+use retryscope_core::model::text::capital;
 use serde_json::Value;
 
-use crate::model::text::capital;
 use crate::screens::editor::state::{Row, RowKind, ValueKind};
 
 /// The label of a field whose name is not plain English already.

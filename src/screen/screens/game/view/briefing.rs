@@ -14,12 +14,12 @@ use ratatui::layout::Constraint::{Fill, Length, Max, Min};
 use ratatui::layout::{Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::internal::challenge::Game;
+use retryscope_core::model::Text;
+use retryscope_core::model::text::width;
 
 use super::GameInput;
 use crate::explain::code::CodeView;
 use crate::frame::chrome::{self, SIDE_BY_SIDE};
-use crate::model::Text;
-use crate::model::text::width;
 use crate::screens::game::words;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, flow, paragraph, skip_rows, wrapped, write_all};

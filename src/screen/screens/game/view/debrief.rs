@@ -1,10 +1,10 @@
 //! What a solved game says: the verdict, the moves, the cause and the fix.
 
 use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::number::counted;
 
 use super::GameInput;
 use super::win::{Note, Weight, Win};
-use crate::model::number::counted;
 use crate::screens::game::state::Phase;
 use crate::screens::game::{buttons, words};
 

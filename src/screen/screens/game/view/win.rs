@@ -13,12 +13,12 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use ratatui::text::Line;
+use retryscope_core::model::Text;
 
 use super::ROOMY_FROM;
 use super::button_rows::ButtonRows;
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
-use crate::model::Text;
 use crate::screens::game::buttons::Button;
 use crate::stage::preview;
 use crate::stage::scene::Scene;

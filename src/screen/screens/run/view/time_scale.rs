@@ -1,13 +1,13 @@
 //! The runs that share their scale, and where the progress bar ends. Both stay the same while a run plays.
 
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::Time;
+use retryscope_core::trace::{Snapshot, Trace};
 
 use super::RunInput;
-use crate::model::Time;
 use crate::runs::clock::ROUND;
 use crate::runs::grid::Cell;
 use crate::stage::scene::Scene;
-use crate::trace::{Snapshot, Trace};
 
 /// The most strategies that share a scale, and how many times longer than this run another may be.
 const SHARED_MAX: usize = 6;

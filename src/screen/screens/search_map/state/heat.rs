@@ -10,16 +10,16 @@ use std::iter;
 use ratatui::layout::{Rect, Size};
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Scenario;
+use retryscope_core::search::map::{Axis, Map, PARAMETERS, Parameter};
+use retryscope_core::trace::OutcomeKind;
 
 use super::heat_layout::MapAreas;
 use crate::keys::Direction;
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::model::Scenario;
 use crate::runs::clock::ROUND;
 use crate::runs::task::{Spawner, Task};
-use crate::search::map::{Axis, Map, PARAMETERS, Parameter};
 use crate::theme::Appearance;
-use crate::trace::OutcomeKind;
 
 /// Cells computed between cancellation checks.
 const CHUNK_CELLS: usize = 256;
@@ -231,8 +231,9 @@ fn default_axis_end(parameter: &Parameter) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::model::{Fault, Strategy};
+
     use super::*;
-    use crate::model::{Fault, Strategy};
 
     fn late() -> Scenario {
         Scenario::new(Strategy::preset("verify-then-retry").unwrap(), Fault::preset("late-commit").unwrap())

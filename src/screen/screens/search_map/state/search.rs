@@ -5,15 +5,15 @@ use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::assumption::Assumptions;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::model::Scenario;
+use retryscope_core::search::explore::{Exploration, Findings};
+use retryscope_core::search::safety::{ExtraRuns, Failure};
+use retryscope_core::search::{Bounds, Forbid};
+use retryscope_core::trace::OutcomeKind;
 
 use crate::keys::Direction;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
-use crate::model::Scenario;
 use crate::runs::task::{AnyTask, Spawner, Task};
-use crate::search::explore::{Exploration, Findings};
-use crate::search::safety::{ExtraRuns, Failure};
-use crate::search::{Bounds, Forbid};
-use crate::trace::OutcomeKind;
 
 /// Search chunks between progress updates.
 const CHUNKS: usize = 4;

@@ -19,18 +19,18 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
 use retryscope_core::internal::caveat;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::width;
+use retryscope_core::search::map::{self, Map};
+use retryscope_core::trace::{OutcomeKind, Trace};
 
 use crate::explain::wording;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
-use crate::model::number::counted;
-use crate::model::text::width;
 use crate::screens::search_map::state::Evidence;
 use crate::screens::search_map::state::heat::{HeatMap, current_cell};
 use crate::screens::search_map::state::heat_layout::MapAreas;
-use crate::search::map::{self, Map};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::trace::{OutcomeKind, Trace};
 use crate::widgets::lines::{
     self, LineBuilder, capped_u16, columns_in, diff_option, flow, join_values, paragraph, percent, put, replacing,
     wrapped,

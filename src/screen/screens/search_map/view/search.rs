@@ -5,20 +5,20 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::assumption::{harm_of, proviso};
 use retryscope_core::internal::coverage;
+use retryscope_core::model::number::{counted, thousands};
+use retryscope_core::model::text::{capital, width, wrap};
+use retryscope_core::search::Bounds;
+use retryscope_core::search::explore::Findings;
+use retryscope_core::search::fix::is_wrong;
+use retryscope_core::search::safety::{ExtraRuns, Failure, Trigger};
+use retryscope_core::trace::OutcomeKind;
 
 use crate::explain::wording;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
-use crate::model::number::{counted, thousands};
-use crate::model::text::{capital, width, wrap};
 use crate::runs::task::AnyTask;
 use crate::screens::search_map::state::search::{Conclusion, Search, Setting};
-use crate::search::Bounds;
-use crate::search::explore::Findings;
-use crate::search::fix::is_wrong;
-use crate::search::safety::{ExtraRuns, Failure, Trigger};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::trace::OutcomeKind;
 use crate::widgets::lines::{LineBuilder, columns_in, paragraph, skip_rows, wrapped, write_all};
 use crate::widgets::outcome::{OutcomeStyle, outcome_label, outcome_style};
 

@@ -2,6 +2,11 @@
 
 use ratatui::text::Line;
 use retryscope_core::internal::recipe;
+use retryscope_core::model::Fault;
+use retryscope_core::model::contract::StoredOutcomes;
+use retryscope_core::model::strategy::KeyPolicy;
+use retryscope_core::sim::details::{key_reuse, sources};
+use retryscope_core::trace::OutcomeKind;
 
 use super::heading::{count, is_duplicate, totals};
 use super::{GAPS_FROM, rewording};
@@ -9,13 +14,8 @@ use crate::explain::wording;
 use crate::lesson::input::PageInput;
 use crate::lesson::page;
 use crate::lesson::state::LessonState;
-use crate::model::Fault;
-use crate::model::contract::StoredOutcomes;
-use crate::model::strategy::KeyPolicy;
 use crate::runs::grid::{Cell, Grid};
-use crate::sim::details::{key_reuse, sources};
 use crate::theme::StyleRole;
-use crate::trace::OutcomeKind;
 use crate::widgets::lines::{best_fit, cut, flow, styled, wrap_to_rows, wrapped};
 use crate::widgets::outcome::outcome_label;
 use crate::widgets::text_block::{Priority, TextBlock, prose};

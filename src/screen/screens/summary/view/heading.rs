@@ -2,15 +2,15 @@
 
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::spec::Policy;
+use retryscope_core::model::{Fault, Text};
+use retryscope_core::search::explore::Counts;
+use retryscope_core::trace::OutcomeKind;
 
 use crate::lesson::input::PageInput;
 use crate::lesson::page;
-use crate::model::{Fault, Text};
 use crate::runs::grid::{Cell, Grid};
-use crate::search::explore::Counts;
 use crate::stage::{circumstances, retry_settings};
 use crate::theme::StyleRole;
-use crate::trace::OutcomeKind;
 use crate::widgets::headline;
 use crate::widgets::lines::best_fit;
 use crate::widgets::text_block::{Priority, TextBlock};

@@ -1,12 +1,12 @@
 //! The line that adds a reworded retry to the 16 runs. Without it, a hashed key would seem as good as a pinned one.
 
 use ratatui::text::Line;
+use retryscope_core::trace::{OutcomeKind, Tally};
 
 use super::cell::count_label;
 use super::heading::sole_survivor;
 use crate::lesson::input::PageInput;
 use crate::theme::StyleRole;
-use crate::trace::{OutcomeKind, Tally};
 use crate::widgets::lines::LineBuilder;
 use crate::widgets::outcome::outcome_style;
 

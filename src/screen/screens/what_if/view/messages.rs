@@ -12,16 +12,16 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::what_if::delay_in;
 use retryscope_core::internal::{caveat, names};
+use retryscope_core::sim::alternatives::Alternative;
+use retryscope_core::trace::{Report, Tally, Trace};
 
 use super::draw_beside_list;
 use crate::explain::wording;
 use crate::frame::input::ViewInput;
 use crate::keys::Action;
 use crate::runs::message_faults::{WhatIf, changes_outcome};
-use crate::sim::alternatives::Alternative;
 use crate::stage::comparison;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::trace::{Report, Tally, Trace};
 use crate::widgets::lines::{LineBuilder, best_fit, capped_u16, join_values, skip_rows, write_all};
 use crate::widgets::list;
 use crate::widgets::outcome::label_with_caveat;

@@ -14,13 +14,13 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::internal::what_if::{Obstacle, Question};
+use retryscope_core::model::text::width;
 
 use super::draw_beside_list;
 use crate::explain::what_if::answer::{self, Ending};
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
 use crate::keys::{self, Action};
-use crate::model::text::width;
 use crate::screens::what_if::state::QuestionList;
 use crate::stage::scene::Scene;
 use crate::stage::{circumstances, comparison};

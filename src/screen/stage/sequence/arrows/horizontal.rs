@@ -8,16 +8,16 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::internal::names;
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::{Message, MessageId, Payload};
 
 use super::turns_at;
-use crate::model::{SimDuration, Time};
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{Row, RowKind, Wire};
 use crate::stage::sequence::messages::is_connection_refusal;
 use crate::stage::sequence::numbers::NUMBER_COLUMNS;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::{Message, MessageId, Payload};
 use crate::widgets::lines::{LineBuilder, capped_u16, put, write};
 use crate::widgets::pane::fill;
 

@@ -7,12 +7,13 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::{Payload, Trace};
+
 use super::builder::Builder;
 use super::spacing::{Spacing, longest_pause};
 use super::{AgentEntry, Agents, Diagram, Request, Row, RowKind, Script, Wire, window};
-use crate::model::{SimDuration, Time};
 use crate::runs::clock::events_until;
-use crate::trace::{Payload, Trace};
 
 /// A narrow run gives most events a row, so this many per row fill its stage.
 const EVENTS_PER_ROW: usize = 2;

@@ -12,12 +12,12 @@ use std::ops::Range;
 
 use calls::Caller;
 use retryscope_core::internal::steps;
+use retryscope_core::model::{AgentId, SimDuration, Time};
+use retryscope_core::trace::event::any_event;
+use retryscope_core::trace::{Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
 use rows::Rows;
 
 use super::{Activity, AgentEntry, Cell, Diagram, Earlier, Highlight, LedgerEntry, Request};
-use crate::model::{AgentId, SimDuration, Time};
-use crate::trace::event::any_event;
-use crate::trace::{Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, world};
 
 pub(super) struct Builder<'a> {
     request: Request<'a>,

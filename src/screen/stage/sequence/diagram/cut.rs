@@ -3,10 +3,11 @@
 //! The clock reveals rows by their time, so everything after the cut is dated a millisecond later. No row moves, and
 //! the rows that only lead up to the next event stay visible: the model's words, or a person's look at the ledger.
 
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::EventKind;
+
 use super::{AgentEntry, Cell, Diagram, LedgerEntry, Row};
-use crate::model::{SimDuration, Time};
 use crate::stage::scene::Scene;
-use crate::trace::EventKind;
 
 impl Diagram {
     pub(in crate::stage::sequence) fn cut_at_stop(&mut self, scene: &Scene<'_>) {

@@ -5,9 +5,10 @@
 //!
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it.
 
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::Trace;
+
 use super::{Row, RowKind, Wait};
-use crate::model::{SimDuration, Time};
-use crate::trace::Trace;
 
 const SECOND: u64 = 1_000;
 const MINUTE: u64 = 60 * SECOND;

@@ -3,10 +3,11 @@
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. A *card* is an
 //! idempotency key in large type, which needs free rows above and below its arrow.
 
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::Payload;
+
 use super::spacing::{Spacing, longest_pause};
 use super::{Agents, CARD_MARGIN, Diagram, Gap, Highlight, Request, Row, RowKind, SIGN_ROWS};
-use crate::model::{SimDuration, Time};
-use crate::trace::Payload;
 
 struct Spreader {
     spacing: Spacing,

@@ -1,12 +1,12 @@
 //! Properties of the rows, on generated scenarios and at every spacing.
 
 use proptest::prelude::*;
+use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::{Contract, Scenario, Strategy as RetryStrategy};
+use retryscope_core::sim::simulate;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::model::by_name::Preset as _;
-use crate::model::{Contract, Scenario, Strategy as RetryStrategy};
-use crate::sim::simulate;
 
 fn duration() -> impl Strategy<Value = String> {
     prop_oneof![(1_u32..4_000).prop_map(|ms| format!("{ms}ms")), (1_u32..200).prop_map(|secs| format!("{secs}s"))]

@@ -7,6 +7,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use retryscope_core::internal::names;
+use retryscope_core::trace::{Message, Payload};
 
 use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
@@ -14,7 +15,6 @@ use crate::stage::sequence::arrows::Track;
 use crate::stage::sequence::diagram::{Lane, Row, Wire};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::{Message, Payload};
 use crate::widgets::lines::{LineBuilder, capped_u16, put, replacing, write};
 use crate::widgets::pane::fill;
 

@@ -7,9 +7,11 @@ use std::cmp::Reverse;
 
 use retryscope_core::internal::names::{self, SERVER_ERROR};
 use retryscope_core::internal::steps;
+use retryscope_core::model::AgentId;
+use retryscope_core::model::text::width;
+use retryscope_core::trace::event::any_event;
+use retryscope_core::trace::{EventKind, Key, Message, Payload, Report, Response};
 
-use crate::model::AgentId;
-use crate::model::text::width;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::agent::turn_words;
 use crate::stage::sequence::diagram::{AgentEntry, LedgerEntry, ModelCall, Row};
@@ -19,8 +21,6 @@ use crate::stage::sequence::messages::is_lost;
 use crate::stage::sequence::person;
 use crate::theme::symbols::LEFT;
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::event::any_event;
-use crate::trace::{EventKind, Key, Message, Payload, Report, Response};
 use crate::widgets::outcome::reported;
 
 /// The width inside the borders from which a request's name fits beside its key.

@@ -2,13 +2,13 @@
 
 use std::ops::Range;
 
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::{IdlePeriods, Trace};
+
 use super::folds::{self, Fold, MESSAGE_COLUMNS};
 use super::intervals::Intervals;
-use super::scale::{COLUMN, Scale, label_distance, share};
-use crate::model::{SimDuration, Time};
-use crate::trace::{IdlePeriods, Trace};
-
 pub use super::intervals::WHOLE_MIN;
+use super::scale::{COLUMN, Scale, label_distance, share};
 
 /// Maps times to horizontal positions. A dot is half a column.
 ///

@@ -1,11 +1,12 @@
 //! Rasterises messages as Braille lines. The timeline uses `arrows` instead; this module remains for API compatibility.
 
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::{Message, MessageId, Payload, Trace};
+
 use super::axis::Axis;
 pub use super::messages::role;
 use super::messages::visible_messages;
-use crate::model::{SimDuration, Time};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::{Message, MessageId, Payload, Trace};
 
 /// A grid of Braille cells, with the agent above and the service below.
 pub struct Band {
@@ -202,10 +203,11 @@ impl Line {
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::model::Scenario;
+    use retryscope_core::sim::simulate;
+    use retryscope_core::trace::IdlePeriods;
+
     use super::*;
-    use crate::model::Scenario;
-    use crate::sim::simulate;
-    use crate::trace::IdlePeriods;
 
     #[test]
     fn every_line_touches_both_lanes_at_any_size() {

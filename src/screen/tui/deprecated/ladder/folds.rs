@@ -3,9 +3,10 @@
 //! Scales are tried from the largest down. At each, the folds start as narrow as their labels allow and are widened
 //! until the intervals are in order. The first scale at which they fit wins. An axis without folds is always in order.
 
+use retryscope_core::model::{SimDuration, Time};
+
 use super::intervals::{Interval, Intervals};
 use super::scale::{COLUMN, Scale, share};
-use crate::model::{SimDuration, Time};
 use crate::widgets::lines::approximately;
 
 /// The width that lets a typical message carry its label.

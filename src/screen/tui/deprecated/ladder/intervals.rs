@@ -1,7 +1,7 @@
 //! The intervals of a run that the timeline draws, and whose order by length the axis must keep.
 
-use crate::model::{SimDuration, Time};
-use crate::trace::{EventKind, IdlePeriods, Snapshot, Trace};
+use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::{EventKind, IdlePeriods, Snapshot, Trace};
 
 /// Runs with more events than this are not read event by event, so that a frame's cost does not grow with the run.
 const EVENTS_MAX: usize = 400;

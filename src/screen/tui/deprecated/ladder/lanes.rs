@@ -1,11 +1,12 @@
 //! The contents of the timeline's lanes: intervals and marks for the agent and the service.
 
+use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::event::{agent_event, attempt_event, ledger_event, service_event, wire_event};
+use retryscope_core::trace::world::{AttemptEnd, LookupEnd};
+use retryscope_core::trace::{Action, ActionSubject, Belief, EventKind, Report, Response, Snapshot, Trace};
+
 use super::axis::Axis;
-use crate::model::{AgentId, Time};
 use crate::theme::{Glyph, StyleRole};
-use crate::trace::event::{agent_event, attempt_event, ledger_event, service_event, wire_event};
-use crate::trace::world::{AttemptEnd, LookupEnd};
-use crate::trace::{Action, ActionSubject, Belief, EventKind, Report, Response, Snapshot, Trace};
 use crate::widgets::lines::capped_u16;
 use crate::widgets::outcome::{believed, reported};
 
@@ -267,10 +268,11 @@ fn last_interval_end(trace: &Trace, until: Time) -> Option<Time> {
 
 #[cfg(test)]
 mod tests {
+    use retryscope_core::model::strategy::Attempts;
+    use retryscope_core::model::{Fault, Scenario, SimDuration, Strategy};
+    use retryscope_core::sim::simulate;
+
     use super::*;
-    use crate::model::strategy::Attempts;
-    use crate::model::{Fault, Scenario, SimDuration, Strategy};
-    use crate::sim::simulate;
 
     #[test]
     fn marks_never_overlap() {

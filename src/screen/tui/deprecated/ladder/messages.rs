@@ -1,9 +1,10 @@
 //! The messages that a band shows, and their styles.
 
+use retryscope_core::model::Time;
+use retryscope_core::trace::{Message, MessageId, Notice, Payload, Response, Trace};
+
 use super::axis::Axis;
-use crate::model::Time;
 use crate::theme::StyleRole;
-use crate::trace::{Message, MessageId, Notice, Payload, Response, Trace};
 
 /// The style of a message. Lost and delayed messages stand out, whatever they carry.
 pub fn role(trace: &Trace, message: &Message) -> StyleRole {

@@ -1,6 +1,7 @@
 //! The scale of the time axis: how wide a duration is outside the folds.
 
-use crate::model::{SimDuration, Time};
+use retryscope_core::model::{SimDuration, Time};
+
 use crate::runs::clock::ROUND;
 
 /// The units of width in one column. They are small enough for rounding errors to stay invisible.

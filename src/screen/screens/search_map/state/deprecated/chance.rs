@@ -2,13 +2,14 @@
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
+use retryscope_core::model::by_name::Preset;
+use retryscope_core::model::{Contract, Scenario, Strategy};
+use retryscope_core::search::Chances;
+use retryscope_core::search::odds::{self, odds_in_time};
+
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::model::by_name::Preset;
-use crate::model::{Contract, Scenario, Strategy};
 use crate::runs::grid::{named_contracts, own_first};
 use crate::runs::task::Task;
-use crate::search::Chances;
-use crate::search::odds::{self, odds_in_time};
 
 /// The pruning threshold. The resulting error bound is shown.
 const CUT: f64 = 1e-9;

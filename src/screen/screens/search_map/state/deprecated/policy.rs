@@ -2,18 +2,19 @@
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
+use retryscope_core::model::strategy::{KeyPolicy, Verify};
+use retryscope_core::model::{Contract, Scenario, Strategy, Text};
+use retryscope_core::search::explore::{Exploration, Findings};
+use retryscope_core::search::map::{KEYS, VERIFIES};
+use retryscope_core::search::safety::ExtraRuns;
+use retryscope_core::search::{Bounds, Forbid};
+use retryscope_core::trace::OutcomeKind;
+
 use crate::explain::wording;
 use crate::keys::Direction;
 use crate::keys::step::{StepDirection, wrapping_step};
-use crate::model::strategy::{KeyPolicy, Verify};
-use crate::model::{Contract, Scenario, Strategy, Text};
 use crate::runs::grid::named_contracts;
 use crate::runs::task::{AnyTask, Publisher, Task};
-use crate::search::explore::{Exploration, Findings};
-use crate::search::map::{KEYS, VERIFIES};
-use crate::search::safety::ExtraRuns;
-use crate::search::{Bounds, Forbid};
-use crate::trace::OutcomeKind;
 
 /// The findings computed so far, in row-major order (key, then lookup). `None` marks an invalid combination.
 pub type Page = Vec<Option<Findings>>;

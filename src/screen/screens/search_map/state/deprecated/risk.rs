@@ -1,9 +1,10 @@
 //! The share of continuations that end in a duplicate, along a run. No screen shows it; it is a released type.
 
-use crate::model::Scenario;
+use retryscope_core::model::Scenario;
+use retryscope_core::search::Bounds;
+use retryscope_core::search::risk::{Moment, Risk};
+
 use crate::runs::task::{AnyTask, Task};
-use crate::search::Bounds;
-use crate::search::risk::{Moment, Risk};
 
 /// Search steps between progress updates.
 const STEPS: u64 = 2_000;

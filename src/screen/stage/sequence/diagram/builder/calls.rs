@@ -7,12 +7,12 @@
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Pin};
 use retryscope_core::internal::steps::{self, HarnessStep, RecordState, StepKind};
+use retryscope_core::model::{AgentId, ArgsId, Time};
+use retryscope_core::trace::{ChargeId, Event, EventKind, Key, Response, Trace};
 
 use super::Builder;
-use crate::model::{AgentId, ArgsId, Time};
 use crate::stage::sequence::diagram::{Activity, AgentEntry, Cell, LedgerEntry, ModelCall, Origin, RecordRow};
 use crate::stage::sequence::model::changes_arguments;
-use crate::trace::{ChargeId, Event, EventKind, Key, Response, Trace};
 
 /// What one agent's model and harness have done so far.
 #[derive(Clone, Copy, Default)]

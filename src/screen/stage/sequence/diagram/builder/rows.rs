@@ -5,13 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::{AgentId, SimDuration, Time};
+use retryscope_core::model::{AgentId, SimDuration, Time};
+use retryscope_core::trace::{Message, MessageId, Trace};
+
 use crate::stage::sequence::diagram::spacing::longest_pause;
 use crate::stage::sequence::diagram::{
     Activity, AgentEntry, Agents, Cell, Diagram, Gap, Lane, LedgerEntry, Request, Row, RowKind, Wire,
 };
 use crate::stage::sequence::messages::is_connection_refusal;
-use crate::trace::{Message, MessageId, Trace};
 
 pub(super) struct Rows<'a> {
     trace: &'a Trace,
