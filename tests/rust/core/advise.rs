@@ -22,7 +22,7 @@ use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::json;
 
-use crate::support;
+use crate::support::{self, effort};
 
 const SAVE_AND_RESEND: &str = "Pin the key: save it and the first arguments, and resend those";
 
@@ -92,13 +92,14 @@ fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
         Exploration::new(scenario, bounds, [&Forbid::USUAL[..], &[Forbid::Kind(OutcomeKind::FalseFailure)]].concat())
             .finish()
     };
-    for (contract, answers) in [
+    let cases = [
         ("keyed", &[("client-key", "none")][..]),
         ("stripe-v1", &[("client-key", "per-attempt"), ("tries", "three-asks")]),
         ("keyed", &[("client-key", "per-intent")]),
         ("keyed", &[("client-key", "per-run"), ("above", "restart")]),
         ("github-create-issue", &[("looks", "alike")]),
-    ] {
+    ];
+    for (contract, answers) in effort::sampled(cases, 4) {
         let scenario = default_scenario(Contract::preset(contract).expect("a preset"));
         let scenario = answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text));
         let advice = advise(&scenario, &NEVER);
@@ -127,9 +128,9 @@ fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
 /// An SDK absorbs two lost responses, after which the client still retries with a new key.
 #[test]
 fn sdk_retries_do_not_hide_an_unsafe_client() {
-    for (waits, key, is_safe) in
-        [("sdk-key", "per-attempt", false), ("sdk-no-key", "per-attempt", false), ("sdk-key", "per-intent", true)]
-    {
+    let cases =
+        [("sdk-key", "per-attempt", false), ("sdk-no-key", "per-attempt", false), ("sdk-key", "per-intent", true)];
+    for (waits, key, is_safe) in effort::sampled(cases, 3) {
         let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
         let scenario = answered(&scenario, "tries", "three-asks");
         let advice = advise(&answered(&answered(&scenario, "client-key", key), "waits", waits), &NEVER);
@@ -170,7 +171,7 @@ fn the_pinned_key_alone_prevents_all_seven_duplicates() {
     let is_duplicate = |run: &Scenario| simulate(run).expect("a short run").worst() == OutcomeKind::QuietDuplicate;
     let all: Vec<Scenario> = Scenario::presets().filter(is_duplicate).collect();
     assert_eq!(all.len(), 7);
-    for run in all {
+    for run in effort::sampled(all, 3) {
         let Prevention { changes, run: fixed, swept } = prevented(&run).expect("the key");
         let strategy = Strategy { key: KeyPolicy::PerIntent, ..run.strategy.clone() };
         let same = Strategy { name: fixed.scenario().strategy.name.clone(), ..strategy };
@@ -210,6 +211,7 @@ fn a_prevention_fixes_the_given_run() {
 }
 
 #[test]
+#[ignore = "slow: searches the faults of up to three agents"]
 fn a_prevention_names_the_agents_that_change() {
     let task = |id: &str| json!({"id": id, "tool": "t", "args": {}});
     let fault = json!([{"call": 2, "response": "lose"}, {"call": 3, "response": "lose"}]);
@@ -266,7 +268,7 @@ fn a_policy_that_depends_on_jitter_is_not_reported_as_never_working() {
 
 #[test]
 fn lookup_by_key_is_only_recommended_if_the_service_supports_it() {
-    for contract in Contract::all() {
+    for contract in effort::sampled(Contract::all(), 5) {
         let by_key = contract.reads.by_key;
         let advice = advise(&default_scenario(contract), &NEVER);
         let fixed = advice.recommended();
@@ -333,20 +335,20 @@ fn races_restarts_and_sdk_retries_are_taken_into_account() {
 
 #[test]
 fn a_recommendation_works_without_faults_and_adds_no_restarts() {
-    for contract in ["ietf-draft", "github-create-issue"] {
+    let answers = [("waits", "sdk-no-key"), ("above", "restart"), ("above", "queue"), ("tries", "once")];
+    let cases = ["ietf-draft", "github-create-issue"].map(|contract| answers.map(|answer| (contract, answer)));
+    for (contract, (asked, answer)) in effort::sampled(cases.concat(), 5) {
         let contract = Contract::preset(contract).expect("a preset");
-        for (asked, answer) in [("waits", "sdk-no-key"), ("above", "restart"), ("above", "queue"), ("tries", "once")] {
-            let scenario = answered(&default_scenario(contract.clone()), asked, answer);
-            let advice = advise(&scenario, &NEVER);
-            let fixed = advice.recommended();
-            let summary = advice.fix_summary();
-            let named = format!("{}, {asked}={answer}: {summary}", contract.name);
-            let run = recommended_spec(&advice).simulate().expect("a short run");
-            assert!(run.tally().by_task[0] == 1 && run.worst().is_honest(), "{named}");
-            assert!(fixed.strategy.crash.is_none() || scenario.strategy.crash.is_some(), "{named}");
-            assert!(fixed.others.len() <= scenario.others.len(), "{named}");
-            assert_eq!(contract.stores_keys(), advice.is_recommendation_safe(), "{named}");
-        }
+        let scenario = answered(&default_scenario(contract.clone()), asked, answer);
+        let advice = advise(&scenario, &NEVER);
+        let fixed = advice.recommended();
+        let summary = advice.fix_summary();
+        let named = format!("{}, {asked}={answer}: {summary}", contract.name);
+        let run = recommended_spec(&advice).simulate().expect("a short run");
+        assert!(run.tally().by_task[0] == 1 && run.worst().is_honest(), "{named}");
+        assert!(fixed.strategy.crash.is_none() || scenario.strategy.crash.is_some(), "{named}");
+        assert!(fixed.others.len() <= scenario.others.len(), "{named}");
+        assert_eq!(contract.stores_keys(), advice.is_recommendation_safe(), "{named}");
     }
 }
 
@@ -700,7 +702,7 @@ fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restar
         assert!(run.worst().is_honest(), "{:?}", advice.scenario);
         true
     };
-    let step = if support::effort::is_thorough() { 1 } else { 211 };
+    let step = if effort::is_thorough() { 1 } else { 2_111 };
     let tried = (0..services.len() * clients.len()).into_par_iter().step_by(step).filter(is_valid).count();
     assert!(tried * step > 300_000, "{tried}");
 }
@@ -712,7 +714,8 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
     let services = combinations(start(), &["keys", "kept", "repeat", "running", "lookup"]);
     let clients = combinations(start(), &["client-key", "looks", "tries", "waits", "above"]);
     assert!(services.len() > 300 && clients.len() > 1_000);
-    let step = if support::effort::is_thorough() { 5 } else { 41 };
+    let step = if effort::is_thorough() { 5 } else { 127 };
+    let mut confirmed = 0;
     for (index, service) in services.into_iter().enumerate().step_by(step) {
         let contract = service.contract;
         let scenario = Scenario { contract: contract.clone(), ..clients[index * 379 % clients.len()].clone() };
@@ -739,7 +742,9 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
         let mut search = recipe.exploration(advise::bounds(recipe.plain()), forbid);
         while search.advance(32, || false) {}
         assert!(!advice.is_recommendation_safe() || search.failure().is_none(), "{summary}");
+        confirmed += 1;
     }
+    assert!(confirmed > 0);
 }
 
 #[test]
@@ -751,7 +756,7 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
     let judged = advise::judge(&all[0], &NEVER);
     let faults = ["none", "lost-ack", "late-commit", "lost-request", "error-after", "unavailable"];
     let faults = faults.map(|name| Fault::preset(name).expect("a fault"));
-    for scenario in support::effort::sampled(all, 7) {
+    for scenario in effort::sampled(all, 97) {
         let meanwhile = Some(Fix { strategy: scenario.strategy.clone(), swept: judged.now.clone() });
         let advice = advise::Advice { scenario, now: judged.now.clone(), mend: Remedy::None, meanwhile };
         let mut steps = checklist::of(&advice);
@@ -816,7 +821,8 @@ fn explore_reports_a_known_duplicate_although_the_whole_search_is_too_large() {
 
 #[test]
 fn the_printed_advice_says_to_pin_the_key_once_and_repeats_no_line() {
-    for scenario in combinations(default_scenario(Contract::default()), &["client-key", "kept"]) {
+    let all = combinations(default_scenario(Contract::default()), &["client-key", "kept"]);
+    for scenario in effort::sampled(all, 11) {
         let advice = advise(&scenario, &NEVER);
         let items = checklist::of(&advice);
         assert_eq!(items.iter().filter(|item| item.starts_with("Pin ")).count(), 1, "{items:?}");

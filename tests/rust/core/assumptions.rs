@@ -103,7 +103,7 @@ fn every_assumption_has_a_witness_that_breaks_some_policy() {
         assert!(examples.iter().any(|(name, ..)| *name == kind.name()), "{}", kind.name());
     }
 
-    for (name, file, fails) in examples {
+    for (name, file, fails) in effort::sampled(examples, 6) {
         let advice = json_of("advise", &file);
         let entry = advice["assumptions"].as_array().unwrap().iter().find(|entry| entry["name"] == name);
         let entry = entry.unwrap_or_else(|| panic!("{name}: {file}"));
@@ -128,7 +128,8 @@ fn the_reference_has_a_row_for_every_assumption() {
 #[test]
 fn the_recommended_policy_passes_if_the_client_can_remove_the_assumption() {
     let of_client = ["requests-accepted", "change-intended", "unique-arguments", "resends-connect", "request-time"];
-    for (name, file) in failing().into_iter().filter(|(name, _)| of_client.contains(name)) {
+    let cases = failing().into_iter().filter(|(name, _)| of_client.contains(name));
+    for (name, file) in effort::sampled(cases, 2) {
         let advice = json_of("advise", &file);
         assert_eq!(advice["mendedBy"], "policy", "{name}: {}", advice["mend"]);
         assert_eq!(run_on_file(EXPLORE, &advice["recipe"]).0, 0, "{name}");
@@ -137,7 +138,7 @@ fn the_recommended_policy_passes_if_the_client_can_remove_the_assumption() {
 
 #[test]
 fn the_recipe_and_the_intent_key_keep_their_verdicts_on_every_preset() {
-    for contract in Contract::all() {
+    for contract in effort::sampled(Contract::all(), 3) {
         let preset = read(&json!({ "strategy": "pinned-intent-key", "contract": contract.name, "fault": "none" }));
         let is_weak = ["qonto", "github-create-issue"].contains(&contract.name.as_str());
         // The default key lifetime exceeds the 6 h of this service.
@@ -183,10 +184,11 @@ fn a_failure_begins_with_the_assumption_that_the_files_own_fault_shows() {
     let weak = service(json!({ "retention": "5m", "lock": "10s", "recorded": "before", "unfinished": "success" }));
     let weak = with(weak, "strategy", json!({ "key": "pinned", "keyLifetime": "270s", "onExhausted": "escalate" }));
     let late_copy = json!([{ "call": 1, "request": { "copies": 2, "apart": "10m" } }]);
-    for (fault, first, harm) in [
+    let cases = [
         (json!("service-crash"), "no-service-crash", "nothing took effect"),
         (late_copy, "request-time", "cause a duplicate"),
-    ] {
+    ];
+    for (fault, first, harm) in effort::sampled(cases, 2) {
         let file = with(weak.clone(), "fault", fault);
         for command in ["advise", EXPLORE] {
             let report = json_of(command, &file);
@@ -263,7 +265,7 @@ fn a_report_has_at_most_30_lines_and_details_lose_nothing() {
         ["keyed", "qonto", "github-create-issue"]
             .map(|contract| json!({ "strategy": strategy, "contract": contract, "fault": "lost-ack" }))
     });
-    for file in effort::sampled(presets, 7).chain([worst]) {
+    for file in effort::sampled(presets, 43).chain([worst]) {
         for command in ["check", "advise", EXPLORE] {
             let (status, short) = run_on_file(command, &file);
             let (same_status, full) = run_on_file(&format!("{command} --details"), &file);

@@ -142,6 +142,7 @@ fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
 }
 
 #[test]
+#[ignore = "slow: its snapshot needs a search for every fix of every challenge"]
 fn every_best_fix_pins_the_key_and_no_two_challenges_share_one() {
     let mut table = Vec::new();
     let mut all: Vec<BTreeSet<String>> = Vec::new();

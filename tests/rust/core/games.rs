@@ -71,6 +71,7 @@ fn moves_of(game: &Game) -> String {
 }
 
 #[test]
+#[ignore = "slow: its snapshot counts every game of every level"]
 fn every_game_of_each_level_keeps_the_past_and_none_beats_the_par() {
     let mut table = Vec::new();
     for level in levels() {
@@ -146,13 +147,16 @@ fn no_move_changes_the_past_under_any_strategy_or_contract() {
 
 #[test]
 fn every_earlier_file_can_be_played_to_its_best_mark() {
+    let mut paths = BTreeSet::new();
     for release in ["fc4156b8", "fcd44bd1", "62daf67d", "53cc1689", "2d0c0110", "6a7b9910"] {
-        for entry in std::fs::read_dir(support::data("releases").join(release).join("files/challenges")).unwrap() {
-            let path = entry.unwrap().path();
-            let challenge = ChallengeSpec::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap();
-            if let Some(par) = challenge.fewest_tricks() {
-                assert_eq!(challenge.play_every_game(), Games::Won { tricks: par }, "{}", path.display());
-            }
+        let folder = std::fs::read_dir(support::data("releases").join(release).join("files/challenges")).unwrap();
+        paths.extend(folder.map(|entry| entry.unwrap().path()));
+    }
+
+    for path in sampled(paths, 9) {
+        let challenge = ChallengeSpec::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap();
+        if let Some(par) = challenge.fewest_tricks() {
+            assert_eq!(challenge.play_every_game(), Games::Won { tricks: par }, "{}", path.display());
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Checks probabilities against plan counts, sampling and closed forms, and maps against the simulator.
 
+use std::sync::LazyLock;
 use std::sync::atomic::AtomicBool;
 
 use retryscope::model::by_name::Preset;
@@ -17,6 +18,9 @@ use retryscope::trace::OutcomeKind;
 use crate::support;
 use crate::support::effort;
 
+/// The table of every strategy and contract, which is counted once for all tests.
+static TABLE: LazyLock<Vec<table::Row>> = LazyLock::new(table);
+
 fn scenario(strategy: &str, contract: &str) -> Scenario {
     let contract = Contract::preset(contract).unwrap();
     Scenario { contract, ..Scenario::new(Strategy::preset(strategy).unwrap(), Fault::preset("none").unwrap()) }
@@ -33,7 +37,7 @@ fn at_equal_weights_the_odds_are_the_counts_of_the_table() {
     let chances = Chances::new(FaultKind::USUAL.map(|kind| (kind, 1.0 / 6.0)));
     let chances = chances.with(Lateness::fixed(table::LATE), table::CALLS);
     let mut rows = 0;
-    for row in table() {
+    for row in TABLE.iter() {
         let Some(counts) = row.counts else { continue };
         let scenario = scenario(&row.strategy, &row.contract);
         let odds = odds(&scenario, &chances, 0.0).unwrap();
@@ -50,11 +54,11 @@ fn at_equal_weights_the_odds_are_the_counts_of_the_table() {
 
 #[test]
 fn the_table_in_the_docs_is_what_the_command_prints() {
-    let right = retryscope::report::table::markdown(&table());
+    let right = retryscope::report::table::markdown(&TABLE);
     let file = support::repository("assets/plans.md");
     let shown = std::fs::read_to_string(&file).unwrap();
     assert!(shown == right, "make it again: cargo run -- explore --table > assets/plans.md");
-    assert!(table().iter().filter_map(|row| row.counts).all(|counts| counts.all() == u64::from(PLANS)));
+    assert!(TABLE.iter().filter_map(|row| row.counts).all(|counts| counts.all() == u64::from(PLANS)));
 }
 
 /// Half of the requests arrive 2 h late. A client that retries until one succeeds is charged for those too.
@@ -116,7 +120,7 @@ fn mean_report_time_matches_the_closed_form() {
 
 #[test]
 fn sampled_runs_agree_with_the_odds() {
-    let runs = effort::count(1_000_000_u64);
+    let runs: u64 = if effort::is_thorough() { 1_000_000 } else { 10_000 };
     let often = Chances::from_json(
         r#"{"calls": {"request-lost": 0.1, "request-late": 0.1, "copied": 0.05, "error-after": 0.1, "response-lost": 0.1},
             "lookups": {"read-error": 0.1}, "lateness": {"from": "40s", "to": "2h"}}"#,

@@ -183,7 +183,7 @@ proptest! {
 #[test]
 fn every_command_gives_the_same_changes_and_recommends_only_commands_that_run() {
     let mut explored = 0;
-    for file in effort::sampled(failing_files().into_iter().step_by(3), 3) {
+    for file in effort::sampled(failing_files().into_iter().step_by(3), 17) {
         let folder = Folder::with("same", &file);
         let (_, checked) = folder.run("check mine.json --details");
         let (status, advised) = folder.run("advise mine.json --scenario-out fixed.json --force --details");
@@ -209,7 +209,7 @@ fn every_command_gives_the_same_changes_and_recommends_only_commands_that_run() 
         let (status, again) = folder.run("advise fixed.json");
         assert!(status < 2 && !again.contains("Your client needs") && !again.contains("so send once:"), "{again}");
     }
-    assert!(explored > 5, "{explored}");
+    assert!(explored > effort::count(5), "{explored}");
 }
 
 #[test]

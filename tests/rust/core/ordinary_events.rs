@@ -7,7 +7,7 @@ use retryscope::trace::OutcomeKind;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
-use crate::support::run_on_file;
+use crate::support::{effort, run_on_file};
 
 const EXPLORE: &str = "explore --calls 2 --faults 2";
 
@@ -93,7 +93,7 @@ fn a_slow_service_stays_below_a_lock_only_if_the_contract_states_its_processing_
 fn a_report_has_its_verdict_its_run_and_a_working_fix_in_20_lines() {
     let keyed = json!("keyed");
     let with_person = |settings| merged(policy(&settings, &keyed), &json!({ "whatIf": ["person-decides"] }));
-    for file in [
+    let files = [
         policy(&json!({ "key": "none", "verify": "look-alike", "onReset": "fail", "memo": "by-arguments" }), &keyed),
         policy(&json!({ "maxAttempts": 9, "onExhausted": "completed" }), &keyed),
         policy(&json!({ "onServerError": "completed" }), &keyed),
@@ -101,7 +101,8 @@ fn a_report_has_its_verdict_its_run_and_a_working_fix_in_20_lines() {
         policy(&json!({ "key": "pinned", "keyLifetime": "21601s" }), &json!("paypal")),
         with_person(json!({ "key": "pinned" })),
         with_person(json!({ "key": "pinned", "maxAttempts": 1 })),
-    ] {
+    ];
+    for file in effort::sampled(files, 3) {
         for (command, verdict) in [(EXPLORE, "FAIL "), ("advise", "Not safe: ")] {
             let (status, report) = run_on_file(command, &file);
             assert!(
@@ -134,14 +135,15 @@ fn without_keys_the_example_is_the_clients_own_mistake() {
 
 #[test]
 fn the_ci_commands_pass_the_recommended_policy_and_fail_the_faulty_one() {
-    for (contract, left_out) in [
+    let cases = [
         (json!("github-create-issue"), "copied requests"),
         (json!({ "retention": "20s" }), "copied requests"),
         (json!("qonto"), "delays beyond the margin of 75 s"),
         (json!({ "retention": "70s" }), "delays beyond the margin of 30 s"),
         (json!({ "inProgress": "both-run" }), "late and copied requests"),
         (json!({ "recorded": "after" }), "late and copied requests"),
-    ] {
+    ];
+    for (contract, left_out) in effort::sampled(cases, 5) {
         let faulty = policy(&json!({ "key": "per-attempt" }), &contract);
         let (_, text) = run_on_file("advise", &faulty);
         assert!(text.contains(&format!("The search leaves out {left_out}")), "{text}");

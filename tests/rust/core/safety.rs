@@ -19,7 +19,7 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::Appearance;
 use serde_json::{Value, json};
 
-use crate::support;
+use crate::support::{self, effort};
 
 fn per_run() -> Value {
     json!({"key": "per-run", "verify": "none", "maxAttempts": 5, "onExhausted": "escalate"})
@@ -76,7 +76,7 @@ fn every_tool_gives_the_same_answer_and_a_run_that_shows_it() {
     let crash = |at, key, progress| json!({"at": at, "resumeAfter": "10s", "key": key, "progress": progress});
     let once = |key| json!({"key": key, "maxAttempts": 1, "onExhausted": "escalate"});
     // The number of charges in the failing run, or `None` for a pass.
-    for (strategy, charges) in [
+    let cases = [
         (per_run(), Some(2)),
         (once("per-run"), Some(2)),
         (once("per-attempt"), Some(2)),
@@ -88,7 +88,8 @@ fn every_tool_gives_the_same_answer_and_a_run_that_shows_it() {
         (with(per_run(), "crash", crash("3s", "kept", "kept")), None),
         (json!("pinned-intent-key"), None),
         (once("per-intent"), None),
-    ] {
+    ];
+    for (strategy, charges) in effort::sampled(cases, 4) {
         let file = file(&strategy);
         let (explore_status, explored) = command("explore --faults 2", &file);
         let (advise_status, advised) = command("advise", &file);
@@ -110,7 +111,7 @@ fn every_tool_gives_the_same_answer_and_a_run_that_shows_it() {
 #[test]
 fn stating_what_the_hint_says_clears_the_failure() {
     let later = json!([{"startsAt": "1m", "task": {"id": "other", "tool": "t", "args": {}}}]);
-    for file in [
+    let files = [
         file(&per_run()),
         with(file(&per_run()), "contract", json!("stripe-v1")),
         with(file(&per_run()), "contract", json!({"processing": "10s"})),
@@ -118,7 +119,8 @@ fn stating_what_the_hint_says_clears_the_failure() {
         with(file(&per_run()), "network", json!({"latency": "1ms"})),
         with(file(&per_run()), "others", later),
         file(&json!({"key": "per-attempt", "maxAttempts": 1, "onExhausted": "escalate"})),
-    ] {
+    ];
+    for file in effort::sampled(files, 6) {
         let found = failure(&read(&file)).unwrap_or_else(|| panic!("{file}"));
         assert!(matches!(found.trigger, Trigger::Crash(_)), "{file}");
         let hint = found.hint().expect("a hint");

@@ -195,7 +195,7 @@ fn schema_and_reader_agree_on_mutated_files() {
         assert!(validates(&schema, &schema, &file), "{file}");
         let mut all = Vec::new();
         places(&file, "", &mut all);
-        for place in all {
+        for place in effort::sampled(all, 5) {
             let form = place.replace(|c: char| c.is_ascii_digit(), "");
             let times = seen.entry((form, file.pointer(&place).map(discriminant))).or_default();
             *times += 1;

@@ -18,11 +18,6 @@ use retryscope::trace::{Event, EventKind, OutcomeKind, Tally};
 
 use crate::support::effort;
 
-/// Every case in a thorough run, otherwise the first and every `step`-th after it.
-fn sample<T>(cases: impl IntoIterator<Item = T>, step: usize) -> impl Iterator<Item = T> {
-    cases.into_iter().step_by(if effort::is_thorough() { 1 } else { step })
-}
-
 /// One brute-force fault, without its call or lookup number.
 type Entry = (bool, FaultKind, u64);
 
@@ -204,9 +199,9 @@ fn outcomes(plans: &BTreeMap<Vec<String>, OutcomeKind>) -> BTreeSet<(Vec<String>
 
 #[test]
 fn critical_delays_cover_every_millisecond() {
-    for strategy in sample(["verify-then-retry", "naive-retry", "pinned-intent-key", "guard"], 4) {
+    for strategy in effort::sampled(["verify-then-retry", "naive-retry", "pinned-intent-key", "guard"], 4) {
         let scenario = small(strategy);
-        for (faults, kinds) in [
+        let cases = [
             (2, vec![FaultKind::RequestLate, FaultKind::ResponseLost]),
             (2, vec![FaultKind::RequestLate, FaultKind::LookupLate]),
             (2, vec![FaultKind::Copied, FaultKind::ResponseLate]),
@@ -214,7 +209,8 @@ fn critical_delays_cover_every_millisecond() {
             (2, vec![FaultKind::RequestReset, FaultKind::ResponseLate]),
             // The retry that immediately follows an empty lookup can also have a fault.
             (3, vec![FaultKind::RequestLost, FaultKind::FindingLate]),
-        ] {
+        ];
+        for (faults, kinds) in effort::sampled(cases, 4) {
             let entries: Vec<Entry> = kinds
                 .iter()
                 .flat_map(|kind| {
@@ -263,7 +259,7 @@ fn searched_outages_cover_every_millisecond() {
     let mut waits = small("pinned-intent-key");
     waits.contract = json::from_str(r#"{"inProgress": "wait", "processing": "11ms"}"#).unwrap();
     let others = ["naive-retry", "verify-then-retry", "pinned-intent-key", "guard"].map(small);
-    for scenario in sample(others.into_iter().chain([waits]), 5) {
+    for scenario in effort::sampled(others.into_iter().chain([waits]), 5) {
         let strategy = &scenario.strategy.name;
         let prepared = Participants::new(&scenario);
         let mut simulator = Simulator::default();
@@ -340,7 +336,7 @@ fn searched_outages_cover_every_millisecond() {
 fn counterexamples_reproduce_and_are_minimal() {
     let mut found = 0;
     for strategy in Strategy::all() {
-        for contract in Contract::all() {
+        for contract in effort::sampled(Contract::all(), 6) {
             for forbid in Forbid::all() {
                 let scenario = Scenario {
                     contract: contract.clone(),
@@ -373,21 +369,22 @@ fn counterexamples_reproduce_and_are_minimal() {
             }
         }
     }
-    assert!(found > 300, "{found}");
+    assert!(found > effort::count(300), "{found}");
 }
 
 #[test]
 fn findings_do_not_depend_on_thread_count() {
     let scenario = scenario("verify-then-retry", "keyed");
+    let bounds = if effort::is_thorough() { Bounds::default() } else { Bounds { faults: 2, ..Bounds::default() } };
     let find = |threads| {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build().unwrap();
-        pool.install(|| Exploration::new(&scenario, Bounds::default(), Forbid::USUAL.to_vec()).finish())
+        pool.install(|| Exploration::new(&scenario, bounds.clone(), Forbid::USUAL.to_vec()).finish())
     };
     let one = find(1);
     assert_eq!(one, find(2));
     assert_eq!(one, find(7));
     let mut alone = 0;
-    every_plan(&scenario, &Bounds::default(), |_, _, _| alone += 1);
+    every_plan(&scenario, &bounds, |_, _, _| alone += 1);
     assert_eq!(one.plans(), alone);
 }
 
@@ -395,7 +392,7 @@ fn findings_do_not_depend_on_thread_count() {
 #[test]
 fn sweep_ranges_match_brute_force() {
     let mut stretches_seen = 0;
-    for (n, strategy) in sample(Strategy::all().into_iter().enumerate(), 16) {
+    for (n, strategy) in effort::sampled(Strategy::all().into_iter().enumerate(), 16) {
         let mut scenario = Scenario::new(strategy, Fault::preset("none").unwrap());
         scenario.contract.retention = retryscope::model::contract::Retention::For(SimDuration::secs(60));
         scenario.contract.reads.lag = SimDuration::secs(10);
@@ -489,7 +486,7 @@ fn an_interrupted_search_certifies_nothing_wherever_the_interrupt_falls() {
         };
         let steps = interrupted(u64::MAX).1;
         assert!(steps > 100, "{steps}");
-        for at in sample(0..steps - 1, 13).chain([steps - 1, steps]) {
+        for at in effort::sampled(0..steps - 1, 59).chain([steps - 1, steps]) {
             let (search, _) = interrupted(at);
             assert_eq!(search.is_done(), at == steps, "interrupted at step {at} of {steps}");
             let (done, of) = search.progress();
@@ -671,7 +668,7 @@ fn searched_jitter_covers_every_millisecond() {
     const LONGEST: u64 = 9;
     let short_lived = r#"{"retention": "21ms", "reads": {"byKey": false, "lag": "5ms"}}"#;
     let mut outcomes = BTreeSet::new();
-    for strategy in sample(["guard", "naive-retry", "verify-then-retry", "pinned-intent-key"], 4) {
+    for strategy in effort::sampled(["guard", "naive-retry", "verify-then-retry", "pinned-intent-key"], 4) {
         let mut scenario = Scenario { contract: json::from_str(short_lived).unwrap(), ..small(strategy) };
         scenario.strategy.backoff =
             json::from_str(&format!(r#"{{"first": "{LONGEST}ms", "jitter": "full"}}"#)).unwrap();

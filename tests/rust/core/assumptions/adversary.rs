@@ -236,7 +236,7 @@ fn approval(policy: &Value) -> Option<Vec<(&'static str, Option<u64>)>> {
 fn whatever_breaks_an_approved_policy_violates_a_named_assumption() {
     let mut random = TestRunner::new(times(1));
     let policies = nearly_sound_policy();
-    let count: usize = effort::count(600);
+    let count: usize = if effort::is_thorough() { 600 } else { 12 };
 
     let mut approved = 0;
     let mut explained = 0;

@@ -11,6 +11,7 @@ use retryscope::tui::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::run;
+use crate::support::effort;
 
 const LENGTH: usize = 41_000;
 
@@ -44,7 +45,7 @@ fn a_long_argument_is_read_a_few_times_and_not_in_every_frame() {
     ];
     // The first export of a process also loads the presets, whatever the length of the argument.
     work(&runs[0](10));
-    for (index, run) in runs.into_iter().enumerate() {
+    for (index, run) in effort::sampled(runs.into_iter().enumerate(), 4) {
         let copies = work(&run(LENGTH)).saturating_sub(work(&run(LENGTH / 10))) / LENGTH as u64;
         assert!(copies < 50, "run {index} makes {copies} copies");
     }

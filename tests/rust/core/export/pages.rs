@@ -15,13 +15,33 @@ use retryscope_screen::internal::{Pace, Schedule, Span, offers_next_steps};
 use serde_json::{Value, json};
 
 use super::{run, scenario};
+use crate::support::effort;
 
 const BYTES_MAX: usize = 1_000_000;
 /// The pictures of a step: for a wide window, a narrow one and a short one.
 const FORMATS: [usize; 3] = [0, 1, 2];
 
-/// The built-in lesson, which is exported once for all tests.
-static LESSON: LazyLock<Page> = LazyLock::new(|| Page::of_lesson(&LessonState::built_in()));
+/// Questions with and without hidden parts, code, the 16 runs and an advanced chapter.
+const SAMPLED_CHAPTERS: [&str; 5] =
+    ["A timeout", "A reworded retry", "The recipe", "Summary", "Who is responsible for what?"];
+
+/// The lesson, which is exported once for all tests.
+static LESSON: LazyLock<Page> = LazyLock::new(|| Page::of_lesson(&lesson()));
+
+/// The built-in lesson in a thorough run, otherwise a sample of its chapters.
+fn lesson() -> LessonState {
+    if effort::is_thorough() {
+        return LessonState::built_in();
+    }
+
+    let mut talk = Talk::built_in();
+    for chapter in &mut talk.lesson.chapters {
+        chapter.extra = !SAMPLED_CHAPTERS.contains(&chapter.title.as_str());
+    }
+    let sample = talk.short();
+    assert_eq!(sample.lesson.chapters.len(), SAMPLED_CHAPTERS.len(), "a sampled chapter was renamed");
+    LessonState::of_talk(sample)
+}
 
 struct Page {
     html: String,
@@ -95,9 +115,9 @@ fn shows(section: &str, sentence: &str) -> bool {
     section.replace("<code>", "`").replace("</code>", "`").contains(&escape_markup(sentence))
 }
 
-/// Each page of the built-in lesson with its section, including the advanced chapters.
+/// Each page of the lesson with its section, including the advanced chapters.
 fn lesson_pages() -> Vec<(LessonState, &'static str)> {
-    let pages = std::iter::successors(Some(LessonState::built_in()), |page| {
+    let pages = std::iter::successors(Some(lesson()), |page| {
         let mut next = page.clone();
         if !next.forward() {
             next.chapter_forward();
@@ -116,6 +136,11 @@ fn main_summary() -> (LessonState, &'static str) {
 #[test]
 fn pages_are_small_and_self_contained() {
     LESSON.assert_small_and_self_contained();
+}
+
+#[test]
+#[ignore = "slow: draws the frames of a run that lasts a day"]
+fn the_page_of_a_long_run_is_small_and_self_contained() {
     let (_, a_day_long) = gallery::cases().find(|(name, _)| name.starts_with("16")).expect("a case");
     Page::new(page::run(&run(&a_day_long), false).expect("few instants")).assert_small_and_self_contained();
 }
@@ -310,6 +335,7 @@ fn each_cell_of_the_summary_opens_every_tick_of_its_run_and_leads_back() {
 }
 
 #[test]
+#[ignore = "slow: draws every frame of 20 runs"]
 fn summaries_share_their_runs_unless_these_differ() {
     let task = json!({ "id": "t", "tool": "charge", "args": { "customer": "initech", "amountCents": 700 } });
     let summary = |strategy: Value| {
