@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use regex_lite::Regex;
 
@@ -175,22 +176,29 @@ fn rust_files(module: &Path) -> Vec<PathBuf> {
 /// The paths that start with `crate`, `super` or `retryscope_outside`, resolved from `module`. Comments and unit tests
 /// do not count.
 fn used_paths(source: &str, module: &Path) -> Vec<PathBuf> {
+    static TREE: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"(\(in )?\b(?:crate|super|retryscope_outside)::(?:\w+::)*(?:\w+|\{[^;]*)").unwrap()
+    });
+
     let source = source.split("#[cfg(test)]\nmod tests {").next().unwrap();
     let code: String = source.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("//")).collect();
-    let tree = Regex::new(r"(\(in )?\b(?:crate|super|retryscope_outside)::(?:\w+::)*(?:\w+|\{[^;]*)").unwrap();
+    // A regular expression is slow without optimisation, so it reads only the statements that can match.
+    let roots = ["crate::", "super::", "retryscope_outside::"];
+    let statements = code.split(';').filter(|statement| roots.iter().any(|root| statement.contains(root)));
     // `pub(in crate::lab)` uses nothing.
-    let trees = tree.captures_iter(&code).filter(|found| found.get(1).is_none());
+    let trees = statements.flat_map(|statement| TREE.captures_iter(statement)).filter(|found| found.get(1).is_none());
     trees.flat_map(|found| expand(&found[0], module)).collect()
 }
 
 /// The leaves of a tree such as `crate::{a, b::{c, d}}`.
 fn expand(tree: &str, module: &Path) -> Vec<PathBuf> {
-    let tokens = Regex::new(r"as \w+|\w+|[{},]").unwrap();
+    static TOKENS: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"as \w+|\w+|[{},]").unwrap());
+
     let mut leaves = Vec::new();
     let mut prefixes = Vec::new();
     let mut path = module.to_owned();
     let mut is_leaf = false;
-    for token in tokens.find_iter(tree).map(|token| token.as_str()) {
+    for token in TOKENS.find_iter(tree).map(|token| token.as_str()) {
         match token {
             "crate" => path.clear(),
             "retryscope_outside" => path = token.into(),
@@ -330,7 +338,7 @@ fn no_run_starts_from_the_scenario_of_another() {
 
     for file in rust_files(&support::repository("src")) {
         let source = fs::read_to_string(&file).unwrap();
-        let found = source.lines().find(|line| restarts.is_match(line));
+        let found = source.lines().find(|line| line.contains("RunSpec::of(") && restarts.is_match(line));
         assert_eq!(found, None, "{}: vary the run with RunSpec::with instead", file.display());
     }
 }

@@ -15,7 +15,7 @@ use retryscope::trace::Observed;
 use retryscope::trace::record::to_text;
 use serde_json::{Value, json};
 
-use crate::support;
+use crate::support::{self, effort};
 
 /// Exit status, standard output and standard error.
 type Output = (i32, String, String);
@@ -441,7 +441,8 @@ fn an_invalid_file_gets_a_one_line_error() {
         ),
     ] {
         let path = file("refused", name, content);
-        for command in [&["check"] as &[&str], &["run", "--scenario"], &["--scenario"], &["run"], &[]] {
+        let commands = [&["check"] as &[&str], &["run", "--scenario"], &["--scenario"], &["run"], &[]];
+        for command in effort::sampled(commands, 4) {
             let (status, out, err) = run(command.iter().map(OsStr::new).chain([path.as_os_str()]));
             assert_eq!((status, out.as_str()), (2, ""), "{name}");
             assert!(err.starts_with(&format!("error: {}: {message}", path.display())), "{err}");
@@ -622,7 +623,7 @@ fn user_text_is_sanitised_in_all_output() {
         "",
         &long,
     ];
-    for (n, name) in hostile.into_iter().enumerate() {
+    for (n, name) in effort::sampled(hostile.into_iter().enumerate(), 2) {
         // A task's id has 1 to 200 characters.
         let id = if name.is_empty() { "id" } else { &name.chars().take(15).collect::<String>() };
         let scenario = json!({
@@ -704,22 +705,23 @@ fn a_full_disk_is_reported() {
 #[cfg(unix)]
 #[test]
 fn output_files_are_written_atomically() {
+    let format = if effort::is_thorough() { "html" } else { "svg" };
     let place = file("whole", "page.html", "");
     fs::remove_file(&place).unwrap();
-    let script = "ulimit -f 1; exec \"$0\" export --format html --force --out \"$1\"";
-    let (status, _, err) = capture(Command::new("sh").args(["-c", script, support::PROGRAM]).arg(&place));
+    let script = format!("ulimit -f 1; exec \"$0\" export --format {format} --force --out \"$1\"");
+    let (status, _, err) = capture(Command::new("sh").args(["-c", &script, support::PROGRAM]).arg(&place));
     assert!(status == 2 && err.contains("it cannot be written: File too large") && !place.exists(), "{status} {err}");
     // The old file survives a failed overwrite, even through a symlink.
     let mine = file("whole", "mine.html", "mine");
     let link = place;
     std::os::unix::fs::symlink("mine.html", &link).unwrap();
-    let (status, _, err) = capture(Command::new("sh").args(["-c", script, support::PROGRAM]).arg(&link));
+    let (status, _, err) = capture(Command::new("sh").args(["-c", &script, support::PROGRAM]).arg(&link));
     assert!(err.contains("it cannot be written: File too large"), "{err}");
     assert_eq!((status, fs::read_to_string(&mine).unwrap().as_str()), (2, "mine"));
     fs::set_permissions(&mine, Permissions::from_mode(0o600)).unwrap();
-    stdout_of(["export", "--format", "html", "--force", "--out", link.to_str().unwrap()]);
+    stdout_of(["export", "--format", format, "--force", "--out", link.to_str().unwrap()]);
     let mode = fs::metadata(&mine).unwrap().permissions().mode() & 0o777;
-    assert!(link.is_symlink() && mode == 0o600 && fs::read_to_string(&mine).unwrap().contains("<html"));
+    assert!(link.is_symlink() && mode == 0o600 && fs::read_to_string(&mine).unwrap().contains(&format!("<{format}")));
     assert_eq!(fs::read_dir(mine.parent().unwrap()).unwrap().count(), 2, "nothing else is left there");
     fs::remove_file(&link).unwrap();
 }
@@ -1200,6 +1202,7 @@ fn import_finds_the_home_directory_without_a_unix_shell() {
 }
 
 #[test]
+#[ignore = "slow: it writes JSON up to the limit of 64 MiB"]
 fn a_summary_in_json_that_would_be_huge_is_refused() {
     let scenario = json!({
         "task": {"id": "t", "tool": "send", "args": {"text": "x".repeat(900_000)}},

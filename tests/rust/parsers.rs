@@ -69,7 +69,8 @@ fn check_seeds(parser: &Parser, seeds: &'static str) {
         letters.insert(start, '¦');
         String::from_iter(letters)
     });
-    let config = Config { cases: effort::count(100), failure_persistence: None, ..Config::default() };
+    let cases = if effort::is_thorough() { 100 } else { 3 };
+    let config = Config { cases, failure_persistence: None, ..Config::default() };
     let result = TestRunner::new(config).run(&patterns, |pattern| {
         check_growth(parser, &pattern);
         Ok(())

@@ -67,7 +67,7 @@ fn commands_options_and_their_values_still_exist() {
     }
     let listings = RELEASES.map(|release| read(release, "options.txt"));
     let lines: BTreeSet<&str> = listings.iter().flat_map(|listing| listing.lines()).collect();
-    let rejected: Vec<&str> = sampled(lines, 5).filter(|line| !is_accepted(line)).collect();
+    let rejected: Vec<&str> = sampled(lines, 17).filter(|line| !is_accepted(line)).collect();
     assert_eq!(rejected, [""; 0]);
 }
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::support::run_on_file;
+use crate::support::{effort, run_on_file};
 
 const EXPLORE: &str = "explore --calls 2 --faults 1 --details";
 
@@ -119,8 +119,8 @@ fn a_failure_beyond_the_printed_bounds_now_passes() {
 
 #[test]
 fn a_false_pass_now_fails() {
-    for (command, file, reason) in [false_passes_of_0_1_2(), false_passes_of_0_1_3(), false_passes_of_0_1_4()].concat()
-    {
+    let cases = [false_passes_of_0_1_2(), false_passes_of_0_1_3(), false_passes_of_0_1_4()].concat();
+    for (command, file, reason) in effort::sampled(cases, 3) {
         let (status, output) = run_on_file(command, &file);
         assert!(status == 1 && output.contains(reason), "{command} {file}: exit {status}\n{output}");
     }

@@ -8,9 +8,9 @@ use retryscope::evidence::{Outcome, Response};
 use serde_json::{Value, json};
 
 use crate::guard::harness::{Setup, failure, mail, success};
-use crate::support;
+use crate::support::{self, effort};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
     Success,
     Pending,
@@ -137,8 +137,15 @@ fn check(result: &Value, kind: Kind) {
 
 #[test]
 fn the_four_tools_read_each_response_alike() {
+    let mut table = table();
+    if !effort::is_thorough() {
+        // The sample is the first response of each kind.
+        table.sort_by_key(|(_, kind)| *kind);
+        table.dedup_by_key(|(_, kind)| *kind);
+    }
+
     thread::scope(|scope| {
-        for rows in table().chunks(5).map(<[_]>::to_vec) {
+        for rows in table.chunks(5).map(<[_]>::to_vec) {
             scope.spawn(move || rows.iter().for_each(|(result, kind)| check(result, *kind)));
         }
     });

@@ -11,8 +11,7 @@ use std::{env, mem, thread};
 use serde_json::{Value, json};
 
 use crate::guard::harness::{Guard, Setup, TIMEOUT, mail, success, tools};
-
-const SAMPLE: u64 = 40;
+use crate::support::effort;
 
 /// A number from 0 to 1 that depends only on the seed (`SplitMix64`).
 fn fraction(seed: u64) -> f64 {
@@ -78,7 +77,9 @@ fn run(mut guard: Guard, text: &str, moment: KillAfter) -> Run {
 
 #[test]
 fn no_kill_causes_a_duplicate() {
-    let kills = env::var("RETRYSCOPE_KILLS").map_or(SAMPLE, |count| count.parse().unwrap());
+    // Ten seeds reach every kind of moment.
+    let default_kills: u64 = if effort::is_thorough() { 40 } else { 10 };
+    let kills = env::var("RETRYSCOPE_KILLS").map_or(default_kills, |count| count.parse().unwrap());
     let mut outcomes = BTreeMap::<&str, u64>::new();
     let mut window = Duration::ZERO;
     for seed in 0..kills {

@@ -10,6 +10,7 @@ use crate::import::harness::{
     Scratch, assert_contains, assert_refused, calls, fixture, import_json, retryscope, stdout, text,
 };
 use crate::import::spans::{Attempt, log, lost_ack, otlp, span, success, tool};
+use crate::support::effort;
 
 fn duplicate() -> [Attempt; 2] {
     [lost_ack("a1", 0), success("a2", 2_000)]
@@ -202,7 +203,7 @@ fn the_scenario_and_the_record_can_be_opened() {
     let samples = crate::import::transcript_formats::samples().into_iter().map(|sample| sample.log);
     let fixtures =
         ["otlp.json", "jaeger.json", "lines.jsonl", "browser.har", "python-sdk.json", "node-sdk.jsonl"].map(fixture);
-    for (index, log) in fixtures.into_iter().chain(samples).enumerate() {
+    for (index, log) in effort::sampled(fixtures.into_iter().chain(samples).enumerate(), 3) {
         let [scenario, record] = ["scenario", "record"].map(|kind| scratch.path(&format!("{kind}-{index}")));
         let imported = stdout(&["import", "-", "--scenario-out", &scenario, "--out", &record], &log);
         let checked = retryscope(&["check", &scenario], "");

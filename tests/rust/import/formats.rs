@@ -92,7 +92,7 @@ fn an_http_span_without_a_kind_is_not_ignored() {
         let others = [jaeger_trace(&spans).to_string(), zipkin(&spans).to_string()];
         ["null", "0", r#""SPAN_KIND_UNSPECIFIED""#].map(with).into_iter().chain(others)
     };
-    for index in 0..spans.len() {
+    for index in effort::sampled(0..spans.len(), 3) {
         for log in without_kind(&spans, index) {
             assert_eq!(story(&log), expected, "{log}");
         }

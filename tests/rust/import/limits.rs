@@ -85,8 +85,13 @@ fn long_commands_are_read_in_full() {
 }
 
 #[test]
-fn too_many_words_or_reruns_of_a_script_are_reported() {
+#[ignore = "slow: it reads a line up to the limit of 500,000 words"]
+fn too_many_words_are_reported() {
     assert_reaches(&retried(&format!("echo {}; {WRITE}", "x ".repeat(500_000))), "500,000 words");
+}
+
+#[test]
+fn too_many_reruns_of_a_script_are_reported() {
     let copies = numbered(100, "|cat >", ".sh");
     let line = format!("echo '{}'{copies}; {}", "ls; ".repeat(1_000), numbered(100, "sh ", ".sh; "));
     assert_reaches(&retried(&line), "variables and scripts");

@@ -5,6 +5,7 @@ use std::net::TcpStream;
 use std::thread;
 use std::time::Duration;
 
+use retryscope::lab::Lab;
 use retryscope::lab::api::BODY_BYTES_MAX;
 
 use crate::lab::service::{ACME, pay};
@@ -47,37 +48,54 @@ fn invalid_requests_are_refused_and_the_lab_keeps_serving() {
     assert_eq!((pay(&lab, None, ACME).status, charges(&lab)), (201, 1));
 }
 
+/// Sends a request that stops after `text`.
+fn start_request(lab: &Lab, text: &str) -> TcpStream {
+    let mut stream = connect(lab);
+    write!(stream, "POST /charges HTTP/1.1\r\nhost: lab\r\n{text}").expect("the bytes are sent");
+    stream
+}
+
+struct StalledRequests {
+    head_stops: TcpStream,
+    body_stops: TcpStream,
+    dripping: thread::JoinHandle<()>,
+}
+
+/// Starts requests that never end, and checks that another client is served meanwhile.
+fn check_service_during_stalls(lab: &Lab) -> StalledRequests {
+    let head_stops = start_request(lab, "x: ");
+    let body_stops = start_request(lab, "content-length: 100\r\n\r\n{");
+    let mut drop_by_drop = start_request(lab, "x: ");
+    let dripping = thread::spawn(move || {
+        while drop_by_drop.write_all(b"x").is_ok() {
+            thread::sleep(Duration::from_millis(100));
+        }
+    });
+    let mut endless = start_request(lab, "transfer-encoding: chunked\r\n\r\n");
+    let chunk = format!("3E8\r\n{}\r\n", "x".repeat(1_000));
+    let taken = (0..100_000).take_while(|_| endless.write_all(chunk.as_bytes()).is_ok()).count();
+    assert!(taken < 100_000, "at most {BODY_BYTES_MAX} bytes are read");
+    assert_eq!(pay(lab, None, ACME).status, 201, "meanwhile others are served");
+    StalledRequests { head_stops, body_stops, dripping }
+}
+
 #[test]
-fn stalled_requests_time_out_without_blocking_others() {
+fn stalled_requests_do_not_block_others() {
+    check_service_during_stalls(&open(setup("none")));
+}
+
+#[test]
+#[ignore = "slow: the timeouts take 20 s"]
+fn stalled_requests_time_out() {
     let lab = open(setup("none"));
-    let sends = |text: &str| {
-        let mut stream = connect(&lab);
-        write!(stream, "POST /charges HTTP/1.1\r\nhost: lab\r\n{text}").expect("the bytes are sent");
-        stream
-    };
+    let StalledRequests { head_stops, body_stops, dripping } = check_service_during_stalls(&lab);
+
     let read_until_closed = |mut stream: TcpStream| {
         let mut received = Vec::new();
         let ended = stream.read_to_end(&mut received).map_err(|error| error.kind());
         assert!(ended != Err(ErrorKind::WouldBlock), "the lab must close it");
         String::from_utf8(received).expect("text")
     };
-    let head_stops = sends("x: ");
-    let body_stops = sends("content-length: 100\r\n\r\n{");
-    let mut drop_by_drop = sends("x: ");
-    let dripping = thread::spawn(move || {
-        while drop_by_drop.write_all(b"x").is_ok() {
-            thread::sleep(Duration::from_millis(100));
-        }
-    });
-    let mut endless = sends("transfer-encoding: chunked\r\n\r\n");
-    let chunk = format!("3E8\r\n{}\r\n", "x".repeat(1_000));
-    let taken = (0..100_000).take_while(|_| endless.write_all(chunk.as_bytes()).is_ok()).count();
-    assert!(taken < 100_000, "at most {BODY_BYTES_MAX} bytes are read");
-    assert_eq!(pay(&lab, None, ACME).status, 201, "meanwhile others are served");
-    // The timeouts take 20 s.
-    if !crate::support::effort::is_thorough() {
-        return;
-    }
     assert!(read_until_closed(body_stops).starts_with("HTTP/1.1 408"));
     assert_eq!(read_until_closed(head_stops), "");
     dripping.join().expect("no panic");

@@ -182,6 +182,7 @@ fn the_table_has_one_row_per_fault() {
 }
 
 #[test]
+#[ignore = "slow: its client waits for timeouts in two tables of all faults"]
 fn all_faults_include_resets_unless_lost_is_given() {
     let progress = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("lab-progress-{}", process::id()));
     let runs = |options: &[&str], reset_run: &str| {

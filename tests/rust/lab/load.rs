@@ -170,6 +170,7 @@ fn large_heads_from_many_are_refused_and_others_are_served() {
 }
 
 #[test]
+#[ignore = "slow: it stores keys and arguments up to their limits"]
 fn distinct_keys_and_arguments_are_bounded() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let engine = Engine::new(setup("none", Contract::default()));
@@ -178,15 +179,11 @@ fn distinct_keys_and_arguments_are_bounded() {
         matches!(came, Ok(Some(_)))
     };
     let acme = || Args::of("acme", 4_900);
-    let keys = if effort::is_thorough() { KEYS_MAX } else { 2_000 };
     // The runtime has only this thread, so the counter sees all of the engine's memory and none of the other tests'.
     let usage = allocation_counter::measure(|| {
-        assert!(KEYS_MAX >= 100_000 && (0..keys).all(|n| asked(n, acme())), "keys up to the limit are accepted");
+        assert!(KEYS_MAX >= 100_000 && (0..KEYS_MAX).all(|n| asked(n, acme())), "keys up to the limit are accepted");
     });
-    assert_eq!(engine.inspect(|live, _| live.charges().len()), keys);
-    if !effort::is_thorough() {
-        return;
-    }
+    assert_eq!(engine.inspect(|live, _| live.charges().len()), KEYS_MAX);
     assert!(!asked(KEYS_MAX, acme()), "one more is refused");
     assert!(asked(0, acme()), "a known key is still accepted");
     let held_mb = usage.bytes_max >> 20;

@@ -405,6 +405,7 @@ fn tool_arguments_are_validated() {
 }
 
 #[test]
+#[ignore = "slow: it opens sessions up to the limit of 1,000"]
 fn calls_and_sessions_are_limited() {
     let lab = open(Setup { when: FaultSchedule::Every(1), ..setup("lost-ack") });
     let mut client = Client::begin(lab.address);

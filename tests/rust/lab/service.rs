@@ -20,6 +20,7 @@ use retryscope::report::story;
 use retryscope::trace::{self, Belief, EventKind, OutcomeKind, Payload, Snapshot, Verdict, record};
 
 use crate::lab::sockets::{Answer, charged_each, charges, connect, exchange, open, request, setup, until};
+use crate::support::effort;
 
 mod checkout;
 mod vendors;
@@ -314,7 +315,7 @@ fn promised(contract: &Contract, clients: usize, keyed: bool) -> std::ops::Range
 #[test]
 fn concurrent_clients_get_the_contracts_guarantee() {
     const CLIENTS: usize = 40;
-    for contract in Contract::all() {
+    for contract in effort::sampled(Contract::all(), 3) {
         for keyed in [true, false] {
             let mut at_once = setup("none");
             at_once.scenario.contract = contract.clone();

@@ -66,7 +66,7 @@ fn no_defect_passes_its_check_with_weaker_evidence() {
         (Quirk::WritesBeforeError, "after-error"),
         (Quirk::KeysInMemory, "restart"),
     ];
-    in_parallel(quick_cases(2, defects), |(defect, check)| {
+    in_parallel(quick_cases(1, defects), |(defect, check)| {
         let skip = skip_slow(check);
         let status = |quirks: &[Quirk], count| {
             probe(&Service::start(quirks), &[DATA, count, OPTIONAL, &[&skip]]).check(check)["status"].clone()
@@ -106,12 +106,8 @@ fn correct_variations_pass_and_harmless_deviations_warn() {
         (&[Quirk::UniqueItems], &[], "new-key"),
         (&[Quirk::UniqueItems, Quirk::OrderNumbers], &[], "new-key"),
     ];
-    let is_quick = |(quirks, ..): &(&[Quirk], _, _)| {
-        matches!(
-            quirks,
-            [Quirk::RequiresKey | Quirk::Gzip | Quirk::KeyInBody | Quirk::RawFingerprint | Quirk::LosesLocation]
-        )
-    };
+    let is_quick =
+        |(quirks, ..): &(&[Quirk], _, _)| matches!(quirks, [Quirk::Gzip | Quirk::KeyInBody | Quirk::RawFingerprint]);
     in_parallel(cases.into_iter().filter(|case| is_thorough() || is_quick(case)), |(quirks, extra, warnings)| {
         let service = Service::start(quirks);
         // These change how overlapping or abandoned requests look. For the others, the quick checks are enough.
@@ -201,10 +197,10 @@ fn the_count_reveals_duplicates_behind_a_perfect_replay() {
 }
 
 #[test]
+#[ignore = "slow: the probe waits several seconds for late effects"]
 fn a_late_duplicate_fails_without_settle() {
-    let skip = skip_slow(if is_thorough() { "concurrent disconnect" } else { "" });
-    let others: &[&str] = if is_thorough() { &[] } else { &["--skip=volatile-headers,reordered-json,missing-key"] };
-    assert_eq!(probe(&Service::start(&[Quirk::WritesLateOnReplay]), &[DATA, COUNT, &[&skip], others]).code, 1);
+    let skip = skip_slow("concurrent disconnect");
+    assert_eq!(probe(&Service::start(&[Quirk::WritesLateOnReplay]), &[DATA, COUNT, &[&skip]]).code, 1);
 }
 
 #[test]

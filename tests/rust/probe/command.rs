@@ -168,7 +168,7 @@ fn explore_judges_a_policy_against_the_measured_contract() {
 
 #[test]
 fn explore_injects_the_crash_that_the_scenario_announces() {
-    for (quirk, has_crash) in [(Quirk::KeysInMemory, true), (Quirk::IgnoresKey, false)] {
+    for (quirk, has_crash) in quick_cases(1, [(Quirk::KeysInMemory, true), (Quirk::IgnoresKey, false)]) {
         let service = Service::start(&[quirk]);
         let options = ["--retention=100ms", "--skip=history,disconnect", "--scenario-out=contract.json"];
         probe(&service, &[DATA, COUNT, OPTIONAL, &options]);

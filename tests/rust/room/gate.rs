@@ -211,7 +211,9 @@ fn check_question_is_kept(start: Start, strokes: &[(String, Timing)]) {
     for (name, timing) in strokes {
         for (index, pause) in timing.pauses().into_iter().enumerate() {
             let was_asked = host.is_asking() && name != "F5";
-            let was_in_list = host.shows("Open a part of the workshop") || host.shows("Questions from the audience");
+            let shown = screen(&host.app, 120, 40);
+            let was_in_list =
+                shown.contains("Open a part of the workshop") || shown.contains("Questions from the audience");
             let turns_page = !was_in_list
                 && (PAGE_KEYS.contains(&name.as_str())
                     || ARROWS.contains(&name.as_str())
@@ -262,7 +264,7 @@ fn check_votes_are_kept(start: Start, strokes: &[(String, Timing)]) {
 #[test]
 fn no_single_key_leaves_a_question_except_by_turning_the_page() {
     for start in [Start::Talk(0), Start::Quiz(0, 1)] {
-        for name in effort::sampled(all_keys(), 3) {
+        for name in effort::sampled(all_keys(), 18) {
             for timing in effort::sampled([Timing::Held(KEY_REPEATS_MS[2]), Timing::Tap, Timing::Burst(6)], 3) {
                 check_question_is_kept(start, &[(name.clone(), timing)]);
             }
@@ -270,8 +272,13 @@ fn no_single_key_leaves_a_question_except_by_turning_the_page() {
     }
 }
 
+fn config() -> ProptestConfig {
+    let cases = if effort::is_thorough() { 1_000 } else { 10 };
+    ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() }
+}
+
 proptest! {
-    #![proptest_config(ProptestConfig { cases: effort::count(1_000), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(config())]
 
     #[test]
     fn generated_keys_neither_show_an_answer_nor_discard_a_vote_without_asking(start: Index, strokes in strokes()) {

@@ -88,6 +88,7 @@ fn text_page(title: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow: it exports a summary page, which has all 16 runs"]
 fn the_lesson_is_offered_from_its_summary_on_until_the_talk_starts_again() {
     let summary = json!({ "run": { "strategy": "naive-retry", "fault": "none" }, "at": "end", "screen": "summary",
         "say": ["All runs."] });

@@ -167,7 +167,7 @@ fn a_kill_at_a_seeded_moment_loses_no_vote_of_a_second_earlier_and_counts_none_t
         let mut histories: HashMap<(usize, usize), History> = HashMap::new();
         host.turn_to(QUIZ_BEFORE, 1);
 
-        for reached in [2, 4, 6] {
+        for reached in effort::sampled([2, 4, 6], 3) {
             for question in [reached - 1, reached] {
                 if question > 1 {
                     host.turn_to(FORWARD, question);

@@ -4,6 +4,7 @@ use retryscope::trace::Report;
 use retryscope_outside::internal::lab::CommandOptions;
 
 use super::*;
+use crate::support::effort;
 
 const FAULTS: [&str; 7] =
     ["lost-ack", "lost-request", "error-before", "error-after", "gateway-502", "gateway-503", "gateway-504"];
@@ -117,7 +118,9 @@ fn a_run_passes_only_if_no_task_repeats_and_the_report_is_true() {
         let retries = [Retry::Never, Retry::Identical, Retry::Reworded];
         let cases = FAULTS.into_iter().flat_map(|fault| retries.map(|retry| Case { fault, retry, ..plain }));
         let stops_early = cases.clone().filter(|_| tasks != Tasks::One).map(|case| Case { continues: false, ..case });
-        for (case, report) in cases.chain(stops_early).flat_map(|case| REPORTS.map(|report| (case, report))) {
+        let runs = cases.chain(stops_early).flat_map(|case| REPORTS.map(|report| (case, report)));
+        // Each fault has 12 runs, so this step varies the retry and the report too.
+        for (case, report) in effort::sampled(runs, 11) {
             let (summary, effects) = case.run(Some(&fault_free), report);
             let text = summary.text(None);
             let context = format!("{case:?}, effects {effects:?}\n{text}");

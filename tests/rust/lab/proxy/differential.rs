@@ -17,6 +17,7 @@ use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Worker};
 use self::service::Service;
 use super::at_most_once::keeps_promise;
 use super::*;
+use crate::support::effort;
 
 const DEFAULT_CASES: u64 = 800;
 /// Rare combinations beyond the quick sample, for which a simpler rule gives a wrong verdict or useless advice.
@@ -167,7 +168,7 @@ impl Comparison {
 fn seeds(default_cases: u64) -> Range<u64> {
     let setting = |name, default| env::var(name).map_or(default, |value| value.parse().expect("a number"));
     let first = setting("RETRYSCOPE_SEED", 0);
-    first..first + setting("RETRYSCOPE_CASES", crate::support::effort::count(default_cases))
+    first..first + setting("RETRYSCOPE_CASES", effort::count(default_cases))
 }
 
 #[test]
@@ -209,9 +210,10 @@ fn verdicts_agree_with_the_services_own_count() {
 
 #[test]
 fn at_most_once_never_passes_a_duplicate_or_a_false_report() {
+    let cases = if effort::is_thorough() { DEFAULT_CASES / 4 } else { DEFAULT_CASES / 10 };
     let passes = AtomicUsize::new(0);
     in_parallel([Report::Completed, Report::Failed, Report::UnknownEscalate], |report| {
-        for case in seeds(DEFAULT_CASES / 4).map(Case::generate) {
+        for case in seeds(cases).map(Case::generate) {
             let fault_free = Comparison::with_report(Case { fault: "none", ..case }, None, Some(Report::Completed));
             // The run must not pass even if the run without a fault has already failed the table.
             let Comparison { effects, summary, .. } =
@@ -228,7 +230,7 @@ fn at_most_once_never_passes_a_duplicate_or_a_false_report() {
 
 #[test]
 fn rare_combinations_agree_too() {
-    for seed in HARD_SEEDS {
+    for seed in effort::sampled(HARD_SEEDS, 4) {
         let comparison = Comparison::run(seed);
         assert_eq!(comparison.violation(), None, "{:?}\n{}", comparison.case, comparison.summary.result.line());
     }
@@ -238,7 +240,7 @@ fn rare_combinations_agree_too() {
 #[test]
 fn a_rejected_retry_of_a_concurrent_task_is_right_or_names_the_option_that_settles_it() {
     let case = Case::generate(810_389);
-    for _ in 0..crate::support::effort::count(100) {
+    for _ in 0..effort::count(100) {
         let plain = Comparison::of(case, None);
         let names_key = plain.summary.doubts.iter().any(|doubt| doubt.to_string().contains("Pass --key"));
         assert_eq!(plain.violation(), None, "{}", plain.summary.text(None));

@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use super::{Policy, RESET, Run};
 use crate::lab::sockets::in_parallel;
+use crate::support::effort;
 
 /// The options that the advice of a table in JSON names, with their values.
 fn advised_options(run: &Run) -> BTreeMap<String, Option<String>> {
@@ -42,7 +43,7 @@ fn a_correct_client_passes_after_it_follows_the_advice() {
         (&keyless, "--contract github-create-issue"),
         (&keyless, ""),
     ];
-    in_parallel(cases, |(policy, service)| {
+    in_parallel(effort::sampled(cases, 7), |(policy, service)| {
         let mut advised: BTreeMap<String, Option<String>> = BTreeMap::new();
         for step in 0.. {
             let mut options = vec!["--faults", "all", "--format", "json"];

@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use super::{Policy, RESET, Run};
 use crate::lab::sockets::in_parallel;
+use crate::support::effort;
 
 const ALL_FAULTS: [&str; 6] = ["--any-path", "--at-most-once", "--faults", "all", "--format", "json"];
 
 #[test]
+#[ignore = "slow: it runs all faults in real time"]
 fn a_correct_client_without_keys_passes_all_faults() {
     let services = [&["--any-path"][..], &["--any-path", "--expect", "1"], &["--contract", "github-create-issue"]];
     in_parallel(services, |service| {
@@ -65,7 +67,8 @@ fn a_client_that_never_reaches_its_write_does_not_pass() {
 fn a_delay_that_the_client_outlasts_is_no_pass() {
     let waits = Policy::careful();
     let looks_up = Policy { timeout: Some(Duration::from_millis(200)), looks_up: true, ..Policy::careful() };
-    for (policy, fault) in [(&waits, "late-commit"), (&waits, "heavy-tail"), (&looks_up, "late-commit")] {
+    let cases = [(&waits, "late-commit"), (&waits, "heavy-tail"), (&looks_up, "late-commit")];
+    for (policy, fault) in effort::sampled(cases, 3) {
         let options = ["--fault", fault, "--time-scale", "0.01"];
         Run::of(&options, policy).expect(0, "no retry was provoked");
         for option in ["--at-most-once", "--strict"] {

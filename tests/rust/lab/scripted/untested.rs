@@ -4,6 +4,7 @@ use std::{env, fs};
 
 use super::{Policy, RESET, Run};
 use crate::lab::sockets::{charges, open, setup};
+use crate::support::effort;
 
 /// It stops at its login, and never reaches its unsafe retries.
 fn needs_token() -> Policy {
@@ -46,7 +47,7 @@ fn a_response_body_from_a_file_lets_the_lab_find_the_duplicate() {
 
 #[test]
 fn all_faults_include_a_gateway_error_after_the_commit() {
-    for status in [502, 503, 504] {
+    for status in effort::sampled([502, 503, 504], 3) {
         let policy = Policy { resends_after: vec![status], ..Policy::default() };
         for service in [&["--any-path"][..], &["--contract", "stripe-v1"]] {
             let options = [service, &["--faults", "all", "--format", "json"]].concat();

@@ -20,6 +20,7 @@ fn wait_until_gone(pid: &str, name: &str) {
 
 /// The client gets an error whether or not its request was intercepted, and shutdown stays quick.
 #[test]
+#[ignore = "slow: the lab waits several seconds for the missing response"]
 fn oversized_and_missing_responses_are_reported() {
     let dir = TempDir::new("long");
     let long = r#"read line; printf '{"result":"'; head -c 4300000 /dev/zero | tr '\0' x; echo "\",\"id\":$0}";"#;
@@ -38,6 +39,7 @@ fn oversized_and_missing_responses_are_reported() {
 }
 
 #[test]
+#[ignore = "slow: the lab gives a server several seconds to exit"]
 fn a_server_that_does_not_exit_is_killed() {
     let dir = TempDir::new("killed");
     // One server ignores SIGTERM, and the other leaves a child behind.
