@@ -23,6 +23,7 @@ mod places;
 mod recorded;
 mod reload;
 mod run_screen;
+mod sample;
 mod screens;
 mod seat;
 mod sizes;

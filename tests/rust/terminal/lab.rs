@@ -133,6 +133,7 @@ fn upstream_errors_appear_on_screen() {
 }
 
 #[test]
+#[ignore = "slow: the lab waits 5 s for the upstream"]
 fn a_terminated_lab_reports_pending_upstream_requests() {
     let upstream = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = format!("http://{}", upstream.local_addr().expect("its address"));

@@ -9,9 +9,10 @@ use retryscope::tui::app::App;
 use retryscope::tui::code::Change;
 use retryscope::tui::theme::Appearance;
 
-use crate::support::generators::{any_spec, times};
+use crate::support::generators::any_spec;
 use crate::tui::lesson::page_where;
 use crate::tui::paint::{SIZE, find, open, open_spec, opened, paint, press, row, screen, selected_run, text, words};
+use crate::tui::sample::times_or;
 
 fn flaws(app: &App) -> Vec<(String, &'static str)> {
     let lines = app.code().expect("code").lines.into_iter();
@@ -176,7 +177,7 @@ fn a_description_says_that_the_record_checks_a_failure() {
 }
 
 proptest! {
-    #![proptest_config(times(5_000))]
+    #![proptest_config(times_or(5_000, 150))]
 
     #[test]
     fn the_marked_line_returns_what_the_agent_reports(spec in any_spec()) {

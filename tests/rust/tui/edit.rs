@@ -202,7 +202,13 @@ fn every_schema_field_has_a_row() {
     // Insert every possible object, to reach its nested rows.
     let first = Edit::new(&Scenario::presets().next().expect("a run"));
     let pinned = json!({"strategy": {"key": "pinned"}, "fault": "none"});
-    let mut open: Vec<Value> = vec![json!(first.scenario()), pinned];
+    // The editor adds a circumstance as a word. Its details have rows if the file states them.
+    let detailed = json!({"whatIf": [
+        {"agent-restarts": {"at": "3s", "resumeAfter": "5s"}},
+        {"model-rewords": {"retry": {"description": "Bill for March"}}},
+        {"person-decides": {"after": "10s"}},
+    ]});
+    let mut open: Vec<Value> = vec![json!(first.scenario()), pinned, detailed];
     let mut had = BTreeSet::new();
     for depth in 0..5 {
         let mut next = Vec::new();

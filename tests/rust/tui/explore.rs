@@ -20,7 +20,8 @@ use retryscope::tui::maps::work::AnyTask;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::view::SIZE_MIN;
 
-use crate::tui::paint::{self, app, key, open, opened, paint, row, screen, text};
+use crate::support::effort::count;
+use crate::tui::paint::{self, app, key, open, opened, paint, row, sampled, screen, text};
 use crate::tui::screens::SIZES;
 
 /// Presses keys, and after each waits for the work that it starts.
@@ -367,10 +368,10 @@ fn prior_charges_are_kept_under_every_contract() {
 #[test]
 fn the_marked_cell_has_the_outcome_of_the_current_run() {
     let mut marked = 0;
-    for (strategy, fault) in Strategy::all()
+    let pairs = Strategy::all()
         .into_iter()
-        .flat_map(|strategy| Fault::all().into_iter().map(move |fault| (strategy.clone(), fault)))
-    {
+        .flat_map(|strategy| Fault::all().into_iter().map(move |fault| (strategy.clone(), fault)));
+    for (strategy, fault) in sampled(pairs, 7) {
         let scenario = Scenario::new(strategy, fault);
         let known = PARAMETERS.map(|parameter| parameter.get(&scenario).map(|at| Axis { parameter, values: vec![at] }));
         let known: Vec<Axis> = known.into_iter().flatten().collect();
@@ -385,12 +386,12 @@ fn the_marked_cell_has_the_outcome_of_the_current_run() {
             }
         }
     }
-    assert!(marked > 5_000, "{marked}");
+    assert!(marked > count(5_000), "{marked}");
     let mut app = app("naive-retry", "redelivery", Appearance::default());
     press(&mut app, "e 2");
     assert!(text(&at(&mut app, (80, 24))).contains("current run: off the map"));
     // This also holds for values between the round ones.
-    for timeout in [1, 4, 33] {
+    for timeout in sampled([33, 4, 1], 3) {
         let mut scenario = scenario("naive-retry", "late-commit");
         (scenario.strategy.timeout, scenario.network.latency) = (SimDuration::secs(timeout), SimDuration::ms(2_500));
         let mut app = open(&scenario, Appearance::default());
@@ -468,7 +469,7 @@ fn a_map_fits_every_screen() {
     press(&mut app, "e 2");
     let small = (0..=60).step_by(3).flat_map(|columns| (0..=40).step_by(3).map(move |rows| (columns, rows)));
     let large = [(300, 100), (44, 200), (500, 16), (200, 60), SIZE_MIN, (45, 17), (76, 20), (100, 24)];
-    for size in small.chain(large) {
+    for size in sampled(small, 11).chain(sampled(large.into_iter().rev(), 3)) {
         at(&mut app, size);
     }
 }

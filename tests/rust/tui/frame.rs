@@ -14,7 +14,7 @@ const SIZES: [(u16, u16); 6] = [SIZE, (120, 40), (80, 30), (100, 30), (100, 36),
 
 #[test]
 fn all_16_runs_have_one_frame_from_start_to_end() {
-    for size in sampled([(60, 18)].into_iter().chain(SIZES), 3) {
+    for size in sampled(SIZES.into_iter().chain([(60, 18)]), 6) {
         let mut frames = BTreeSet::new();
         for scenario in Scenario::presets() {
             let mut app = open(&scenario, Appearance::default());

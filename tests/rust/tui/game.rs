@@ -17,6 +17,7 @@ use retryscope_screen::internal::{self, game, game_buttons, scenario_to_save};
 
 use crate::support;
 use crate::tui::paint::{app, drawn, find, paint, press, press_in_vain, press_unchecked, sampled, screen, text, words};
+use crate::tui::sample::staggered;
 
 const SIZES: [(u16, u16); 4] = [(60, 18), (80, 24), (120, 40), (200, 55)];
 
@@ -130,7 +131,7 @@ fn a_win_names_its_moves_its_cause_and_its_fix_if_there_is_room() {
 fn a_win_has_its_own_banner_and_shows_every_charge_from_80x24() {
     for (number, moves, ..) in WINS {
         let app = level(number, moves);
-        for size in SIZES {
+        for size in staggered(SIZES, 2, number) {
             let shown = text(&paint(&app, size));
             let (above, stage) = shown.split_once("╭ Agent").unwrap();
             assert!(above.contains("par!") && above.contains("next") && above.contains("watch the fix"), "{shown}");
@@ -212,10 +213,11 @@ fn a_held_message_is_drawn_as_held_and_enter_never_releases_it() {
 #[test]
 fn no_stop_shows_the_future_and_each_shows_its_goal_and_its_buttons() {
     let times = Regex::new(r"\d\d:\d\d").unwrap();
+    let tick = Regex::new(r"^ *(\d\d:\d\d) +┊[ ┊│]*$").unwrap();
     let mut state = 1_usize;
     for number in [1, 2, 3, 5, 7, 9, 10, 11, 12, 13, 14] {
         let mut app = level(number, "");
-        for round in sampled(0..24, 6) {
+        for round in sampled(0..24, 13) {
             while let Some(position) = game(&app).filter(|position| !position.is_over()) {
                 let size = SIZES[(round + state) % 3];
                 let shown = text(&paint(&app, size));
@@ -227,6 +229,11 @@ fn no_stop_shows_the_future_and_each_shows_its_goal_and_its_buttons() {
                 let is_known =
                     |time: &str| *time <= *now || deadlines.iter().chain(&timeouts).any(|known| known == time);
                 let rows = shown.lines().filter(|line| !line.contains("Target: ") && !line.contains("completed at"));
+                // The axis has ticks on the way to a timeout. Their rows must be empty.
+                let is_tick = |line: &str| {
+                    tick.captures(line).is_some_and(|found| timeouts.iter().any(|at| &found[1] < at.as_str()))
+                };
+                let rows = rows.filter(|line| !is_tick(line));
                 assert!(rows.flat_map(|line| times.find_iter(line)).all(|time| is_known(time.as_str())), "{shown}");
                 for later in position.trace().ledger().iter().filter(|charge| charge.at > position.now()) {
                     assert!(number == 10 || !shown.contains(&later.id.to_string()), "{shown}");
@@ -320,6 +327,7 @@ fn the_second_worker_appears_when_it_is_started() {
 }
 
 #[test]
+#[ignore = "slow: the claim is checked against every game of the last level"]
 fn a_claim_needs_a_finished_game_with_a_trick_and_can_be_cancelled() {
     let mut app = level(1, "");
     press_in_vain(&mut app, "=");

@@ -7,6 +7,7 @@ use retryscope::tui::keys::KeyContext;
 use crate::tui::paint::{
     SIZE, open_at, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen, secs, text,
 };
+use crate::tui::sample::staggered;
 
 /// The next key restores the footer.
 #[test]
@@ -77,8 +78,8 @@ const MENU: [KeyContext; 13] = {
 
 #[test]
 fn the_menu_leads_from_every_screen_to_every_other() {
-    for opener in sampled(["", "s", "w", "l", "c", "o", "j Enter Enter 1 Enter"], 3) {
-        for (index, context) in MENU.into_iter().enumerate() {
+    for (round, opener) in ["", "s", "w", "l", "c", "o", "j Enter Enter 1 Enter"].into_iter().enumerate() {
+        for (index, context) in staggered(MENU.into_iter().enumerate(), 5, round) {
             let mut app = open_at("naive-retry", "lost-ack", 35);
             press(&mut app, &format!("{opener} m"));
             press_unchecked(&mut app, &"↓ ".repeat(index + 1));

@@ -11,7 +11,8 @@ use retryscope::tui::why::Why;
 use retryscope_screen::internal::{Seat, SeatInput, SeatTemplate, Spawner};
 
 use crate::tui::lesson::{forward, lesson};
-use crate::tui::paint::{SIZE, drawn, find, opened, press, press_in_vain, press_unchecked, sampled, screen, text};
+use crate::tui::paint::{SIZE, drawn, find, opened, press, press_in_vain, press_unchecked, screen, text};
+use crate::tui::sample::staggered;
 
 const MENU: [&str; 14] = [
     "Lesson",
@@ -86,14 +87,14 @@ fn settled(app: &mut App) -> String {
 
 #[test]
 fn esc_returns_to_every_place_from_every_entry_of_the_menu() {
-    for (root, keys, exceptions) in ROUTES {
+    for (round, (root, keys, exceptions)) in ROUTES.into_iter().enumerate() {
         let mut app = root();
         // The map has a run for each cell.
         app.resized(Size::new(48, 16));
         press(&mut app, keys);
         let before = settled(&mut app);
         let entries = MENU.iter().enumerate().filter(|(_, entry)| !exceptions.contains(entry));
-        for (row, entry) in sampled(entries, 2) {
+        for (row, entry) in staggered(entries, 11, round) {
             press_unchecked(&mut app, &format!("m {}", "↓ ".repeat(row)));
             assert!(screen(&app).lines().any(|line| line.contains('▸') && line.contains(entry)), "{entry}");
             press_unchecked(&mut app, "Enter");
@@ -119,7 +120,7 @@ fn esc_returns_to_every_place_of_a_seat_from_every_entry_of_its_menu() {
         ("m Enter x ↓", &["Explore", "What if"]),
         ("m Enter c ↓", &["Compare"]),
     ];
-    for (keys, exceptions) in routes {
+    for (round, (keys, exceptions)) in routes.into_iter().enumerate() {
         let mut seat = Seat::new(&template, Theme::Dark, Spawner::new(drop));
         let mut after = |keys: &str| {
             keys.split_whitespace().for_each(|key| seat.input(&SeatInput::Key(key.to_owned())));
@@ -129,7 +130,8 @@ fn esc_returns_to_every_place_of_a_seat_from_every_entry_of_its_menu() {
         let before = after(&format!("Esc {keys}"));
         // The challenges are the root, so they are always open.
         let is_closed = |entry: &str| entry != "Challenges" && !exceptions.contains(&entry);
-        for (row, entry) in SEAT_MENU.iter().enumerate().filter(|(_, entry)| is_closed(entry)) {
+        let entries = SEAT_MENU.iter().enumerate().filter(|(_, entry)| is_closed(entry));
+        for (row, entry) in staggered(entries, 3, round) {
             assert_ne!(after(&format!("m {} Enter", "↓ ".repeat(row))), before, "{keys}: {entry}");
             assert_eq!(after("Esc"), before, "{keys}: {entry}");
         }

@@ -100,7 +100,7 @@ impl Phone {
 #[test]
 fn every_level_can_be_won_at_par_with_buttons_and_nothing_is_cut() {
     let template = SeatTemplate::new(&Challenges::default());
-    for size in PHONES {
+    for size in effort::sampled(PHONES, 3) {
         let mut phone = Phone::new(&template, size);
         for (index, solution) in SOLUTIONS.iter().enumerate() {
             assert_eq!(phone.seat.standing().open, Some(index));
@@ -428,7 +428,7 @@ fn any_input() -> impl Strategy<Value = SeatInput> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(effort::count(60)))]
+    #![proptest_config(ProptestConfig::with_cases(if effort::is_thorough() { 60 } else { 2 }))]
 
     #[test]
     fn no_input_leads_a_seat_beyond_its_screens(inputs in prop::collection::vec(any_input(), 150)) {

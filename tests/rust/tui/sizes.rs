@@ -86,7 +86,7 @@ fn seconds(app: &mut App, secs: u64) {
 #[test]
 fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
     let sizes = (0..=60).flat_map(|columns| (0..=40).map(move |rows| (columns, rows)));
-    let sizes: Vec<(u16, u16)> = sampled(sizes, 7).chain(sampled(ODD, 3)).collect();
+    let sizes: Vec<(u16, u16)> = sampled(sizes, 23).chain(sampled(ODD, 3)).collect();
     for (n, keys) in SCREENS.iter().enumerate() {
         let mut app = opened();
         app.resized(paint::SIZE.into());
@@ -103,7 +103,7 @@ fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
                 paint(&app, *size);
             }
         }
-        for appearance in sampled(APPEARANCES.into_iter().cycle().skip(n).take(APPEARANCES.len()), 3) {
+        for appearance in sampled(APPEARANCES.into_iter().cycle().skip(n).take(APPEARANCES.len()), 7) {
             app.look = appearance;
             paint(&app, (80, 24));
         }
@@ -236,7 +236,7 @@ fn no_name_breaks_a_border() {
     for (n, name) in hostile().iter().enumerate() {
         let mut app = named(name);
         let moments = [0, 2, 37, 39, 90, 92].into_iter().flat_map(|secs| SIZES.map(|size| (secs, size)));
-        for (secs, size) in sampled(moments.cycle().skip(n).take(30), 7) {
+        for (secs, size) in sampled(moments.cycle().skip(n).take(30), 17) {
             seconds(&mut app, secs);
             let drawn = paint(&app, size);
             Stage::on(&drawn).assert_borders_intact(&drawn);
@@ -253,7 +253,7 @@ fn no_name_breaks_a_border() {
 #[test]
 fn every_name_is_on_every_screen() {
     for (n, name) in hostile().iter().enumerate() {
-        for (m, keys) in sampled(SCREENS.iter().enumerate().cycle().skip(n).take(SCREENS.len()), 8) {
+        for (m, keys) in sampled(SCREENS.iter().enumerate().cycle().skip(n).take(SCREENS.len()), 15) {
             let mut app = named(name);
             seconds(&mut app, 37);
             press_unchecked(&mut app, keys);

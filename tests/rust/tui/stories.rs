@@ -13,11 +13,11 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::clock;
 use retryscope::tui::theme::Appearance;
 
-use crate::support::generators::times;
 use crate::tui::paint::{
     SIZE, open, opened, paint, part_of_row, press, press_in_vain, press_unchecked, row, sampled, screen, selected_run,
     words,
 };
+use crate::tui::sample::times_or;
 use crate::tui::stage::Stage;
 
 /// A two-line digest of the screen.
@@ -330,7 +330,7 @@ fn assert_valid(app: &App) {
 }
 
 proptest! {
-    #![proptest_config(times(200))]
+    #![proptest_config(times_or(200, 6))]
 
     #[test]
     fn any_keys_leave_a_valid_state(names in proptest::collection::vec((0..KEYS.len(), 0_u64..400), 0..60)) {

@@ -8,6 +8,7 @@ use retryscope::tui::app::App;
 use retryscope::tui::theme::{Appearance, Theme};
 
 use crate::tui::paint::{at_end, case, open, open_at, paint, press, press_unchecked, row, screen, text, words};
+use crate::tui::sample::staggered;
 use crate::tui::stage::Stage;
 
 const LARGE: (u16, u16) = (120, 40);
@@ -104,8 +105,8 @@ fn large_type_is_never_underlined() {
 
 #[test]
 fn the_key_bar_and_the_status_line_stay_in_place_while_the_clock_runs() {
-    for size in [(60, 18), (80, 24), (100, 33), LARGE, (200, 55)] {
-        for opener in ["", "g", "c Home"] {
+    for (round, size) in [(60, 18), (80, 24), (100, 33), LARGE, (200, 55)].into_iter().enumerate() {
+        for opener in staggered(["", "g", "c Home"], 3, round) {
             let mut app = open_at("verify-then-retry", "late-commit", 0);
             press_unchecked(&mut app, opener);
             let places = |app: &App| {

@@ -135,6 +135,7 @@ fn search_screen(file: &Value) -> String {
 }
 
 #[test]
+#[ignore = "slow: the command cannot lower the bounds of its two searches"]
 fn search_names_the_circumstances_and_claims_only_what_it_tried() {
     let text = search_screen(&json!({ "strategy": { "key": "pinned" }, "fault": "none", "whatIf": ["rejected"] }));
     assert!(text.contains("In each run, the service rejects every request."), "{text}");

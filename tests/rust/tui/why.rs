@@ -184,10 +184,11 @@ fn every_case_is_explained() {
     let cases = sampled(gallery::cases(), 8);
     let explanations: Vec<String> = cases.map(|(case, scenario)| explanation(case, &scenario)).collect();
     if is_thorough() {
-        return assert_snapshot!("cases", explanations.join("\n"));
-    }
-    let all = include_str!("snapshots/rust__tui__why__cases.snap");
-    for explanation in explanations {
-        assert!(all.contains(&explanation), "`cargo thorough` updates the snapshot\n{explanation}");
+        assert_snapshot!("cases", explanations.join("\n"));
+    } else {
+        let all = include_str!("snapshots/rust__tui__why__cases.snap");
+        for explanation in explanations {
+            assert!(all.contains(&explanation), "`cargo thorough` updates the snapshot\n{explanation}");
+        }
     }
 }

@@ -14,7 +14,8 @@ use retryscope::tui::live::Feed;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::view::SIZE_MIN;
 
-use crate::tui::paint::{open, paint, press, press_unchecked, sampled};
+use crate::tui::paint::{open, paint, press, press_unchecked};
+use crate::tui::sample::staggered;
 
 /// The most events and messages that one frame may visit.
 const FRAME_MAX: usize = 1_000;
@@ -47,8 +48,8 @@ const SCREENS: [&str; 11] = ["", "g", "m", "d", "?", "s", "w", "w ↓", "x", "x 
 
 #[test]
 fn a_frame_costs_the_same_however_long_the_run_is() {
-    for keys in SCREENS {
-        for share in sampled([3, 0, 5, 10], 3) {
+    for (round, keys) in SCREENS.into_iter().enumerate() {
+        for share in staggered([3, 0, 5, 10], 4, round) {
             let mut app = open(&long(1_000), Appearance::default());
             app.set_clock(Time::from_ms(app.trace().end().as_ms() / 10 * share + 500));
             press(&mut app, keys);

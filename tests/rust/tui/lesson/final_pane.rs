@@ -8,6 +8,7 @@ use serde_json::json;
 
 use super::{forward, lesson, page, present};
 use crate::tui::paint::{SIZE, opened, paint, press, press_in_vain, press_unchecked, screen, text};
+use crate::tui::sample::staggered;
 
 fn last_page() -> App {
     let mut app = lesson();
@@ -133,7 +134,7 @@ fn every_question_from_the_audience_is_listed_and_leads_back_with_one_key() {
             assert!(shown.contains(&format!("{label}{}", question.title)), "{shown}");
         }
         press(&mut app, "Esc");
-        for key in ["s", "End", "PgUp", "Esc"] {
+        for key in staggered(["s", "End", "PgUp", "Esc"], 4, index) {
             press(&mut app, &keys);
             let shown = screen(&app);
             assert!(shown.contains(&format!("Q&A: {}", question.title)) && shown.contains("Esc back"), "{shown}");

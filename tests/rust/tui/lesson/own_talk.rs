@@ -45,7 +45,7 @@ fn assert_no_payment(app: &App, size: (u16, u16)) {
 
 #[test]
 fn no_page_about_another_task_mentions_the_payment() {
-    for file in [EMAIL, TICKET] {
+    for file in sampled([EMAIL, TICKET], 2) {
         let scenario = Scenario::from_json(file).expect("a scenario");
         let mut all = String::new();
         each_page(lesson_from(&scenario, built_in_lesson()), |app| {
@@ -105,8 +105,14 @@ fn the_screens_over_a_page_use_the_task_of_the_lesson() {
 fn a_retold_challenge_has_the_same_solution_and_no_payment() {
     let task = Scenario::from_json(TICKET).expect("a scenario").task;
     let solution = |challenge: &ChallengeSpec| (challenge.best_moves().map(|moves| moves.count()), challenge.par());
-    for (original, retold) in ChallengeSpec::built_in(&Task::default()).iter().zip(ChallengeSpec::built_in(&task)) {
-        assert_eq!((solution(&retold), &retold.start().plain().task), (solution(original), &task));
+    let originals = ChallengeSpec::built_in(&Task::default());
+    let retellings = ChallengeSpec::built_in(&task);
+    for (original, retold) in sampled(originals.iter().zip(&retellings), 5) {
+        assert_eq!(solution(retold), solution(original));
+    }
+
+    for retold in &retellings {
+        assert_eq!(retold.start().plain().task, task);
         let texts = retold.challenge();
         let words = format!("{:?}", (&texts.name, &texts.ask, &texts.hints, retold.notes(), retold.moral()));
         assert!(["acme", "charg", "pay", "paid", "purchase"].iter().all(|word| !words.contains(word)), "{words}");

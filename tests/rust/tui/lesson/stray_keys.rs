@@ -5,6 +5,7 @@ use retryscope::tui::app::{App, Screen};
 
 use super::{each_page, forward, lesson};
 use crate::tui::paint::{press, press_unchecked, sampled, screen};
+use crate::tui::sample::staggered;
 
 const NAMED: &str =
     "→ ← ↑ ↓ PgUp PgDn Home End Enter Esc Tab BackTab Del Back space F1 F2 F3 F4 F5 F8 F9 F12 Ctrl-L Ctrl-S";
@@ -25,10 +26,10 @@ fn place(app: &App) -> String {
 fn after_any_key_esc_or_a_page_key_returns_to_the_page() {
     let characters = ('!'..='~').filter(|key| !key.is_ascii_uppercase() || "CFPZ".contains(*key)).map(String::from);
     let keys: Vec<String> = NAMED.split(' ').map(str::to_owned).chain(characters).collect();
-    for number in sampled(1..=lesson().lesson_state().progress().1, 9) {
+    for (round, number) in sampled(1..=lesson().lesson_state().progress().1, 9).enumerate() {
         let page = on_page(number);
         let reopen = || App::with_lesson(page.lesson_state().clone(), page.look).expect("short runs");
-        for key in &keys {
+        for key in staggered(&keys, 3, round) {
             let returns_with = |way: &str| {
                 let mut app = reopen();
                 // On the first and the last page, q quits at once.
@@ -75,7 +76,7 @@ fn a_clicker_leaves_what_if() {
 fn a_clicker_leaves_every_screen_that_a_stray_key_opens() {
     let either_key = ["j", "o", "j o", "w", "e", "y"].into_iter().flat_map(|stray| [(stray, "PgDn"), (stray, "PgUp")]);
     let with_own_pages = ["m", "d", "?"].into_iter().flat_map(|stray| [(stray, "PgUp"), (stray, "PgDn PgUp PgUp")]);
-    for (stray, clicks) in either_key.chain(with_own_pages) {
+    for (stray, clicks) in sampled(either_key.chain(with_own_pages), 3) {
         for number in [5, lesson().lesson_state().progress().1] {
             let mut app = on_page(number);
             // The summary has no one run to explain.

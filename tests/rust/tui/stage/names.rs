@@ -6,7 +6,7 @@ use retryscope_core::internal::names;
 use serde_json::{Value, json};
 
 use super::Stage;
-use crate::tui::paint::{SIZE, at_end, paint, press, press_unchecked, text};
+use crate::tui::paint::{SIZE, at_end, paint, press, press_unchecked, sampled, text};
 
 fn scenario(file: &Value) -> Scenario {
     Scenario::from_json(&file.to_string()).expect("a scenario")
@@ -58,7 +58,7 @@ fn a_wider_window_never_has_a_shorter_form() {
             let agent = Stage::of(&app, (columns, 28)).agent().concat();
             forms.iter().position(|form| agent.contains(form)).unwrap_or_else(|| panic!("{columns}: {agent}"))
         };
-        let chosen: Vec<usize> = (60..=160).map(form_at).collect();
+        let chosen: Vec<usize> = sampled(60..=160, 5).map(form_at).collect();
         assert!(chosen.is_sorted_by(|narrower, wider| narrower >= wider), "{forms:?}: {chosen:?}");
     }
 }

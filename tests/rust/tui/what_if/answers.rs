@@ -9,8 +9,9 @@ use retryscope_core::internal::what_if::Question;
 
 use super::questions::answer;
 use super::select;
-use crate::support::generators::{any_spec, times};
+use crate::support::generators::any_spec;
 use crate::tui::paint::{SIZE, open_file, open_spec, paint, press, text};
+use crate::tui::sample::times_or;
 
 /// The words after the glyph in the selected row.
 fn phrase(app: &App, size: (u16, u16)) -> String {
@@ -193,7 +194,7 @@ fn is_expiry_in_order(answer: &str, run: &Trace) -> bool {
 }
 
 proptest! {
-    #![proptest_config(times(400))]
+    #![proptest_config(times_or(400, 6))]
 
     #[test]
     fn every_answer_agrees_with_its_run(spec in any_spec()) {

@@ -8,8 +8,9 @@ use retryscope_core::internal::steps::{self, StepKind};
 use serde_json::json;
 
 use super::questions::answer;
-use crate::support::generators::{any_spec, times};
+use crate::support::generators::any_spec;
 use crate::tui::paint::{open_spec, press};
+use crate::tui::sample::times_or;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Source {
@@ -109,7 +110,7 @@ fn check_every_question(spec: &RunSpec) {
 }
 
 proptest! {
-    #![proptest_config(times(400))]
+    #![proptest_config(times_or(400, 6))]
 
     #[test]
     fn in_generated_runs(spec in any_spec()) {

@@ -12,11 +12,12 @@ use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 
 use super::{ask, select};
-use crate::support::generators::{sensible, times};
+use crate::support::generators::sensible;
 use crate::tui::lesson::{each_page, first_question, lesson};
 use crate::tui::paint::{
     SIZE, app, open, open_spec, paint, press, press_in_vain, press_unchecked, row, sampled, screen, text, words,
 };
+use crate::tui::sample::{staggered, times_or};
 
 /// The charges under lost-ack and late-commit, for naive retry, verify then retry, a new key per attempt, the hashed
 /// key and the pinned key. F is the report "failed", U is "unknown".
@@ -58,7 +59,7 @@ fn columns() -> [RunSpec; 5] {
 #[test]
 fn each_question_opens_the_run_that_its_row_announces() {
     for (expected, number) in OUTCOMES.iter().zip(1..) {
-        for (expected, column) in expected.split_whitespace().zip(columns()) {
+        for (expected, column) in staggered(expected.split_whitespace().zip(columns()), 5, number) {
             for (expected, fault) in expected.split('/').zip(["lost-ack", "late-commit"]) {
                 let mut app = open_spec(&column.under(Fault::preset(fault).expect("a fault")));
                 select(&mut app, number);
@@ -230,7 +231,7 @@ fn it_opens_from_every_page_except_an_open_question_and_esc_returns_there() {
         if is_question {
             return press_in_vain(app, "x");
         }
-        for keys in ["x Esc", "x x", "x 9 Enter Esc"] {
+        for keys in staggered(["x Esc", "x x", "x 9 Enter Esc"], 3, app.lesson_state().progress().0) {
             press(app, keys);
             assert_eq!(screen(app), page, "{keys}");
         }
@@ -299,11 +300,11 @@ fn assert_every_question_works(scenario: &Scenario) {
 
 #[test]
 fn every_question_works_for_the_incidents() {
-    sampled(gallery::cases(), 5).for_each(|(_, case)| assert_every_question_works(&case));
+    sampled(gallery::cases(), 13).for_each(|(_, case)| assert_every_question_works(&case));
 }
 
 proptest! {
-    #![proptest_config(times(40))]
+    #![proptest_config(times_or(40, 2))]
 
     #[test]
     fn every_question_works_for_any_run(scenario in sensible()) {

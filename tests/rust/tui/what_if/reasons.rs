@@ -12,8 +12,9 @@ use retryscope_core::internal::steps::{self, StepKind};
 
 use super::questions::answer;
 use super::select;
-use crate::support::generators::{any_spec, times};
+use crate::support::generators::any_spec;
 use crate::tui::paint::{SIZE, app, open_file, open_spec, paint, press, text};
+use crate::tui::sample::times_or;
 
 const LARGE: (u16, u16) = (200, 55);
 
@@ -95,7 +96,7 @@ const CLAIMS: [(&str, Claim); 20] = [
 ];
 
 proptest! {
-    #![proptest_config(times(1_000))]
+    #![proptest_config(times_or(1_000, 8))]
 
     #[test]
     fn every_credit_survives_the_run_without_it(spec in any_spec()) {

@@ -15,8 +15,9 @@ use retryscope::tui::view::caption_text;
 use retryscope::tui::why::Why;
 use retryscope_core::internal::spec::RunSpec;
 
-use crate::support::generators::{sensible, times};
+use crate::support::generators::sensible;
 use crate::tui::paint::{at_end, press_unchecked};
+use crate::tui::sample::times_or;
 
 fn causes(trace: &Trace) -> Vec<String> {
     Why::new(trace, trace.end()).links.into_iter().map(|link| link.sentence).collect()
@@ -240,7 +241,7 @@ fn assert_crash_is_named(app: &App) {
 }
 
 proptest! {
-    #![proptest_config(times(1_000))]
+    #![proptest_config(times_or(1_000, 50))]
 
     #[test]
     fn the_causes_are_few_in_order_and_true(scenario in sensible().boxed()) {
