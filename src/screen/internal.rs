@@ -56,7 +56,8 @@ pub fn host_workshop(app: &mut App, server: impl WorkshopServer + 'static) {
     app.host_workshop(Box::new(server));
 }
 
-/// Moves a workshop that has just been opened to a checkpoint. Returns `false`, and changes nothing, if that does not fit.
+/// Moves a workshop that has just been opened to a checkpoint. Returns `false`, and changes nothing, if that does not
+/// fit.
 pub fn resume_workshop(app: &mut App, checkpoint: &Checkpoint) -> bool {
     app.resume_workshop(checkpoint).is_some()
 }

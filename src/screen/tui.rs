@@ -1,7 +1,8 @@
 //! The terminal user interface, at its released paths.
 //!
-//! This module holds re-exports, deprecated code, and the released methods that start threads. No other module of this crate imports it. A renamed enum
-//! stays a re-export, although rustc cannot deprecate one: `use Alias::Variant` does not compile for a type alias.
+//! This module holds re-exports, deprecated code, and the released methods that start threads. No other module of this
+//! crate imports it. A renamed enum stays a re-export, although rustc cannot deprecate one: `use Alias::Variant` does
+//! not compile for a type alias.
 
 mod deprecated;
 mod threads;

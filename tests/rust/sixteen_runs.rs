@@ -64,8 +64,8 @@ fn output_of(name: &str, source: &str) -> String {
     let commands = &blocks("sh")[0];
     let (build, run) = commands.split_once('\n').unwrap();
     let arguments = build.strip_prefix("rustc ").unwrap().split(' ');
-    let built = Command::new("rustc").args(arguments).current_dir(&folder).output().unwrap();
-    assert!(built.status.success() && built.stderr.is_empty(), "{}", String::from_utf8_lossy(&built.stderr));
+    let compiler = Command::new("rustc").args(arguments).current_dir(&folder).output().unwrap();
+    assert!(compiler.status.success() && compiler.stderr.is_empty(), "{}", String::from_utf8_lossy(&compiler.stderr));
 
     let output = Command::new(folder.join(run.trim())).output().unwrap();
     assert!(output.status.success(), "{output:?}");

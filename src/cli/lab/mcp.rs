@@ -34,8 +34,8 @@ pub(super) struct McpOptions {
     errors: ErrorStyle,
     /// Count effects with one of the server's tools
     ///
-    /// A tool name, such as list-orders. JSON arguments may follow it. The tool must return a number or a complete list;
-    /// select it with --pointer.
+    /// A tool name, such as list-orders. JSON arguments may follow it. The tool must return a number or a complete
+    /// list; select it with --pointer.
     #[arg(long, value_name = "TOOL", group = "counter")]
     count_tool: Option<CountTool>,
 }

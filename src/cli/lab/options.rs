@@ -46,8 +46,9 @@ pub struct LabOptions {
     faults: Vec<String>,
     /// Number of effects that the client intends
     ///
-    /// The most reliable verdict: with the mock or a count, nothing is inferred about tasks. Counts rows, so a bulk request
-    /// for three rows is 3. The verdict then also sets the exit status without a client command, and with --mcp-stdio.
+    /// The most reliable verdict: with the mock or a count, nothing is inferred about tasks. Counts rows, so a bulk
+    /// request for three rows is 3. The verdict then also sets the exit status without a client command, and with
+    /// --mcp-stdio.
     #[arg(long, value_name = "N", value_parser = parse_effects, help_heading = MAIN)]
     expect: Option<NonZeroU32>,
     /// Forward to your service instead of the mock
@@ -55,14 +56,15 @@ pub struct LabOptions {
     upstream: Option<Address>,
     /// Count its effects with a request: "GET /orders"
     ///
-    /// The response must hold a complete list or a total. For a POST, a JSON body follows the path. "@FILE" reads the whole
-    /// request from a file. Without a count, effects are inferred from responses.
+    /// The response must hold a complete list or a total. For a POST, a JSON body follows the path. "@FILE" reads the
+    /// whole request from a file. Without a count, effects are inferred from responses.
     #[arg(long, value_name = "REQUEST", group = "counter", requires = "upstream", help_heading = MAIN)]
     count: Option<String>,
     /// Requests that write: "POST /orders" [default: every POST]
     ///
     /// A method, a path and optionally text in the body: "POST /orders", "PUT /v1/*", "POST /graphql mutation". May be
-    /// repeated. Other requests pass through. With --mcp-stdio, a tool name; the default is every tool that is not read-only.
+    /// repeated. Other requests pass through. With --mcp-stdio, a tool name; the default is every tool that is not
+    /// read-only.
     #[arg(long = "match", value_name = "REQUEST", help_heading = MAIN)]
     pub(super) patterns: Vec<String>,
 
@@ -108,14 +110,15 @@ pub struct LabOptions {
     contract: Option<Contract>,
     /// Mock any vendor's API: accept every path, respond with BODY or "@FILE"
     ///
-    /// Each POST and PATCH counts as an effect, unless --match selects the writes. The default body is JSON with "ok" and
-    /// "id".
+    /// Each POST and PATCH counts as an effect, unless --match selects the writes. The default body is JSON with "ok"
+    /// and "id".
     #[arg(long, value_name = "BODY", num_args = 0..=1, default_missing_value = "", help_heading = SERVICE)]
     #[arg(conflicts_with_all = ["upstream", "mcp_stdio", "keep_host", "ca_cert", "counter"])]
     any_path: Option<String>,
     /// Give injected errors this BODY or "@FILE", for an SDK that parses them
     ///
-    /// {status} in the body becomes the status code. Needs --any-path or --upstream. The service's own errors are unchanged.
+    /// {status} in the body becomes the status code. Needs --any-path or --upstream. The service's own errors are
+    /// unchanged.
     #[arg(long, value_name = "BODY", conflicts_with_all = ["mcp_stdio", "watch"], help_heading = SERVICE)]
     error_body: Option<String>,
     /// Forward the client's Host header, for signed requests
@@ -127,8 +130,8 @@ pub struct LabOptions {
 
     /// Header or field that identifies a task
     ///
-    /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order, metadata.order.
-    /// With --any-path, it also names the place from which the vendor reads the idempotency key.
+    /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order,
+    /// metadata.order. With --any-path, it also names the place from which the vendor reads the idempotency key.
     #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     #[arg(help_heading = VERDICT)]
     key: Option<String>,
@@ -151,15 +154,16 @@ pub struct LabOptions {
     settle: Option<SimDuration>,
     /// Also fail on an untested task or retry, or a wrong report
     ///
-    /// Exit 1 if no fault touched a task, if a delay provoked no retry, or if the client reported a failure although the
-    /// task took effect. The verdict then also sets the exit status without a client command, and with --mcp-stdio.
+    /// Exit 1 if no fault touched a task, if a delay provoked no retry, or if the client reported a failure although
+    /// the task took effect. The verdict then also sets the exit status without a client command, and with --mcp-stdio.
     #[arg(long, help_heading = VERDICT)]
     strict: bool,
     /// For APIs without keys: require at most one effect and a true report
     ///
-    /// A task may then stay undone. The report completed is true only with an effect, failed only without one, and unknown
-    /// always. A delay that provokes no retry fails the run. --faults then includes none, and "all" leaves out the faults
-    /// that copy a request. The mock of --any-path ignores keys, unless --contract is given. A real service needs a count.
+    /// A task may then stay undone. The report completed is true only with an effect, failed only without one, and
+    /// unknown always. A delay that provokes no retry fails the run. --faults then includes none, and "all" leaves out
+    /// the faults that copy a request. The mock of --any-path ignores keys, unless --contract is given. A real service
+    /// needs a count.
     #[arg(long, conflicts_with = "watch", help_heading = VERDICT)]
     at_most_once: bool,
 

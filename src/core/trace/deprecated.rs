@@ -11,8 +11,8 @@ use super::world::Gap;
 use super::{Event, OutcomeKind, Report, Snapshot, Tally, Trace, Verdict};
 use crate::model::{Scenario, Time};
 
-// Enums are re-exported, although rustc then gives no warning, because `use Alias::Variant` does not work through a type
-// alias.
+// Enums are re-exported, although rustc then gives no warning, because `use Alias::Variant` does not work through a
+// type alias.
 pub use super::cause::LinkKind as Kind;
 pub use super::event::{Delivery as Fate, EventKind as What, Response as Answer};
 pub use super::story::Actor as Who;

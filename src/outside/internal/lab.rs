@@ -64,8 +64,8 @@ pub fn mask_command(words: Vec<String>) -> Vec<String> {
 
 /// The extra runs of `--faults all` for an MCP client.
 ///
-/// If the mock answers a tool call with an event stream, a reset comes after the response's headers. A client may handle an
-/// earlier reset differently, so the command repeats those faults while the mock answers with JSON.
+/// If the mock answers a tool call with an event stream, a reset comes after the response's headers. A client may
+/// handle an earlier reset differently, so the command repeats those faults while the mock answers with JSON.
 pub mod early_reset {
     use retryscope_core::model::Fault;
 

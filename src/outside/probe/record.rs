@@ -243,11 +243,11 @@ impl Builder<'_> {
     }
 
     /// The effect that a replay most likely reports. The same key counts most, then the same response, then the order.
-    fn likeliest_original(&self, replay: &Exchange, reply: &Reply) -> Option<ChargeId> {
+    fn likeliest_original(&self, repeat: &Exchange, reply: &Reply) -> Option<ChargeId> {
         let (_, charge) = self.charges.iter().min_by_key(|(index, _)| {
             let writer = &self.trial.exchanges[**index];
             let has_same_response = writer.success().is_some_and(|original| original.has_same_content(reply));
-            (writer.key != replay.key, !has_same_response)
+            (writer.key != repeat.key, !has_same_response)
         })?;
         Some(*charge)
     }

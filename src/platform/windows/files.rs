@@ -1,4 +1,5 @@
-//! Per-user directories and private files. They inherit the access list of `%LOCALAPPDATA%`, which excludes other users.
+//! Per-user directories and private files. They inherit the access list of `%LOCALAPPDATA%`, which excludes other
+//! users.
 
 use std::env;
 use std::fs::{self, File};

@@ -40,8 +40,8 @@ pub fn capture_mouse(enabled: bool) -> io::Result<()> {
 
 /// Whether this is the classic console window, whose fonts lack symbols such as check marks and rounded corners.
 ///
-/// Only that window keeps its scrollback in the console's buffer. In Windows Terminal, VS Code and mintty, the buffer is
-/// as tall as the window. `WT_SESSION` would not do: it is unset if Windows Terminal opens as the default terminal.
+/// Only that window keeps its scrollback in the console's buffer. In Windows Terminal, VS Code and mintty, the buffer
+/// is as tall as the window. `WT_SESSION` would not do: it is unset if Windows Terminal opens as the default terminal.
 /// Call this before switching to the alternate screen, which has no scrollback.
 pub fn has_limited_font() -> bool {
     ScreenBuffer::current().and_then(|buffer| buffer.info()).is_ok_and(|info| {

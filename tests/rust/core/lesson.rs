@@ -373,9 +373,9 @@ fn the_story_is_true_of_any_task() {
         json!({ "id": "d", "tool": "post", "args": { "to": ["a", { "b": null }], "ratio": 0.1 } }),
     ] {
         let task: Task = serde_json::from_value(task).unwrap();
-        let talk = Talk::from_json(&full_text(&task)).unwrap_or_else(|errors| panic!("{task:?}: {errors}"));
-        assert_eq!(effects(&talk), expected, "{task:?}");
-        let Talk { lesson, staging, .. } = talk;
+        let adapted = Talk::from_json(&full_text(&task)).unwrap_or_else(|errors| panic!("{task:?}: {errors}"));
+        assert_eq!(effects(&adapted), expected, "{task:?}");
+        let Talk { lesson, staging, .. } = adapted;
         assert_eq!(lesson.beats[0].scenario.task, task);
         // A real incident keeps its own task.
         let beats = lesson.beats.iter().zip(&staging);

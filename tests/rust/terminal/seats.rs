@@ -4,6 +4,7 @@ use crate::room::seats::Browser;
 use crate::terminal::session::{Session, wait_for};
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "injecting a panic needs debug assertions, which `cargo thorough` has")]
 fn the_projector_counts_seats_and_survives_a_contained_panic() {
     let session = ["challenge", "--no-save", "--room", "--port", "0"].into_iter().fold(Session::new(), Session::arg);
     let mut session = session.start_with_fault("contained");

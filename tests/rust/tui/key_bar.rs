@@ -103,11 +103,11 @@ fn a_hint_is_dropped_before_the_gaps_narrow() {
 
 #[test]
 fn the_text_of_the_summary_touches_neither_the_table_nor_the_bar() {
-    for (mut app, key) in [(opened(), "s"), (lesson(), "End")] {
-        press(&mut app, key);
-        play_out(&mut app);
-        let headings = find(&screen(&app), "verify then").y;
-        let buffer = paint(&app, SIZE);
-        assert_eq!([row(&buffer, headings - 1), row(&buffer, SIZE.1 - 2)], ["", ""], "{}", screen(&app));
+    for (app, key) in [(&mut opened(), "s"), (&mut lesson(), "End")] {
+        press(app, key);
+        play_out(app);
+        let headings = find(&screen(app), "verify then").y;
+        let buffer = paint(app, SIZE);
+        assert_eq!([row(&buffer, headings - 1), row(&buffer, SIZE.1 - 2)], ["", ""], "{}", screen(app));
     }
 }

@@ -106,7 +106,8 @@ fn with_default_key_handling(scenario: &Scenario) -> Scenario {
     scenario
 }
 
-/// An answer that gives all agents the first agent's policy. `None` if they share it already, or if any of them crashes.
+/// An answer that gives all agents the first agent's policy. `None` if they share it already, or if any of them
+/// crashes.
 fn one_policy(scenario: &Scenario) -> Option<Answer> {
     let mut others = scenario.to_expanded_json()["others"].take();
     let own = others.as_array_mut()?.iter_mut().filter_map(|other| other.as_object_mut()?.remove("strategy")).count();

@@ -24,8 +24,8 @@ pub struct Prevention {
     pub swept: SweepResult,
 }
 
-/// The smallest policy change that prevents this kind of outcome under every plan. Otherwise it changes other answers too. Only
-/// returns a change that fixes this particular run.
+/// The smallest policy change that prevents this kind of outcome under every plan. Otherwise it changes other answers
+/// too. Only returns a change that fixes this particular run.
 #[deprecated(note = "use `advise`")]
 pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     let try_fix = |scenario: &Scenario, fix: Fix, todo: Vec<String>| {

@@ -44,11 +44,11 @@ fn every_command_finds_its_votes_until_the_host_starts_afresh() {
             }
 
             let votes = expected[command].get_or_insert_default();
-            let voter = random.random_range(0..PHONES);
+            let phone = random.random_range(0..PHONES);
             let option = random.random_range(0..4);
-            let round = round_of(&state(&mut phones[voter]));
-            assert_eq!(phones[voter].vote(round, option), 200);
-            votes[voter] = Some(option);
+            let round = round_of(&state(&mut phones[phone]));
+            assert_eq!(phones[phone].vote(round, option), 200);
+            votes[phone] = Some(option);
             assert_eq!(votes_of(&mut phones), *votes, "seed {seed}, start {start}");
 
             match random.random_range(0..5) {

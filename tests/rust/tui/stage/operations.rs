@@ -28,13 +28,13 @@ fn a_replay_is_red_at_once_if_it_swallows_another_operation() {
     let file = json!({"strategy": {"key": "hashed"}, "fault": "none", "others": second_invoice()});
     let mut swallowed = open_file(&file.to_string());
     swallowed.set_clock(Time::from_ms(62_000));
-    let retried = open_at("pinned-intent-key", "lost-ack", 35);
+    let mut retried = open_at("pinned-intent-key", "lost-ack", 35);
 
-    for (mut app, role) in [(swallowed, StyleRole::Bad), (retried, StyleRole::Good)] {
+    for (app, role) in [(&mut swallowed, StyleRole::Bad), (&mut retried, StyleRole::Good)] {
         let expected = Appearance::default().style(role).fg.expect("a colour");
-        assert_eq!([colour_of(&app, "seen before"), colour_of(&app, "no new charge")], [expected; 2]);
-        press(&mut app, "c");
-        assert_eq!(colour_of(&app, "seen"), expected, "{}", screen(&app));
+        assert_eq!([colour_of(app, "seen before"), colour_of(app, "no new charge")], [expected; 2]);
+        press(app, "c");
+        assert_eq!(colour_of(app, "seen"), expected, "{}", screen(app));
     }
 }
 
