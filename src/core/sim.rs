@@ -2,6 +2,9 @@
 //! in code. Reuse a [`Simulator`] for many runs.
 //!
 //! A run depends only on its scenario: there is no I/O, no system clock, and all randomness comes from the seed.
+//!
+//! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys, which the simulator reads as `rules`. It
+//! is *plain* if it has none of those.
 #![warn(missing_docs)]
 
 mod agent;
@@ -122,9 +125,10 @@ pub struct Simulator {
     /// The clients' shared cache of successes.
     memo: Vec<(TaskId, ArgsId)>,
     drawn: Vec<DrawnPause>,
-    /// Used only by a run with rules.
+    /// The records and other state that outlive an agent's restart. A plain run does not use them.
     shared: rules::Shared,
-    /// Used only by a live run: the charge that the request in hand overwrites, instead of adding another.
+    /// Used only with real clients: if the current request is a PUT that repeats an earlier one, the effect of that
+    /// one. No further effect is then added.
     overwritten: Option<ChargeId>,
 }
 
@@ -219,6 +223,7 @@ struct Run<'a, R> {
     others_wake: (Time, AgentId),
     /// The number of agents that have not finished.
     active_agents: usize,
+    /// The time of the latest report. Once all agents have finished, messages arrive only until `horizon` after it.
     reported_at: Time,
 }
 

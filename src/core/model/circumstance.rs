@@ -1,6 +1,6 @@
 //! Circumstances: things that happen to an agent whatever its strategy, such as a restart or a reworded retry.
 //!
-//! A circumstance holds for the whole run. Some are *settings*, which a plain scenario can state: "the key expires"
+//! A circumstance holds for the whole run. Some are *settings*, which are fields of a `Scenario`: "the key expires"
 //! is a short retention. The others are *rules*, which the simulator evaluates as it runs: under "no response ever
 //! comes", a response is lost whichever agent it is for, and however often that agent has restarted.
 //!

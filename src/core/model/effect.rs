@@ -1,4 +1,6 @@
 //! Vocabulary for a tool's side effect: a charge, an e-mail, or whatever the task defines.
+//!
+//! A *look-alike lookup* searches the ledger for an effect with certain equal arguments, such as customer and amount.
 
 mod excerpt;
 mod grammar;

@@ -7,9 +7,10 @@
 //! { "strategy": { "key": "pinned" }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
 //! ```
 //!
-//! Its *plain* scenario has no crash, and its [`Settings`] have one. Neither has the record, so simulating either
-//! alone can give another run. A spec is itself *plain* if its scenario says everything: it has no circumstance, and
-//! only keys that a [`Strategy`] can state.
+//! A spec holds two scenarios. The *plain* one is as the file states it, without `whatIf`, so here it has no crash. The
+//! [`Settings`] have the circumstances applied, so here they have one. Neither can hold the record of a pinned key, so
+//! always simulate the spec itself. A spec is called *plain* too if its plain scenario says everything: it has no
+//! circumstance, and only keys that a [`Strategy`] can state.
 
 mod check;
 pub(crate) mod conversion;
@@ -94,7 +95,8 @@ impl RunSpec {
         self.with(|parts| parts.plain.horizon = parts.plain.horizon.max(latest))
     }
 
-    /// The same run, with the settings of its circumstances in its plain scenario, where they can be varied one by one.
+    /// The same run, with its circumstances written into its plain scenario as far as possible. For example,
+    /// `key-expires` becomes a `retention` of 20 s, which can then be varied like any other field.
     pub fn flattened(&self) -> Self {
         let Some(parts) = self.parts() else { return self.clone() };
         let mut flat = Parts::of(Scenario::clone(&self.settings));
@@ -159,7 +161,10 @@ impl RunSpec {
     pub fn left_out(&self) -> Vec<&Circumstance> {
         let is_full = self.settings.others.len() + 1 >= Scenario::AGENTS_MAX;
         match self.parts() {
-            Some(parts) if is_full => parts.settings().1,
+            Some(parts) if is_full => {
+                let (_, left_out) = parts.settings();
+                left_out
+            }
             _ => Vec::new(),
         }
     }
@@ -199,7 +204,8 @@ impl Scenario {
     }
 }
 
-/// A changed preset must not pass for the original in a saved file. Screens still show a strategy's usual title.
+/// Renames presets whose fields have changed, so that a saved file does not pass them off as the originals.
+/// `naive-retry` becomes `naive retry`, which looks the same on screen, and `keyed` becomes `keyed-changed`.
 pub(crate) fn rename_changed_presets(scenario: &mut Scenario) {
     fn is_changed_preset<T: Preset>(value: &T) -> bool {
         T::named(value.name()).is_some_and(|preset| preset != *value)

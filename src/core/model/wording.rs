@@ -29,7 +29,7 @@ const HEADINGS: [&str; 12] = [
 const ADDED_NAME: &str = "description";
 
 /// Opening words that can be exchanged without changing the meaning. Each pair differs in its first letter and in its
-/// length, so that the back row sees two texts.
+/// length, so that the two look different even on a distant projector.
 const OPENINGS: [(&str, &str); 13] = [
     ("Your", "Please note: your"),
     ("The", "Please note: the"),
@@ -77,7 +77,8 @@ impl Wordings {
         Self { name: ADDED_NAME.to_owned(), first, retry }
     }
 
-    /// The longest text that an author's `drift` changes. Another customer or currency is no rewording.
+    /// The longest text that `drift` changes, which holds the arguments that a file sets for a retry. Another customer
+    /// or currency is no rewording.
     pub(crate) fn in_drift(task: &Task, drift: &Map<String, Value>) -> Option<Self> {
         let rewording = |(name, retry): (&String, &Value)| {
             let first = match task.args.map().get(name) {

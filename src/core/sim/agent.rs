@@ -13,12 +13,13 @@ pub(super) struct Agent {
     pub(super) crashes_at: Time,
     /// The current attempt, from 1. Zero before the first.
     pub(super) attempt: u32,
-    /// The number of attempts lost in a crash.
+    /// The number of attempts that it no longer remembers. If a crash loses attempts 1 and 2, the agent takes attempt 3
+    /// for its first.
     pub(super) forgotten: u32,
     /// The current attempt's idempotency key.
     pub(super) key: Option<Key>,
     pub(super) args: ArgsId,
-    /// Transport-level retries in the current attempt.
+    /// How often the *transport*, an SDK or HTTP client below the agent, has resent the current attempt.
     pub(super) resent: u32,
     pub(super) attempt_started_at: Time,
     /// The start of the first attempt that it remembers.
@@ -27,7 +28,7 @@ pub(super) struct Agent {
     pub(super) pauses_until: Option<Time>,
     /// The time of the transport's next resend.
     pub(super) resends_at: Time,
-    /// The generation of its per-run key, from 1.
+    /// Which key it has under the key policy `per-run`: 1 at first, and one more after each restart that loses the key.
     pub(super) run: u8,
 }
 
@@ -40,11 +41,13 @@ pub(super) enum Phase {
     Attempting(u32),
     /// The transport is backing off before a resend.
     Resending,
+    /// Backing off before its next lookup or attempt.
     Pausing,
     /// Waiting for the result of this lookup.
     LookingUp(MessageId),
-    /// Waiting for another attempt in the same record.
+    /// It pins its key, and waits for the result of an attempt of the same operation that is still in flight.
     Waiting,
+    /// Crashed, and not yet restarted.
     Down,
     Reported,
 }

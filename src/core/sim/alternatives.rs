@@ -106,7 +106,7 @@ fn without_no_ops(mut plan: FaultPlan) -> FaultPlan {
     plan
 }
 
-/// Three times the timeout (as in `late-commit`) or the latency, whichever is longer.
+/// How long a late message takes: three times the timeout (as in `late-commit`) or the latency, whichever is longer.
 fn late(trace: &Trace, agent: AgentId) -> SimDuration {
     let usual = trace.strategy_of(agent).timeout.max(trace.scenario().network.latency);
     SimDuration::ms(usual.as_ms().saturating_mul(3)).min(SimDuration::MAX)

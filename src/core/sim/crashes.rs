@@ -1,5 +1,6 @@
-//! The crashes of an agent: that of its strategy, and a second one if a restart happens beside it. The two never
-//! overlap, because the run's settings merge those that do.
+//! Crashes and resumes an agent. It can crash twice: by the `crash` field of its strategy, and by the circumstance
+//! `agent-restarts`. The latter is called the *second crash*, even if it comes earlier. The two never overlap, because
+//! overlapping crashes are merged before the run.
 
 use super::Run;
 use super::agent::{Agent, Phase};
@@ -39,7 +40,8 @@ impl<'a, R: Recorder> Run<'a, R> {
         times.filter(|at| *at > self.now).min().unwrap_or(Agent::NEVER)
     }
 
-    /// After its report, an agent starts again only if a crash loses that report.
+    /// Called when the agent reports. A later crash that keeps its progress is harmless, because the agent still knows
+    /// that it has finished. So only a crash that loses its progress stays scheduled.
     #[cold]
     pub(super) fn skip_harmless_crashes(&mut self) {
         let loses_progress = |crash: &Crash| crash.progress == Survival::Lost;
@@ -65,7 +67,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     #[cold]
     pub(super) fn resume(&mut self) {
         let Some(crash) = self.current_crash() else { return };
-        // Only a generated key can be lost. A derived key is derived again.
+        // Only a `per-run` key can be lost. A key that is computed from the operation is simply computed again.
         let key_kept = crash.key == Survival::Kept || self.spec.strategy.key != KeyPolicy::PerRun;
         self.resume_with(key_kept, crash.progress == Survival::Kept);
     }

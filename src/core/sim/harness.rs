@@ -61,6 +61,7 @@ impl<R: Recorder> Run<'_, R> {
         }
 
         let AgentSpec { strategy, args, drifted, .. } = *self.spec;
+        // A strategy's `drift` changes the arguments from some attempt on, as a new timestamp would.
         self.agent.args = match &strategy.drift {
             Some(drift) if self.agent.nth() + 1 >= drift.from_attempt.get() => drifted,
             _ => args,
@@ -75,6 +76,8 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn key_of_strategy(&self) -> Option<Key> {
         let AgentSpec { strategy, args, .. } = *self.spec;
         let agent = &self.agent;
+        // The intent key is computed from the operation ID, the tool and arguments: those of this attempt with
+        // `key_follows`, and otherwise the original ones.
         let intent = match &strategy.drift {
             Some(drift) if drift.key_follows => Key::Intent(agent.args),
             _ => Key::Intent(args),
@@ -139,7 +142,8 @@ impl<R: Recorder> Run<'_, R> {
         }
         self.record(self.id, EventKind::Arrived(message));
 
-        // A failure has the strategy's reaction, and perhaps a trigger on which the transport resends first.
+        // `reaction` is what the agent does about a failure. With a `trigger`, the transport (an SDK below the agent)
+        // may resend the request instead, and the agent does not see this failure.
         let strategy = self.spec.strategy;
         let (reaction, trigger) = match answer {
             Response::Success { .. } => {
@@ -194,7 +198,7 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// Backs off, unless only the report is left.
+    /// Backs off. If no attempt or lookup would follow, it reports at once instead.
     #[inline]
     fn pause(&mut self, at_least: SimDuration) {
         let strategy = self.spec.strategy;
@@ -280,7 +284,7 @@ impl<R: Recorder> Run<'_, R> {
         });
     }
 
-    /// Applies `onUnverified`. The backoff has already passed, so a retry starts immediately.
+    /// Reacts to a lookup that failed, timed out or was impossible. The backoff has passed, so a retry starts at once.
     fn on_unverified(&mut self) {
         match self.spec.strategy.on_unverified {
             Reaction::Retry => self.next_attempt(),
@@ -298,7 +302,8 @@ impl<R: Recorder> Run<'_, R> {
         self.report(Report::Completed);
     }
 
-    /// Reports the agent's final status. The agent stays active only if a crash or a repeated turn will start it again.
+    /// Reports the agent's final status. The agent stays active only if it will run the operation again, after a crash
+    /// or under the circumstance `turn-repeats`.
     #[inline]
     pub(super) fn report(&mut self, mut report: Report) {
         let mut starts_again_at = Agent::NEVER;
@@ -354,7 +359,7 @@ impl<R: Recorder> Run<'_, R> {
 
     // ── The success cache, jitter and crashes ────────────────────────────────────────────────────
 
-    /// Reports success if the cache covers the next request, and returns whether it did.
+    /// Reports success without sending if the client has cached one for this request. Returns whether it did.
     #[inline]
     pub(super) fn reports_cached_success(&mut self) -> bool {
         let is_cached = self.spec.strategy.memo != SuccessCache::None && self.has_cached_success();
@@ -365,7 +370,8 @@ impl<R: Recorder> Run<'_, R> {
         is_cached
     }
 
-    /// Whether the success cache covers the next request.
+    /// Whether an agent has cached a success of the same task or with the same arguments, as the strategy's `memo`
+    /// says.
     #[cold]
     fn has_cached_success(&self) -> bool {
         let AgentSpec { strategy, task: own, .. } = *self.spec;

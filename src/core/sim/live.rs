@@ -3,6 +3,10 @@
 //!
 //! It uses the simulator's queue, network, service and store, but no retry harness: the client brings its own. Time
 //! only passes through [`Live::advance`].
+//!
+//! A *call* is one request of a client, numbered from 1. It goes to the mock service, or to a real one, the *upstream*.
+//! Real clients do not say which calls are retries, so the run groups calls into tasks. By default, the mock service
+//! takes two charges of the customer `acme` for one task that was charged twice.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -384,6 +388,7 @@ impl Live {
         }
         let tasks = self.charged_each().len();
         match self.charges().last() {
+            // Every expected task has a charge already, so one more counts as a duplicate of the latest.
             Some(latest) if self.tasks_max.is_some_and(|max| tasks >= max) => latest.task,
             _ => TaskId(u32::try_from(tasks).unwrap_or(u32::MAX)),
         }
@@ -394,7 +399,8 @@ impl Live {
         self.names_of(call).find_map(|name| self.tasks.get(&name).copied())
     }
 
-    /// The names of a call's task: the assigned one, or by default its customer, or upstream its key and arguments.
+    /// The names of a call's task. A task that the caller has assigned comes first. Otherwise, calls to an upstream are
+    /// one task if they share a key or their arguments, and calls to the mock service if they share a customer.
     fn names_of(&self, call: u32) -> impl Iterator<Item = TaskName> + use<> {
         if call == NO_CALL {
             return [None, None].into_iter().flatten();

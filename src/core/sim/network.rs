@@ -22,7 +22,8 @@ impl<R: Recorder> Run<'_, R> {
                 if let Step::Request(_) = what {
                     self.record(agent, EventKind::Arrived(message));
                 }
-                self.serve(agent, message, call, matches!(what, Step::Done(_)));
+                let is_processed = matches!(what, Step::Done(_));
+                self.serve(agent, message, call, is_processed);
             }
             Step::Response { call, answer } => {
                 self.acknowledge(call, answer);
@@ -62,7 +63,8 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// Sends the client a connection error instead of a response.
+    /// Sends the client a connection error instead of a response. The connection was either `refused`, which the client
+    /// learns after a round trip, or else reset.
     #[cold]
     fn send_connection_error(&mut self, agent: AgentId, to: MessageId, call: u32, refused: bool) {
         let attempt = self.pending(call).attempt;
@@ -110,6 +112,7 @@ impl<R: Recorder> Run<'_, R> {
         let PendingCall { attempt, key, args, .. } = self.pending(call);
         let on_time = self.now + self.scenario.network.latency;
         let request = |copy_of| Payload::Request { attempt, call, copy_of, key, args };
+        // Here, `Once` always means a reset connection: `send_request` has handled its other cases.
         let first = match delivery {
             RequestDelivery::Once(_) | RequestDelivery::Refused => Delivery::Lost,
             RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. } => Delivery::Arrives(on_time),
@@ -180,7 +183,7 @@ impl<R: Recorder> Run<'_, R> {
         self.send(agent, payload, delivery, Step::Finding { to, result });
     }
 
-    /// The delivery of a response, given what the fault plan says.
+    /// The delivery of a response: as `planned`, unless the circumstance `no-responses` loses them all.
     #[inline]
     fn unless_all_are_lost(&self, planned: MessageDelivery) -> MessageDelivery {
         if self.rules.is_some_and(|rules| rules.loses_responses) { MessageDelivery::Lost } else { planned }

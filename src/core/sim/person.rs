@@ -1,8 +1,9 @@
 //! The person who resolves a record after a report of unknown.
 //!
-//! They list the record at the report, wait, and read the ledger. If the operation has an effect there, they resolve it
-//! as completed. Otherwise they resolve it as failed, and the agent runs it again. For example, a request takes 90 s
-//! and the person waits only 10 s. They find nothing, the agent sends a second request, and both take effect.
+//! At the report, they note the record's version (`listed`). Then they wait, and read the ledger. If the operation has
+//! an effect there, they resolve it as completed. Otherwise they resolve it as failed, and the agent runs it again. For
+//! example, a request takes 90 s and the person waits only 10 s. They find nothing, the agent sends a second request,
+//! and both take effect.
 
 use super::Run;
 use super::agent::{Agent, Phase};
@@ -20,7 +21,8 @@ impl<R: Recorder> Run<'_, R> {
             return;
         }
 
-        // Neither "completed" nor "failed" says what to do about a call with another amount.
+        // The harness also reports unknown if it refuses a retry with another amount. The simulated person is not asked
+        // then, because neither "completed" nor "failed" says which amount is right.
         let has_changed = self.state.shared.steps.last().is_some_and(|step| matches!(step.what, StepKind::Refuses(_)));
         let now = self.now;
         let operation = self.operation();
@@ -35,6 +37,7 @@ impl<R: Recorder> Run<'_, R> {
         self.step(StepKind::PersonWaits(at));
         // The run goes on until the person has decided.
         self.active_agents += 1;
+        // Every queued event needs a message id, but this one does not use it.
         let message = MessageId::from_index(0);
         self.state.queue.push(ScheduledEvent { at, agent: self.id, message, what: Step::PersonLooks });
     }

@@ -33,6 +33,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
         let record = match self.operation().record.take() {
             Some(record) if !record.needs_new_key(call, is_same_write(record.args)) => record,
+            // The intent key is free unless an earlier record has used it, or an agent without a record sends it.
             old => self.pin_new_key(old.is_none() && !rules.has_derived_key),
         };
         let decision = record.decide(call, pin.key_lifetime, patience(self.spec.strategy.timeout), now);
@@ -65,7 +66,8 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
     }
 
-    /// Once a key is saved, it does not matter how it was made. The first looks like the intent key, if that is free.
+    /// Starts a record with a key that no other has used. With `is_intent_key`, that is the key computed from the
+    /// operation ID and the call. Otherwise, it is named after the attempt. Once saved, both work alike.
     fn pin_new_key(&mut self, is_intent_key: bool) -> Record {
         let args = self.agent.args;
         let key = if is_intent_key { Key::Intent(args) } else { Key::Attempt(self.id, self.agent.attempt + 1) };
@@ -150,7 +152,8 @@ const fn result_of(response: Option<Response>, pin: &Pin) -> AttemptResult {
     match response {
         Some(Response::Success { .. }) => AttemptResult::Success,
         Some(Response::Broken { refused: true }) => AttemptResult::NotYet,
-        // A 429 may answer an SDK's hidden retry, so it is trusted only if there is no other way to retry.
+        // An SDK may charge, lose the response, retry unseen and get a 429. So a 429 counts as "no effect" only for a
+        // service without keys, where the harness could otherwise never retry.
         Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::NotYet,
         Some(Response::Refused(
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. },

@@ -1,4 +1,6 @@
 //! The event queue: message arrivals, finished work and lease expiries, in time order.
+//!
+//! A *lease* is the time for which a message broker waits for a response before it delivers a request again.
 
 use crate::model::{AgentId, ArgsId, Time};
 use crate::trace::{ChargeId, Key, MessageId, Response};
@@ -28,7 +30,7 @@ pub(super) enum Step {
         to: MessageId,
         result: LookupResult,
     },
-    /// The service re-examines a held request.
+    /// The service re-examines a request that had to wait for an earlier one with the same key.
     Again(u32),
     /// The service finishes processing a request.
     Done(u32),
@@ -60,7 +62,7 @@ pub(super) enum LookupResult {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LookupQuery {
-    /// A charge in this look-alike class.
+    /// A charge that looks like the agent's own, for example by customer and amount. Such charges share a `class`.
     LookAlike {
         class: u32,
         /// Only charges committed in this run, at or after this time.

@@ -3,12 +3,13 @@
 //! For example, a first call saves a key and sends it. A timeout makes the record unknown. A second call sends the same
 //! key again or, if the service may have forgotten it, is blocked. A person can then resolve the record.
 //!
-//! It follows the table in the starter's `once.py`, whose rows the comments name: S for the start of a call, F for the
-//! finish of an attempt, and R for a person's resolution. `tests/external/starter/test_simulator.py` compares every
-//! decision with that code.
+//! The real implementation of these rules is the library `once`, and `tests/external/starter/test_simulator.py`
+//! compares every decision with it. Tags such as S4 serve only to find the same rule in the table in `once.py`: S is
+//! for the start of a call, F for the finish of an attempt, and R for a person's resolution.
 //!
-//! The simulated person always passes the version that they listed. So here, no attempt is in flight in a failed record
-//! (S1, F4), and no earlier key may have worked (the second half of S6).
+//! In `once`, a person can also mark a record as failed while an attempt is in flight, so it has rules for an attempt
+//! that takes effect afterwards. This file needs none of those. Here, "failed" is refused if an attempt is in flight,
+//! or if the record has changed since the person *listed* it, that is, first looked at it.
 
 use crate::model::{AgentId, ArgsId, SimDuration, Time};
 use crate::trace::Key;
@@ -59,9 +60,9 @@ pub(super) enum RecordDecision {
     Send,
     /// The call asks again at this time, or when the record changes.
     Wait(Time),
-    /// The record is completed or failed.
+    /// The record is completed or failed, so the call reports that and sends nothing.
     Answer,
-    /// The service may not know the key.
+    /// The service may have forgotten the key, so a resend could charge again. The call reports unknown.
     Block,
 }
 
@@ -75,7 +76,7 @@ pub(super) enum AttemptResult {
     NotYet,
 }
 
-/// How long a call waits for an attempt in flight, which is in flight for `timeout`.
+/// How long a call waits for an earlier attempt's result before it sends its own: 10 s if attempts time out after 30 s.
 pub const fn patience(timeout: SimDuration) -> SimDuration {
     SimDuration::ms(timeout.as_ms() / 3)
 }
@@ -97,8 +98,9 @@ impl Record {
         }
     }
 
-    /// Whether a call must pin a new key (S2). Under the old key, the service may replay its rejection, or refuse
-    /// corrected arguments.
+    /// Whether a call must pin a new key (S2). A new call must after a failure, because the service may replay its
+    /// rejection under the old key. So must a call that corrects an amount before anything has taken effect, because
+    /// the service may refuse it. `is_same_write` means that the call has the record's material arguments.
     pub(super) fn needs_new_key(&self, call: OnceCall, is_same_write: bool) -> bool {
         match self.state {
             RecordState::Failed => call.known_key != Some(self.key),
@@ -133,6 +135,8 @@ impl Record {
 
         // S7: give an attempt in flight some time to finish, unless the key would expire meanwhile.
         if let Some(newest_start) = in_flight().map(|attempt| attempt.started_at).max() {
+            // With a patience of 10 s, a call at 00:04 waits until 00:10 for an attempt from 00:00. If newer attempts
+            // start meanwhile, it waits until 00:14 at most, which is 10 s after the call itself.
             let until = newest_start.min(call.called_at) + patience;
             if now < until && until + SENDING_MARGIN < expires_at {
                 return RecordDecision::Wait(until);
@@ -160,6 +164,7 @@ impl Record {
             return; // F1
         }
 
+        // If attempt 1 timed out and attempt 2 is rejected, the outcome stays open: attempt 1 may have charged.
         let is_open = self.has_possible_effect || !self.pending.is_empty();
         self.state = match result {
             AttemptResult::Success => RecordState::Completed, // F2
@@ -178,7 +183,7 @@ impl Record {
     /// Applies a person's decision about the version that they listed. Returns whether it is accepted.
     pub(super) fn resolve(&mut self, is_completed: bool, listed: Version, now: Time) -> bool {
         if listed.key != self.key {
-            return false; // R1
+            return false; // R1: the decision is about a key that has been replaced.
         }
         if is_completed {
             self.state = RecordState::Completed; // R2
@@ -188,7 +193,7 @@ impl Record {
         // An attempt that times out at this instant has yet to store that.
         let is_in_flight = self.pending.iter().any(|attempt| now <= attempt.in_flight_until);
         if self.state == RecordState::Completed || is_in_flight || listed != self.version(now) {
-            return false; // R3, R4
+            return false; // R3, R4: an attempt has taken effect, or may do so unseen by the person.
         }
         if self.state != RecordState::Ready {
             *self = Self { state: RecordState::Failed, ..Self::new(self.key, self.args) }; // R5

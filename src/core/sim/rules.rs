@@ -1,5 +1,5 @@
-//! The parts of a run that a `Scenario` cannot state: a pinned or hashed key, a reworded call, and a repeated turn.
-//! A run of a plain scenario never gets here.
+//! The *rules* of a run, which are the parts that a `Scenario` cannot state: a pinned or hashed key, a reworded call,
+//! and a repeated turn. A run without such a key and without circumstances never gets here.
 //!
 //! A *turn* repeats if a later step of the agent fails, so that it runs the operation again without its memory.
 
@@ -18,7 +18,7 @@ use crate::trace::{ChargeId, EventKind, Key, KeyId, Recorder};
 pub(super) struct Shared {
     /// By task.
     pub(super) operations: Vec<Operation>,
-    /// By agent.
+    /// By agent: its current call of the code that pins keys (`once`), which spans all its attempts.
     calls: Vec<Option<OnceCall>>,
     has_repeated_turn: bool,
     pub(super) steps: Vec<HarnessStep>,
@@ -66,7 +66,8 @@ impl<'a, R: Recorder> Run<'a, R> {
             | KeySource::AfterFirst
             | KeySource::HashedWithId => self.send_attempt(self.key_of_strategy()),
             KeySource::Hashed => {
-                // The trace has one hash for each set of arguments. Equal calls share the first.
+                // Calls with the same tool and arguments have the same `fingerprint` number, even in different
+                // operations. So that number serves as the id of their hash.
                 let hash = KeyId(self.classes.of(self.agent.args).fingerprint);
                 self.send_attempt(Some(Key::Given(hash)));
             }

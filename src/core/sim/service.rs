@@ -24,7 +24,8 @@ const PAYMENT_REQUIRED: Refusal = Refusal::Status { status: 402 };
 impl<R: Recorder> Run<'_, R> {
     /// Handles a request: checks its key, commits its charge, and responds.
     ///
-    /// A request comes here again after it was held, and with `is_done` when its processing time has passed.
+    /// A request can come here again: after it was *held*, waiting for an earlier request with its key, and with
+    /// `is_done` when its processing time has passed.
     #[inline]
     pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, is_done: bool) {
         let pending = self.pending(call);

@@ -22,7 +22,8 @@ pub(super) struct Store {
 /// The fields of a charge that lookups can query.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LedgerRow {
-    /// Its look-alike class, if it matches any task.
+    /// A number shared by charges that a lookup cannot tell apart, such as all of $49.00 to `acme`. `None` for a
+    /// pre-existing charge that resembles no task.
     pub(super) look_alike: Option<u32>,
     /// The commit time, or `None` for a pre-existing charge.
     pub(super) at: Option<Time>,

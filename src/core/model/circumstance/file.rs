@@ -1,4 +1,7 @@
 //! An entry of `whatIf`: the word for a circumstance, or an object that also gives its times.
+//!
+//! `plain` is always the scenario without any circumstance. A bare word takes its times from that: with a timeout of 30
+//! s, `"key-expires"` means `{"key-expires": {"retention": "20s"}}`.
 
 use std::fmt;
 

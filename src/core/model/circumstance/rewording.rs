@@ -1,4 +1,6 @@
 //! The words with which a model repeats a call.
+//!
+//! For example, `first` is `{"description": "March invoice"}`, and `retry` is `{"description": "Bill for March"}`.
 
 use serde_json::{Map, Value};
 

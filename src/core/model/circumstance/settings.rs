@@ -1,7 +1,7 @@
-//! The part of each circumstance that a plain scenario can state.
+//! Writes circumstances into the fields of a scenario. `plain` is the scenario before that, and `settings` the result.
 //!
-//! A circumstance that changes a setting overrides it. One that is an event happens beside the file's own events,
-//! unless the file states the very same one.
+//! Some change a value: `key-expires` shortens the contract's retention. Others add to what the file has:
+//! `second-worker` adds an agent, unless the file has the very same one already.
 
 use super::Circumstance;
 use crate::model::contract::{Keys, Retention, StoredOutcomes};
@@ -43,7 +43,8 @@ impl Circumstance {
         if is_hit && !own.overlaps(crash) { Some(crash) } else { None }
     }
 
-    /// A clause that names it with the value that a run uses, which is the file's own if that goes further.
+    /// A clause that names it with the value that the run uses. If `slow-service` asks for 45 s and the file's service
+    /// takes 60 s anyway, that is "the service takes 60 s".
     pub fn describe_in(&self, settings: &Scenario) -> String {
         let used = match *self {
             Self::LongerTimeout(_) => Self::LongerTimeout(settings.strategy.timeout),
@@ -54,7 +55,7 @@ impl Circumstance {
         used.describe(&settings.task)
     }
 
-    /// Changes the settings of `scenario`, which is `plain` in the circumstances of earlier kinds.
+    /// Applies this circumstance to `scenario`, a copy of `plain` to which those of earlier kinds have been applied.
     pub(in crate::model) fn apply_settings(
         &self,
         scenario: &mut Scenario,
@@ -155,7 +156,7 @@ fn add_crash(strategy: &mut Strategy, crash: &Crash) {
     match &mut strategy.crash {
         None => strategy.crash = Some(added),
         Some(own) if own.overlaps(&added) => *own = own.merged(&added),
-        // See `Circumstance::second_crash_of`.
+        // A strategy holds only one crash. The simulator gets this one separately, from `second_crash_of`.
         Some(_) => {}
     }
 }

@@ -54,7 +54,7 @@ impl Argument {
         Self::all(effect, args).iter().map(Self::to_string).collect()
     }
 
-    /// Whether the value alone is better than nothing, where there is no room for its name.
+    /// Whether the value is worth showing if there is no room for its name: `5521` is, but `1` and `true` are not.
     pub fn is_recognisable(&self) -> bool {
         self.name.is_none() || (width(&self.value) > CODE_COLUMNS && !self.value.starts_with(char::is_alphabetic))
     }

@@ -1,4 +1,4 @@
-//! The part of a run spec that the simulator evaluates as it runs, with every set of arguments numbered.
+//! The keys and circumstances that the simulator evaluates as it runs, with every set of arguments numbered.
 //!
 //! A call's arguments can change in two ways. Under a *rewording*, the model uses other words after an operation's
 //! first call. A strategy's *drift* changes them from a given attempt on. So an agent has up to four sets of arguments.
@@ -17,7 +17,8 @@ pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Indexed by [`ArgsId`].
     args: Vec<(TaskId, Args)>,
-    /// Whether an agent without a record derives the intent key. A pinned key must then differ from that.
+    /// Whether an agent without a record sends the intent key, which is computed from the operation ID and the call. A
+    /// pinned key must then differ from that, or the service would take the two agents' requests for repeats.
     pub(crate) has_derived_key: bool,
     pub(crate) loses_responses: bool,
     pub(crate) fails_first_effect: bool,
@@ -114,12 +115,13 @@ impl<'a> AgentRules<'a> {
         let strategy = spec.strategy;
         let drift = strategy.drift.as_ref();
 
-        // The key `per-intent` keeps its first arguments. The check refuses to call that an answer to a rewording.
+        // `per-intent` alone does not say whether new words change the key, so `RunSpec::check` rejects it under a
+        // rewording. If such a run is simulated anyway, the agent keeps its first arguments.
         let reworded = match parts.rewording() {
             Some(rewording) if key.decides_rewording(strategy) => table.number_patched(spec.args, rewording.retry()),
             _ => spec.args,
         };
-        // The file's own change comes last, so that a rewording of the same argument does not cancel it.
+        // The drift is applied last, so that a rewording of the same argument does not cancel it.
         let reworded_and_drifted = match drift {
             Some(drift) => table.number_patched(reworded, &drift.args),
             None => reworded,

@@ -1,4 +1,5 @@
-//! The errors and warnings of a run spec, beyond those of its scenario.
+//! The errors and warnings of a `RunSpec`: a scenario plus its circumstances and its pinned or hashed keys.
+//! `parts.plain` is the scenario as its file states it, and `settings()` has the circumstances applied.
 
 use super::file::short_strategy_json;
 use super::{KeySource, Parts, Pin, RunSpec};
@@ -15,7 +16,7 @@ impl RunSpec {
     /// Rejects contradictory settings and exceeded limits. The paths are those of a file.
     pub fn check(&self) -> Result<(), Errors> {
         let Some(parts) = self.parts() else { return self.settings().check() };
-        // The expectation is about the run in its circumstances, which can add agents.
+        // `expect` may list agents that a circumstance adds, so it is checked only below, with the settings.
         Scenario { expect: None, ..parts.plain.clone() }.check()?;
 
         let mut errors = parts.circumstance_errors();
@@ -24,7 +25,8 @@ impl RunSpec {
             return Err(errors.into());
         }
 
-        // The list of outcomes may end before the agents that circumstances add.
+        // A file with one agent and `second-worker` may expect one outcome or two. The scenario's check would insist on
+        // two, so it does not get to see the shorter list.
         let mut settings = Scenario::clone(self.settings());
         let lengths = 1 + parts.plain.others.len()..=settings.others.len();
         if let Some(expect) = settings.expect.as_mut().filter(|expect| lengths.contains(&expect.agents.len())) {
@@ -38,7 +40,8 @@ impl RunSpec {
         let Some(parts) = self.parts() else { return self.settings().warnings() };
         let mut stated = parts.clone();
         if !stated.plain.contract.stores_keys() {
-            // A harness that knows of this sends no key.
+            // A pinned key with a lifetime of zero is never sent to such a service, so no warning may say that it is.
+            // The name goes too, or the changed strategy could get a warning for differing from its preset.
             stated.change_policies(|strategy, key| {
                 if key.pin().is_some_and(Pin::sends_once) {
                     *key = KeySource::None;

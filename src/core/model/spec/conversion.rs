@@ -1,4 +1,6 @@
-//! Converts between a spec and a plain [`Scenario`], which states a hash, a rewording and a restart in its strategy.
+//! Converts between a `RunSpec`, which has circumstances and pinned or hashed keys, and a *plain* [`Scenario`], which
+//! has neither. A scenario imitates them in its strategy. A restart is its `crash`. A rewording is its `drift`, which
+//! changes arguments on a later attempt, and a hashed key is a drift with `key_follows`.
 //!
 //! Only this module infers a circumstance from a scenario's fields.
 
@@ -82,11 +84,11 @@ fn add_drift(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Reword
     }
 }
 
-/// Imitates a rule with the settings of a plain scenario, if they can.
+/// Imitates a circumstance that the scenario does not reflect yet, if its fields allow that.
 fn approximate(circumstance: &Circumstance, scenario: &mut Scenario) {
     match circumstance {
         Circumstance::NoResponses => lose_responses(scenario),
-        // The scenario has the settings and the rewording already. The other rules have no likeness.
+        // Those up to `Restart` are in the scenario already. The last four are not imitated.
         Circumstance::LongerTimeout(_)
         | Circumstance::NoRetry
         | Circumstance::Rewording(_)

@@ -1,4 +1,4 @@
-//! A run spec in words.
+//! Describes a run's keys, service, strategies and circumstances. A `Habit` is one sentence about a strategy.
 
 use serde::Serialize;
 
@@ -70,9 +70,11 @@ impl RunSpec {
     }
 
     fn describe_habits(&self, agent: AgentId, habits_of: fn(&Strategy) -> Vec<Habit>) -> String {
-        let mut strategy = self.settings().agent_settings(agent.index()).1.clone();
+        let (_, strategy, _) = self.settings().agent_settings(agent.index());
+        let mut strategy = strategy.clone();
         let key = self.key_of(agent);
-        // A hash or a record overrides what the file's `drift` says about the key.
+        // A `drift` changes the arguments of a retry, and says whether the key changes too. Whatever it says, a hashed
+        // key does change, and a pinned key does not.
         if !key.is_plain() {
             strategy.drift = strategy.drift.map(|drift| Drift { key_follows: key.is_hashed(), ..drift });
         }

@@ -2,6 +2,9 @@
 //!
 //! The structs here mirror the public ones. With `#[serde(flatten)]`, errors would lose their positions and their
 //! suggestions.
+//!
+//! A file is read into a `RunSpec`. Its *plain* scenario is the part without those three additions. A `Policy` is a
+//! strategy with the source of its key, and the *owners* are the agents that have a strategy of their own.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
@@ -229,7 +232,8 @@ impl SpecFile {
     }
 }
 
-/// One more than there are kinds, so that a longer list has a repeat among its first entries.
+/// How many entries of `whatIf` are resolved: one more than there are kinds of circumstance. A list that long must
+/// repeat a kind, so the check refuses it without the rest.
 const ENTRIES_MAX: usize = <crate::model::circumstance::CircumstanceKind as strum::VariantArray>::VARIANTS.len() + 1;
 
 impl RunSpec {

@@ -3,6 +3,9 @@
 //! A *pinned* key is saved with the first arguments in a *record*, and resent with them, as the starter's `once` does.
 //! A *hashed* key is computed again from each call. An argument is *material* if another value means another write: an
 //! amount is, but a description is not.
+//!
+//! The *intent key* is computed from the operation ID, the tool and the arguments. A strategy's `drift` changes the
+//! arguments on a later attempt, and its `key_follows` says whether the intent key is then computed again.
 
 use std::collections::BTreeSet;
 
@@ -125,8 +128,8 @@ impl KeySource {
         matches!(self, Self::Hashed | Self::HashedWithId)
     }
 
-    /// Whether it is known what a harness with this key does with new words. `per-intent` alone could be pinned or
-    /// hashed.
+    /// Whether it is known what a harness with this key sends after the model rewords its call. `per-intent` without a
+    /// `drift` leaves that open: the harness could resend its first key, or compute another from the new words.
     pub fn decides_rewording(&self, strategy: &Strategy) -> bool {
         *self != Self::PerIntent || strategy.drift.is_some()
     }

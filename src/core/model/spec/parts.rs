@@ -1,4 +1,5 @@
-//! The editable form of a run spec.
+//! The editable form of a run's input: a scenario, its circumstances, and its pinned or hashed keys. *Plain* means
+//! without the last two. A *policy* is a strategy with the source of its key.
 //!
 //! An agent *owns* its policy if it is the first, or has a strategy of its own. Every other agent shares the first
 //! one's strategy and key.
@@ -100,7 +101,8 @@ impl Parts {
 
     /// An agent's strategy without the circumstances.
     pub(super) fn strategy_of(&self, agent: usize) -> &Strategy {
-        self.plain.agent_settings(self.owner_of(agent)).1
+        let (_, strategy, _) = self.plain.agent_settings(self.owner_of(agent));
+        strategy
     }
 
     fn own_strategy_mut(&mut self, agent: usize) -> &mut Strategy {

@@ -5,6 +5,8 @@
 //!
 //! `pinned-key` is *the recipe*. Its *older name* is `pinned-intent-key`, which sends the same key but has no record.
 //! That preset does not say what becomes of a reworded call, so under a rewording it means `pinned-key`.
+//!
+//! A *comparison*, such as the table of 16 runs, has one *column* for each strategy. Both names share a column.
 
 use std::sync::LazyLock;
 
@@ -119,7 +121,7 @@ impl Parts {
         if self.key_of_preset(preset) == *self.key_of(agent) { Some(preset.name()) } else { None }
     }
 
-    /// Under a rewording, gives `pinned-intent-key` the record that it needs for an answer.
+    /// Under a rewording, gives `pinned-intent-key` a record, so that it resends its first key and arguments.
     pub(super) fn pin_older_recipe_if_reworded(&mut self) {
         if self.rewording().is_none() {
             return;

@@ -1,4 +1,5 @@
-//! The JSON Schema of the files that contain a run spec. A test writes it to `assets`.
+//! The JSON Schema of the files that contain a scenario. It adds what the type `Scenario` cannot hold: `whatIf`, and
+//! the keys `pinned` and `hashed`. A test writes it to `assets`.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};

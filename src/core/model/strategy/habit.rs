@@ -36,7 +36,7 @@ pub(crate) enum Habit {
         from_attempt: u32,
         key_follows: bool,
     },
-    /// Only a generated key can be lost, so any other has no `key`.
+    /// `key` is `None` unless the key policy is `per-run`, because a crash can lose no other key.
     Crashes {
         at: SimDuration,
         resume_after: SimDuration,

@@ -1,4 +1,5 @@
-//! The delay of an alternative, which the public [`Alternative`] holds only in its words.
+//! The delay of an [`Alternative`], which is another way to deliver one message. That public type has the delay only in
+//! its description, such as "arrives late, after 90 s", so this reads it from the fault plan.
 
 use super::{Alternative, FaultTarget};
 use crate::model::SimDuration;

@@ -1,4 +1,6 @@
 //! The things that can happen to a message, and the delivery that a fault plan states for each.
+//!
+//! In each function, `present` is the message's delivery in the current run, and `late` is the delay of a late message.
 
 use strum::VariantArray;
 

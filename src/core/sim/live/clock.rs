@@ -1,4 +1,5 @@
-//! Advances time and processes the events that fall due.
+//! Advances the time of a run with real clients, and processes the events that fall due. A message *lands* when it
+//! arrives. The *upstream* is a real service that replaces the mock one.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,8 @@
 //! Released API that the lab no longer uses: old names, and the upstream heuristics that `evidence::Ledger` replaces.
+//!
+//! The heuristics guess which request caused which effect in a real service, the *upstream*. For example, a request
+//! times out, so an effect may still be *owed* for it. If the service's count of effects later grows by one,
+//! `made_late` attributes that effect to the request.
 
 #![expect(deprecated, reason = "the old entry points call each other")]
 
@@ -26,6 +30,7 @@ type Candidate = (MessageId, u32, bool);
 
 #[derive(Debug, Default)]
 pub(super) struct Heuristics {
+    /// Whether the caller counts the upstream's effects. Otherwise, they are inferred from its responses.
     is_counted: bool,
     latest: Option<Candidate>,
     /// Requests that may have an uncounted effect.
@@ -143,6 +148,7 @@ impl Live {
                 began.insert(self.kind(call), place);
             }
         }
+        // A call took effect, its task never saw a success, and a new task for the same tool began after it ended.
         let is_left = |(call, _, then): &(u32, bool, usize)| {
             let task = self.charged_task(*call).filter(|task| !done.contains(task));
             task.is_some() && began.get(&self.kind(*call)).is_some_and(|last| last > then)
@@ -216,6 +222,7 @@ impl Live {
         }
     }
 
+    /// Records `charges` effects of a request. `earlier` means that they happened unseen, before this request.
     fn made(&mut self, request: MessageId, call: u32, charges: u32, earlier: bool) {
         for _ in 0..charges {
             self.commit_upstream(request, call, earlier);

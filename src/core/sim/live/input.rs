@@ -1,4 +1,7 @@
 //! Input from the client: requests, lookups, disconnects and reports.
+//!
+//! A call is *open* while its client waits for the response. An *armed* fault is one that was chosen during the run,
+//! for the next call only.
 
 use super::{Found, Full, KEYS_MAX, Live, NO_CALL, NOTES_MAX, OpenCall, OpenLookup, Outgoing, Query};
 use crate::model::fault::CallFault;
@@ -19,7 +22,7 @@ impl Live {
         self.assigned_tasks.push(Some(task));
     }
 
-    /// Sets the number of tasks. Once that many have a charge, a further task's charge repeats the latest one.
+    /// Sets the number of tasks. With a limit of 1, a charge of a second customer counts as a duplicate of the first.
     pub const fn limit_tasks(&mut self, tasks: Option<usize>) {
         self.tasks_max = tasks;
     }

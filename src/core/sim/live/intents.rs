@@ -1,4 +1,5 @@
-//! A payment intent can be charged once, whatever keys its confirmations carry, and never after its cancellation.
+//! The mock service's *payment intents*. As in Stripe's API, a client first creates one, and then *confirms* it to make
+//! the charge. It can be charged once, whatever keys its confirmations carry, and never after its cancellation.
 //!
 //! The rule applies when a confirmation arrives, because a fault may delay or copy it.
 

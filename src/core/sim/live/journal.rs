@@ -56,11 +56,13 @@ pub(super) struct Journal {
     pub(super) call: u32,
     /// Whether the current step lost a message.
     pub(super) lost: bool,
+    /// That message, if it was a response.
     pub(super) lost_answer: Option<Payload>,
     /// The latest lookup's first match, and whether it has more.
     pub(super) lookup_result: Option<(Option<ChargeId>, bool)>,
     pub(super) last_request_due: Time,
     pub(super) longest_request_delay: SimDuration,
+    /// The most events that the trace keeps, apart from `RESERVED_EVENTS`.
     kept: usize,
 }
 

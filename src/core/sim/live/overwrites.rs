@@ -53,7 +53,8 @@ impl Live {
         let repeated = self.resources.effect_repeated_by(call);
         self.state.overwritten = repeated;
         self.step(call, |run| run.dispatch(due));
-        // A commit takes the value. The request may also have been refused or replayed.
+        // If the service got as far as a commit, it has cleared `overwritten` instead of adding a charge. If it refused
+        // or replayed the request, the value is still there.
         let has_overwritten = self.state.overwritten.take() != repeated;
         self.resources.overwrites += usize::from(has_overwritten);
 

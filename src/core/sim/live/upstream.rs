@@ -1,4 +1,5 @@
-//! A live run in front of a real service. The run injects the faults; the caller forwards requests and reports effects.
+//! A run between real clients and a real service, the *upstream*. The run injects the faults. Its caller forwards the
+//! requests, and reports their effects and responses.
 
 use std::collections::BTreeMap;
 
