@@ -1,4 +1,5 @@
-//! The targets and the announcements of a frame. Views add them while they draw, so they follow the layout.
+//! The clickable areas (*targets*) of one drawn frame, and its text for a screen reader. Views add both while they
+//! draw, so they follow the layout.
 
 use ratatui::layout::{Position, Rect};
 

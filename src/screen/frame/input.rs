@@ -23,6 +23,7 @@ use crate::widgets::text_block::TextBlock;
 
 /// The app builds this once for each frame.
 pub(crate) struct ViewInput<'a> {
+    /// The runs of every strategy under every fault, and which of them is the current one.
     pub(crate) grid: &'a Grid,
     pub(crate) appearance: Appearance,
     pub(crate) medium: Medium,
@@ -49,11 +50,12 @@ impl<'a> ViewInput<'a> {
         self.grid.open()
     }
 
+    /// The inputs of the current run: its scenario and its circumstances.
     pub(crate) fn spec(&self) -> &'a RunSpec {
         self.grid.open_spec()
     }
 
-    /// Whether the current run was observed rather than simulated.
+    /// Whether the current run was recorded from a real client, and not simulated.
     pub(crate) const fn is_observed(&self) -> bool {
         self.grid.shows_seen
     }
@@ -116,7 +118,7 @@ pub(crate) struct Clock {
     pub(crate) at: Time,
     /// `at`, plus the part of the next step that has passed during playback.
     pub(crate) motion: Time,
-    /// The player's position while it plays, is paused or waits at a stop.
+    /// How far playback has got, while it plays, is paused or waits where a lesson page stops.
     pub(crate) position: Option<Position>,
     /// The end of the longest run on screen.
     pub(crate) end: Time,
@@ -148,13 +150,18 @@ pub(crate) enum Playback {
     Ended,
 }
 
-/// How a lesson page shows its run. The stage's `Scene` describes the fields.
+/// How a lesson page shows its run.
 #[derive(Clone, Copy)]
 pub(crate) struct Presentation<'a> {
+    /// The page's own settings, such as the columns that it hides.
     pub(crate) staging: &'a Staging,
+    /// The time at which the page stops the run.
     pub(crate) page_end: Option<Time>,
+    /// Whether the page is an open question, whose answer nothing may give away.
     pub(crate) is_question: bool,
+    /// Whether a request says `no key`. A lesson waits until it has introduced keys.
     pub(crate) mentions_keys: bool,
+    /// The column that is highlighted as the evidence for an answer.
     pub(crate) evidence: Option<Pane>,
 }
 

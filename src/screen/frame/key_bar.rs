@@ -1,4 +1,4 @@
-//! The key bar: as many of the screen's keys as fit in one row.
+//! The key bar: the bottom row, which lists as many of the screen's keyboard shortcuts as fit.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -10,7 +10,7 @@ use crate::widgets::lines::{LineBuilder, write};
 const MARGIN: &str = " ";
 const GAP: &str = "  ";
 
-/// Entries get their columns in this order.
+/// The priority of a hint, highest first. It decides which hints a narrow terminal keeps, and not their order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
     /// Help, back and quit.

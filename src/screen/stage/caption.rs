@@ -2,6 +2,8 @@
 //!
 //! For example: "The charge exists, but the agent does not know. The response is lost." A run is *recorded* if it comes
 //! from a real client, and not from the simulator.
+//!
+//! `trace` holds all the events of the run, and `world` is its state at the clock's time.
 
 use retryscope_core::internal::Argument;
 use retryscope_core::internal::names::{Vocabulary, headline_in, of_report};
@@ -36,6 +38,8 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
         return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy(trace)] };
     }
 
+    // The first case that applies: the outcome, the end of a run with an incomplete outcome, a belief that the ledger
+    // contradicts, a duplicate at such an end, a request that outlives the report, and else the current moment.
     let (role, text) = if world.ended && trace.incomplete_outcome().is_none() {
         let Explanation { headline, detail, .. } = history.explain();
         let is_about_keys = world.is_duplicate() && !scene.mentions_keys;
@@ -74,17 +78,18 @@ fn closing(scene: &Scene<'_>, reason: String) -> String {
     let noun = &trace.task_of(duplicate.agent).effect().noun;
     let result = if duplicate.nth == 2 { format!("a second {noun}") } else { format!("another {noun}") };
 
-    let is_plain = !is_recorded(scene) && trace.scenario().contract.stores_keys();
+    let keys_decide = !is_recorded(scene) && trace.scenario().contract.stores_keys();
     match (original.key, duplicate.key) {
-        (None, None) if is_plain => format!("Without an idempotency key, {name} made {result}."),
-        (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if is_plain && original.key != duplicate.key => {
+        (None, None) if keys_decide => format!("Without an idempotency key, {name} made {result}."),
+        (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if keys_decide && original.key != duplicate.key => {
             format!("The requests had different keys, so {name} made {result}.")
         }
         _ => format!("{reason} {} made {result}.", capital(&name)),
     }
 }
 
-/// Plainer words than those of a text report, for the turning points of a run with one simulated agent.
+/// A sentence for the moments that decide a run: the service recognises a key, the response to a charge is lost, or a
+/// retry starts. The last two apply only to a run with one simulated agent.
 fn turning_point(scene: &Scene<'_>) -> Option<String> {
     let Scene { trace, world, .. } = scene;
     let events = trace.events_at(world.at);
@@ -196,6 +201,7 @@ fn turned_wrong(scene: &Scene<'_>) -> Option<AgentId> {
     scene.trace.agents().find(turned)
 }
 
+/// `The agent believes there is one charge, but the ledger holds 2 charges.`
 fn wrong(scene: &Scene<'_>, agent: AgentId) -> String {
     let effect = scene.trace.task_of(agent).effect();
     let truth = match scene.world.charged_for(agent) {

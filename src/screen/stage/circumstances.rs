@@ -12,10 +12,11 @@ use crate::runs::grid::Cell;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{LineBuilder, best_fit};
 
-/// The name of a run whose circumstances the screen states. The fault `none` would seem to deny those, so it is left
-/// out.
+/// The title of a run, such as `naive retry × lost-ack`. If the run has circumstances but no fault, it names only the
+/// strategy: `× none` beside "the agent restarts" would seem to say that nothing goes wrong.
 pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
-    if input.grid.has_circumstances() && input.spec().plain().fault.plan == FaultPlan::default() {
+    let has_no_fault = input.spec().plain().fault.plan == FaultPlan::default();
+    if input.grid.has_circumstances() && has_no_fault {
         names::of_client(input.trace())
     } else {
         titles::run_name(input.appearance, input.trace())
@@ -23,11 +24,18 @@ pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
 }
 
 /// The circumstances as a clause that fits in `columns`. `None` if there are none.
+///
+/// It is the first of these forms that fits: all in full, all in brief, or the newest with a count of the others, as in
+/// `the agent restarts, and 2 more`.
 pub(crate) fn clause(input: &ViewInput<'_>, columns: usize) -> Option<String> {
     let all = wording::circumstances(input.grid);
     let task = &input.grid.base.task;
     let circumstances = wording::simulated_circumstances(input.grid);
-    let short: Vec<String> = circumstances.iter().map(|one| one.kind().clauses(task)[1].to_owned()).collect();
+    let mut short: Vec<String> = Vec::new();
+    for circumstance in &circumstances {
+        let [_, brief] = circumstance.kind().clauses(task);
+        short.push(brief.to_owned());
+    }
 
     // The newest are named first, because the audience has just asked about them.
     let shorter = (1..all.len()).map(|older| format!("{}, and {older} more", short[older..].join(", ")));
@@ -42,7 +50,10 @@ pub(crate) fn line(input: &ViewInput<'_>, start: &str, columns: usize) -> Option
     Some(line.text(StyleRole::Late, clause).text(StyleRole::Text, ".").line())
 }
 
-/// The sentence for a comparison in which only some strategies change their arguments, which is no circumstance.
+/// `The arguments change only in the retry of run 2.`, for runs that are shown side by side.
+///
+/// A strategy can have a `drift`: other arguments that it sends on a retry. Unlike the circumstance of a rewording,
+/// that applies to one run only, so the viewer has to be told.
 pub(crate) fn unshared_change(input: &ViewInput<'_>, columns: usize) -> Option<Line<'static>> {
     let grid = input.grid;
     let changes = |index: &usize| {

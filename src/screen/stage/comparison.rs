@@ -18,7 +18,7 @@ use crate::widgets::headline;
 use crate::widgets::lines::{best_fit, columns_in, paragraph, styled};
 use crate::widgets::text_block::{Priority, TextBlock};
 
-/// The rows that the 16 runs need, with the progress bar.
+/// The rows that the text leaves for the diagrams and the progress bar. Any of the 16 standard runs fits in them.
 const PICTURE_ROWS: u16 = 19;
 const JUMP_HINT: &str = "] skips the wait.";
 
@@ -81,6 +81,7 @@ pub(crate) fn sentences(input: &ViewInput<'_>, runs: &Runs) -> Vec<String> {
 
 /// How long the runs are alike. A divergence after the clock is not mentioned.
 pub(crate) fn identical(input: &ViewInput<'_>, runs: &Runs) -> String {
+    // `parts` is the earliest point at which any run differs from the first one.
     let until = match runs.parts {
         Some((_, divergence)) if divergence.at <= input.clock.at => format!("until {}", divergence.at),
         _ if input.clock.at < input.clock.end => "so far".to_owned(),
@@ -88,7 +89,8 @@ pub(crate) fn identical(input: &ViewInput<'_>, runs: &Runs) -> String {
     };
     let mut faults = runs.traces().map(|trace| &trace.scenario().fault.plan);
     let first = faults.next();
-    // The picture shows a key, or a fault, before it makes any difference.
+    // A bare "identical" would contradict the picture, which shows a different key or a delayed message before that has
+    // any consequence.
     if faults.all(|fault| Some(fault) == first) {
         format!("Apart from their keys, the runs are identical {until}.")
     } else {

@@ -23,7 +23,8 @@ pub(crate) enum Pending {
 }
 
 impl Pending {
-    /// At a stop within an instant, the rest of that instant is pending too.
+    /// A lesson page can stop between two events that have the same time, which sets `event_limit`. The later event is
+    /// then still to come, so the count is not final.
     pub(crate) fn in_scene(scene: &Scene<'_>) -> Option<Self> {
         Self::in_run(scene.trace, &scene.world).or(scene.event_limit.map(|_| Self::Operation))
     }

@@ -27,7 +27,7 @@ const COLUMNS_MIN: u16 = 8;
 /// How many events of one column are read, which keeps the cost of a frame independent of the run's length.
 const EVENTS_PER_COLUMN: usize = 16;
 
-/// In the order of importance.
+/// From the least important to the most. Of several marks in one column, the most important is drawn.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Mark {
     Timeout,
@@ -73,7 +73,8 @@ impl Scale {
         Time::from_ms(next_ms - 1).min(self.end)
     }
 
-    /// The time that a click in a column seeks to: that of its last event, or else the latest stop of the clock.
+    /// The time that a click in a column seeks to: that of its last event. In a column without one, it is the latest
+    /// whole second or earlier event.
     fn stop_in(&self, column: u16, events: Option<&Trace>) -> Time {
         let last = self.last_instant(column);
         if column == 0 || last == self.end {
@@ -128,7 +129,7 @@ pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     let Some(end) = runs.iter().map(|run| run.end()).max() else { return };
     let Some(scale) = Scale::new(Rect { height: area.height.min(1), ..area }, end) else { return };
     let mut marks: Vec<(u16, Mark)> = runs.iter().flat_map(|run| scale.marks(run, now)).collect();
-    // The marks of all runs would merge into clumps, so only the turning points get one.
+    // The marks of all runs would merge into clumps, so only timeouts and duplicates get one.
     marks.retain(|(_, mark)| *mark != Mark::Effect);
     marks.sort_unstable();
 
@@ -160,7 +161,8 @@ fn draw_bar(
     let played = Rect { width: head.unwrap_or(width), ..scale.area };
     fill(frame, played, appearance.stroke_of(Stroke::Heavy, LEFT | RIGHT), past);
 
-    // A new mark waits beside the playhead until that has moved on, and pushes its neighbours aside.
+    // The playhead would hide a mark in its own column, so that mark moves one column to the left. If another mark is
+    // there, that one moves left too.
     let mut taken = head;
     for same in marks.chunk_by(|one, next| one.0 == next.0).rev() {
         let Some((own_column, mark)) = same.last() else { continue };

@@ -1,4 +1,4 @@
-//! A screen's point, on a solid background.
+//! The headline: one sentence that states a screen's main point, on a solid background.
 
 pub(crate) mod double;
 

@@ -1,4 +1,4 @@
-//! Large type for the short name of a key, and for the signs that compare two keys.
+//! A large font for the short name of an idempotency key, such as `25D8`, and for the `=` or `≠` between two keys.
 //!
 //! The block letters of [`letters`](super::letters) are narrow, so that words fit. These have square pixels, two in
 //! each cell, because a key must be read character by character. Serifs tell B from 8, and D from 0.

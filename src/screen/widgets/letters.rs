@@ -1,4 +1,4 @@
-//! Block letters for the back row, from an 8 by 8 pixel font.
+//! Block letters that an audience can read from the back of the room, from an 8 by 8 pixel font.
 
 use font8x8::{BASIC_FONTS, GREEK_FONTS, LATIN_FONTS, UnicodeFonts as _};
 use ratatui::Frame;

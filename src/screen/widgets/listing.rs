@@ -51,7 +51,7 @@ impl<'a> Listing<'a> {
     }
 
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, area: Rect) {
-        if self.plain_rows() > area.height
+        if self.unboxed_rows() > area.height
             && let Some(verbs) = self.verbs()
         {
             return Self { explanations: vec![vec![verbs]], ..*self }.draw_with_explanations(frame, area);
@@ -60,7 +60,7 @@ impl<'a> Listing<'a> {
     }
 
     /// The rows of the code below its title, and of the steps.
-    fn plain_rows(&self) -> u16 {
+    fn unboxed_rows(&self) -> u16 {
         let code_rows = self.code.lines.iter().filter(|line| !line.text.trim().is_empty()).count();
         capped_u16(1 + code_rows + self.explanation_rows())
     }
@@ -85,7 +85,7 @@ impl<'a> Listing<'a> {
         let code_rows = if has_box {
             self.draw_boxed(frame, indented(area), spacing)
         } else {
-            self.draw_plain(frame, indented(area))
+            self.draw_unboxed(frame, indented(area))
         };
         // The numbers line up with those in the code, if that leaves room for the text.
         let widest = self.explanations.iter().flatten().map(Line::width).max().unwrap_or(0);
@@ -111,7 +111,7 @@ impl<'a> Listing<'a> {
     }
 
     /// Draws the code without a box, and returns its rows. The steps keep at most half of the area.
-    fn draw_plain(&self, frame: &mut Frame<'_>, area: Rect) -> u16 {
+    fn draw_unboxed(&self, frame: &mut Frame<'_>, area: Rect) -> u16 {
         let room = area.height - capped_u16(self.explanation_rows()).min(area.height / 2);
         let area = Rect { height: room.min(capped_u16(self.code.lines.len() + 1)), ..area };
         let title = code::caption(self.code, self.code.lines.len());

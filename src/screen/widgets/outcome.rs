@@ -16,7 +16,8 @@ pub(crate) struct OutcomeStyle {
     pub(crate) glyph: Glyph,
 }
 
-/// A run with a [caveat](retryscope_core::internal::caveat) gets this in place of its outcome's style.
+/// Replaces the outcome's style if a run has a [caveat](retryscope_core::internal::caveat): its count could mislead, as
+/// with a single charge of the wrong amount.
 pub(crate) const WITH_CAVEAT: OutcomeStyle = OutcomeStyle { role: StyleRole::Unknown, glyph: Glyph::Unsure };
 
 /// An outcome looks the same on every screen.
@@ -33,7 +34,8 @@ pub(crate) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
     OutcomeStyle { role, glyph }
 }
 
-/// The outcome whose style is used if the report is shown in words. Every duplicate then has the same glyph.
+/// The outcome whose style is used if the agent's report is also on screen. A loud and a quiet duplicate differ only in
+/// that report, so they then share a glyph.
 pub(crate) const fn beside_report(kind: OutcomeKind) -> OutcomeKind {
     if matches!(kind, OutcomeKind::LoudDuplicate) { OutcomeKind::QuietDuplicate } else { kind }
 }

@@ -1,4 +1,4 @@
-//! QR codes made of cells.
+//! QR codes made of terminal cells. A *module* is one black or white square of a code.
 //!
 //! Many terminals leave gaps around block characters, and only a cell's background fills the whole cell. So modules are
 //! drawn as backgrounds wherever possible. They are black on white in every theme and under `NO_COLOR`, because an
@@ -74,7 +74,10 @@ struct HalfCell {
 }
 
 impl HalfCell {
-    /// Chooses the background so that a gap between lines moves an edge, if possible, instead of adding a stripe.
+    /// The cell below `above`. A terminal may show a strip of the background above the block character.
+    ///
+    /// With the upper half's colour, that strip is invisible. But if the cell above ends in the lower half's colour,
+    /// and has it as its background, this cell keeps it. The strip then only moves an edge, and adds no stripe.
     fn below(above: Self, upper: bool, lower: bool) -> Self {
         let continues_above = above.lower == lower && above.background == lower;
         Self { upper, lower, background: if continues_above { lower } else { upper } }

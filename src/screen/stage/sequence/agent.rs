@@ -23,7 +23,8 @@ use crate::widgets::outcome::reported;
 /// A real client's key is shown in full up to this width.
 const FULL_KEY_MAX: usize = 40;
 
-/// The words for the crash and the restart that stand for a repeated turn.
+/// The words for a repeated turn, in which a later step fails and the agent runs its whole turn again. The trace
+/// records that as a crash and a restart, but `crashes` would mislead.
 pub(super) const fn turn_words(event: EventKind) -> (Glyph, StyleRole, &'static [&'static str]) {
     match event {
         EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["a later step fails", "step fails"]),
@@ -44,7 +45,7 @@ impl Stage<'_> {
     pub(super) fn chip_forms(&self, key: Key) -> impl Iterator<Item = String> {
         let trace = self.scene.trace;
         let name = key_name(trace, key);
-        // People know their own keys by sight.
+        // Users recognise the keys of their own client, so those are shown in full if they fit.
         let is_own = trace.observed().is_some() && matches!(key, Key::Given(_));
         let own_text = if is_own { Some(trace.key_text(key)) } else { None };
         let full = own_text.filter(|text| width(text) <= FULL_KEY_MAX).map(|text| format!(" key {text} "));
@@ -61,7 +62,8 @@ impl Stage<'_> {
             Key::Run(agent, number) => agent.index() + usize::from(number) + 1,
             Key::Given(id) => id.index(),
         };
-        // The usual second colour is that of the operation IDs there.
+        // A page that compares arguments shows operation IDs in the colour of every second key, so those keys take
+        // another.
         let is_beside_ids = self.highlight == Highlight::Arguments && number % 2 == 1;
         if is_beside_ids { self.scene.appearance.filled(StyleRole::Late) } else { self.scene.appearance.chip(number) }
     }
@@ -89,13 +91,14 @@ impl Stage<'_> {
         if self.only_repeats_arrow(cell) && !is_numbered { None } else { self.entry_label(row, cell) }
     }
 
+    /// Whether an entry would only repeat the label of the arrow beside it, such as the result of a lookup.
     fn only_repeats_arrow(&self, cell: Cell<AgentEntry>) -> bool {
         let AgentEntry::Received(id) = cell.entry else { return false };
         let trace = self.scene.trace;
-        let is_plain =
+        let arrow_says_all =
             matches!(trace.message(id).payload, Payload::Finding { more: false, .. } | Payload::Notice { .. });
         // With several agents, the entry also says who receives the message.
-        is_plain && self.shows(Pane::Wire) && trace.agents().len() == 1
+        arrow_says_all && self.shows(Pane::Wire) && trace.agents().len() == 1
     }
 
     /// The label beside a wait's bar: the second line of the attempt above, or the length of the wait.
@@ -129,7 +132,7 @@ impl Stage<'_> {
         let until = self.end_of_activity(index).filter(|until| *until <= self.scene.revealed())?;
         let previous_entry = self.diagram.rows[..index].iter().rev().find_map(|row| row.agent)?;
 
-        // A progress notification is an entry in the middle of a wait.
+        // If an entry such as a progress notification divides a wait, the second part reads `waits 20 s more`.
         let is_continued = previous_entry.at > since + longest_pause(self.scene.trace);
         let (from, more) = if is_continued { (previous_entry.at, " more") } else { (since, "") };
         let duration = until.since(from);

@@ -25,7 +25,7 @@ use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::widgets::lines::{capped_u16, put, time_left, write};
 
-/// The columns that the lanes leave for labels. Further lanes share the last track.
+/// The columns that the lanes leave for labels. If there are too many lanes for that, they overlap on the right.
 const LABEL_COLUMNS: u16 = 12;
 /// The further columns for `agent 2:`.
 const AGENT_NAME_COLUMNS: u16 = 9;
@@ -46,7 +46,8 @@ impl Track<'_> {
     }
 }
 
-/// When a message starts across the row in which it arrives.
+/// When a message starts across the row in which it arrives: one network latency before its arrival. With a latency of
+/// 2 s, a request that arrives at 01:30 leaves its lane at 01:28.
 pub(super) fn turns_at(trace: &Trace, message: &Message) -> Time {
     let arrival = message.arrives_at().unwrap_or(message.sent_at);
     arrival.back(trace.scenario().network.latency).max(message.sent_at)
@@ -145,6 +146,7 @@ impl Stage<'_> {
             };
             let x = x_of(lane);
 
+            // Skip a lane if the previous one already draws all of its visible cells.
             let is_covered = tracks.last().is_some_and(|previous| {
                 previous.x == x && previous.passes(in_view.start) && previous.end >= in_view.end.min(end + 1)
             });
@@ -155,6 +157,8 @@ impl Stage<'_> {
         tracks
     }
 
+    /// Whether a message has left its lane towards the receiver, in row `bottom`. It may start to cross before the
+    /// clock reaches that row, but only if no other event comes first.
     fn has_turned(&self, message: &Message, bottom: usize) -> bool {
         let rows_between = self.diagram.rows.get(self.front..bottom).unwrap_or_default();
         let is_next = rows_between.iter().all(|row| !row.is_event());

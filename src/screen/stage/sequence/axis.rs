@@ -23,11 +23,11 @@ use crate::widgets::lines::{capped_u16, put};
 
 /// A narrower stage has no margins around its times.
 pub(super) const ROOMY_FROM: u16 = 70;
-/// The columns around a time: a margin on both sides, and the mark for hurrying.
+/// The columns around a time: a margin on both sides, and the `»` that appears while playback hurries through a wait.
 const MARGINS: u16 = 4;
 /// The columns of `.000`.
 const FRACTION: u16 = 4;
-/// A narrow stage shows the times of a shorter run as `0.125`, which would otherwise all be alike.
+/// A narrow stage shows the times of a run shorter than this as `0.125`. In whole seconds, many would read `00:00`.
 const SECONDS_ONLY_BELOW: Time = Time::from_ms(10_000);
 /// How many of a long run's first events decide whether it shows fractions.
 const EVENTS_SAMPLED: usize = 64;

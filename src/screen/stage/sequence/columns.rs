@@ -27,7 +27,8 @@ const TITLE_COLUMNS: u16 = 13;
 const UNIFORM_FROM: u16 = 100;
 /// The width of an Agent column that holds `model reads "Error: timed out"`.
 const WORDING_COLUMNS: u16 = 33;
-/// The least that the other two columns get beside the model's words, and beside a record.
+/// The least width that In flight and Ledger keep together, if the Agent column widens to quote the model's call, or to
+/// show the record of a pinned key.
 const BESIDE_WORDING_MIN: u16 = 38;
 const BESIDE_RECORD_MIN: u16 = 27;
 /// The width of an In flight column that holds a large key with both ends of its arrow.
@@ -35,7 +36,8 @@ pub(super) const CARD_LANE_COLUMNS: u16 = 31;
 /// The width of a Ledger column that holds `ch_2 $49 DUPLICATE 00:33`, and what the Agent column keeps beside it.
 const DUPLICATE_COLUMNS: u16 = 28;
 const AGENT_COLUMNS_MIN: u16 = 24;
-/// In a narrower Ledger column, the text starts directly after the bars that are there.
+/// Each effect draws a bar (`▌`) down the left of the Ledger column. From this width, the text leaves room for all
+/// bars. In a narrower column, it starts directly after the bars so far.
 const FIXED_BARS_FROM: u16 = 26;
 /// The width of a Ledger column that has room for a third bar.
 const THREE_BARS_FROM: u16 = 44;
@@ -98,7 +100,8 @@ impl Columns {
     /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart.
     pub(super) fn for_phone(area: Rect, gutter_columns: u16, has_wording: bool) -> Self {
         let [_, rest] = split(area, gutter_columns);
-        // One more column lets a name pass a lane, but the model's words need it more.
+        // With one more column, `req 2` fits beside the vertical line of a slow message. If the Agent column quotes the
+        // model, it needs that column more.
         let in_flight_columns = PHONE_IN_FLIGHT_COLUMNS + u16::from(!has_wording);
         let spare = rest.width.saturating_sub(in_flight_columns + PHONE_LEDGER_COLUMNS);
         let [agent, rest] = split(rest, spare.clamp(*PHONE_AGENT_COLUMNS.start(), *PHONE_AGENT_COLUMNS.end()));

@@ -84,7 +84,7 @@ impl Stage<'_> {
         let room = columns.checked_sub(capped_u16(key_columns))?;
         let id_columns = capped_u16(width(&self.scene.trace.effect_id(charge.id))) + 1;
         // A second line is better than a shortened name.
-        if !self.identifies(&with_whole_name(self.usual_values(charge)), room.checked_sub(id_columns)?) {
+        if !self.identifies(&with_whole_name(self.first_values(charge)), room.checked_sub(id_columns)?) {
             return None;
         }
         let label = self.label().with(StyleRole::Good, [self.identity(charge, room) + ","]);
@@ -112,7 +112,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Adds the key of an entry. It is a solid chip while its row is lit, and again once the service has recognised it.
+    /// Adds the key of an entry. It has a solid background while its row is the latest event, and again once the
+    /// service has recognised the key in a later request.
     fn with_stored_key(&self, label: Label, index: usize, key: Key) -> Label {
         let is_recognised = self.rows().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
             LedgerEntry::Event(EventKind::Replayed { request, .. } | EventKind::Refused { request, .. }) => {
@@ -134,7 +135,7 @@ impl Stage<'_> {
         let values = self.own_values(charge);
         let Some(amount) = amount_in(&values) else {
             let is_recognisable =
-                self.identifies(&self.usual_values(charge), room.checked_sub(capped_u16(width(&id)) + 1)?);
+                self.identifies(&self.first_values(charge), room.checked_sub(capped_u16(width(&id)) + 1)?);
             return is_recognisable.then(|| format!("{} {flag}", self.identity(charge, room)));
         };
 
@@ -157,8 +158,9 @@ impl Stage<'_> {
     fn identity(&self, charge: &Charge, columns: u16) -> String {
         let id = self.scene.trace.effect_id(charge.id);
         let room = columns.saturating_sub(capped_u16(width(&id)) + 1);
-        // The task's own call decides which values are shown, whatever a retry has changed.
-        let (mut usual, mut own) = (self.usual_values(charge), self.own_values(charge));
+        // The first call decides which arguments are shown, so that a duplicate lists the same ones as its original,
+        // even if a retry has made one longer.
+        let (mut usual, mut own) = (self.first_values(charge), self.own_values(charge));
         if [&usual, &own].into_iter().all(|values| self.identifies(&with_whole_name(values.clone()), room)) {
             // The name says more than any further value.
             (usual, own) = (with_whole_name(usual), with_whole_name(own));
@@ -173,11 +175,13 @@ impl Stage<'_> {
         format!("{id} {words}").trim_end().to_owned()
     }
 
-    fn usual_values(&self, charge: &Charge) -> Vec<Value> {
+    /// The values in the operation's first call.
+    fn first_values(&self, charge: &Charge) -> Vec<Value> {
         let (_, first_call) = self.scene.trace.tool_call_of(charge.agent);
         self.values(Argument::all(self.scene.trace.task_of(charge.agent).effect(), first_call), first_call)
     }
 
+    /// The values with which this effect was made. They differ from the first call's if a retry changed them.
     fn own_values(&self, charge: &Charge) -> Vec<Value> {
         let args = self.scene.trace.args_of(charge);
         self.values(Argument::all(self.scene.trace.task_of(charge.agent).effect(), args), args)
@@ -247,7 +251,7 @@ fn amount_in(values: &[Value]) -> Option<usize> {
     values.iter().position(|value| value.rank == AMOUNT_RANK)
 }
 
-/// The value that says best for whom the effect is.
+/// The index of the *name*, such as `acme`: the most important value after the amount. A greater rank matters less.
 fn name_in(values: &[Value]) -> Option<usize> {
     (0..values.len()).filter(|index| values[*index].rank > AMOUNT_RANK).min_by_key(|index| values[*index].rank)
 }

@@ -1,4 +1,4 @@
-//! Where the eye should look: the row of the present, and the rows that are lit.
+//! Where the eye should look: the row that the clock is in, and the rows that are *lit* (in colour, and not grey).
 //!
 //! While a run goes on, its latest event is lit and earlier steps are grey. At its end, the causes of the outcome are
 //! lit again. Faults, timeouts, keys and effects keep their colour in any row.

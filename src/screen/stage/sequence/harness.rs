@@ -50,7 +50,7 @@ impl Stage<'_> {
     /// A step after which the harness sends nothing, at least for now.
     pub(super) fn step_label(&self, label: Label, step: &HarnessStep) -> Label {
         let label = self.harness(label);
-        // A block is the point of its run, so it stands out as a duplicate does.
+        // Blocking a call is what decides such a run, so it gets a solid background, as `DUPLICATE` does.
         let is_block = matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
         let appearance = self.scene.appearance;
         let style = if is_block { appearance.filled(ROLE) } else { appearance.line_style(ROLE) };

@@ -1,4 +1,4 @@
-//! The keys on the arrows of requests. On a page that compares them, a statement stands between two.
+//! The idempotency keys on the arrows of requests. A lesson page that compares keys also says whether two are equal.
 //!
 //! ```text
 //! ├─── req 1  6E9C ────▶│
@@ -6,7 +6,8 @@
 //! ├─── req 2  5180 ────▶│
 //! ```
 //!
-//! If there is room, a key is a card in large type. A question that stops as a request leaves withholds its key.
+//! A key is drawn as a *chip*, a short text on a solid background, or if there is room as a *card* in large type. If a
+//! question stops the run just as a request leaves, its key would be the answer. It is then *withheld*: `[ key ? ]`.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -79,7 +80,8 @@ impl Stage<'_> {
 
     /// Whether a request leaves at the moment of a question, to which its key would be the answer.
     pub(super) fn is_withheld(&self, message: &Message) -> bool {
-        // Earlier requests leave while the page plays towards its question.
+        // While the page still plays towards its question, earlier requests must show their keys. So a key is withheld
+        // only once less than a frame of playback is left.
         let is_at_question = self.scene.is_question && self.scene.position.is_none_or(|position| position.left < FRAME);
         is_at_question && message.sent_at == self.scene.revealed() && self.compared_key(message).is_some()
     }
@@ -116,12 +118,13 @@ impl Stage<'_> {
             name.push("copy".to_owned());
         }
 
-        // An abbreviation such as `1` says less than `req 1`, for which the chip can drop its word.
+        // Drop names as short as `1`. It is better to keep `req 1`, and shorten `key 6E9C` to `6E9C`.
         let name_columns = name.iter().map(|form| width(form)).filter(|columns| *columns >= 4).min().unwrap_or(0);
         name.retain(|form| width(form) >= name_columns);
         let label = label.with_optional(Rank::High, role, name);
 
-        // The key gets its room first, but only in its short form until the name is whole.
+        // The key gets its columns before the name. In a tight column, skip its longest form to leave some for the
+        // name.
         let has_room = is_crowded || self.columns.in_flight.width >= NAME_BESIDE_KEY_FROM;
         let forms = self.chip_forms(key).skip(usize::from(!has_room));
         label.with_styled(Rank::Required, self.chip_style(key), forms)
@@ -151,7 +154,7 @@ impl Stage<'_> {
             } else {
                 self.draw_withheld_key(frame, row);
             }
-            // A slow request has two rows.
+            // A slow request has one row where it leaves and one where it lands. Only the first gets a statement.
             let is_new = self
                 .key_rows()
                 .find(|first| first.message.id == row.message.id)
@@ -260,7 +263,7 @@ impl Stage<'_> {
             if names::is_repeat(self.scene.trace, second.message.id) {
                 [_, line] = split(line, line.width / 6 + 1);
             }
-            // In small type, a sign of inequality would read as a second negation.
+            // `≠ a different key` would read as "not a different key".
             let sign = if is_same { "= " } else { "" };
             let mut texts = forms.iter().map(|form| format!("{sign}{form}")).chain([forms[forms.len() - 1].to_owned()]);
             if let Some(text) = texts.find(|text| width(text) < line.width.into()) {

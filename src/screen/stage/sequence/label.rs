@@ -23,7 +23,7 @@ struct Field {
     /// Longest first. One replaces the forms, but only if a required field would otherwise be cut.
     last_resorts: Vec<String>,
     style: Style,
-    /// Whether it turns grey in a row that is not lit.
+    /// Whether it turns grey once its row is in the past.
     fades: bool,
     rank: Rank,
 }
@@ -97,7 +97,7 @@ impl Label {
         self
     }
 
-    /// The label of an earlier step.
+    /// Turns the ordinary text grey, for a row in the past. Faults, keys and effects keep their colours.
     pub(super) fn faded(mut self) -> Self {
         for field in self.fields.iter_mut().filter(|field| field.fades) {
             field.style = self.appearance.style(StyleRole::Dim);

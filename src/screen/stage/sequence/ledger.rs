@@ -3,6 +3,9 @@
 //! An entry is either an effect, such as `ch_1 acme $49.00`, or a decision that made none, such as `seen before`. Each
 //! text is a [`Label`] with several *forms*, of which the longest that fits is drawn. A *chip* is a short text on a
 //! solid background, such as `key 25D8`.
+//!
+//! An entry has its *own time* at the right if the axis shows another. For example, a request leaves at 00:31, and its
+//! charge in the same row is made at 00:33.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -219,7 +222,8 @@ impl Stage<'_> {
         self.key_of(request).map_or_else(|| self.label(), |key| self.with_chip(self.label(), Rank::High, key))
     }
 
-    /// A replay is wrong if it returns the effect of another operation, because the request's own is then left undone.
+    /// The colour of `seen before`. It is bad if, say, invoice-8 gets back the charge of invoice-7, and so is not
+    /// charged.
     pub(super) fn replay_role(&self, request: MessageId, returned: ChargeId) -> StyleRole {
         let trace = self.scene.trace;
         // The trace of a real client does not say to which operation a replayed request belongs.

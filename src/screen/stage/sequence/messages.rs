@@ -93,7 +93,8 @@ impl Stage<'_> {
         label.with(role, words).with_optional(Rank::High, remark_role, remark)
     }
 
-    /// On a phone, `harness resends` leaves no room for the key. A game and Why keep the names, which their text uses.
+    /// The key that an arrow shows in place of `req 2`. On a phone, `harness resends` fills the Agent column, so the
+    /// key has to go here. The game and the list of causes refer to requests by name, so there the name stays.
     fn key_in_place_of_name(&self, message: &Message) -> Option<Key> {
         let Payload::Request { key, copy_of: None, .. } = message.payload else { return None };
         let Scene { trace, is_game, causes, .. } = self.scene;

@@ -11,6 +11,9 @@
 //!
 //! The words come from the arguments of the call, unless the scene has a *script* with one text for each attempt.
 //!
+//! Two settings change the arguments of a retry: the circumstance of a *rewording*, and the *drift* of a strategy,
+//! which sets other values from a given attempt on.
+//!
 //! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn.
 
 use ratatui::style::Modifier;
@@ -162,7 +165,7 @@ impl Stage<'_> {
         let mark_columns = if is_replaced { IGNORED.len() + 1 } else { 0 };
         let words = forms.iter().find(|form| width(form) + mark_columns <= room).or(forms.last());
         let is_reworded = self.is_reworded(agent, call);
-        // A phone has no room for the mark, without which the new words would seem to be sent.
+        // A phone has no room for `ignored`, without which the new words would seem to be sent. So they are left out.
         if is_replaced && self.columns.is_for_phone {
             return label.with(StyleRole::Text, ["rewords", "edits"]);
         }
@@ -266,7 +269,8 @@ fn argument_forms(appearance: Appearance, (name, value): (Option<&str>, &str), o
     named.into_iter().chain(values).collect()
 }
 
-/// Of a long string, only the part around its first difference from `other`. No row shows more, and every frame asks.
+/// Of a long string, only the part around its first difference from `other`. No row can show more, and formatting the
+/// whole string in every frame would be slow.
 fn near_difference(value: &Value, other: Option<&Value>) -> Value {
     /// Far more than a row holds, so a character that is cut at either end is never shown.
     const BLOCK_BYTES: usize = 512;

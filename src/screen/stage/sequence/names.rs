@@ -42,7 +42,7 @@ impl Stage<'_> {
     /// The agent's operation ID, if the IDs tell the agents apart in the room that there is.
     pub(super) fn operation_name(&self, agent: AgentId) -> Option<String> {
         operation_of(self.scene.trace, agent)?;
-        // In a narrow run, an ID would be cut to a fragment.
+        // In one of several runs side by side, an ID would be cut to a fragment.
         if self.columns.area.width < COLUMNS_MIN {
             return None;
         }
@@ -60,7 +60,7 @@ impl Stage<'_> {
     /// The agent's operation ID in at most `room` columns, unless two agents would then have the same name.
     fn distinct_id(&self, agent: AgentId, room: usize) -> Option<String> {
         let trace = self.scene.trace;
-        // Related IDs differ at their ends.
+        // Related IDs, such as `invoice-7` and `invoice-8`, differ at their ends, so the start is cut.
         let name = |agent| match &*trace.task_of(agent).id {
             id if width(id) <= room => id.to_owned(),
             id => format!("{}{}", self.scene.appearance.glyph(Glyph::Ellipsis), tail(id, room - 1)),

@@ -103,7 +103,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     let Aligned { axis, runs: diagrams } = aligned(runs, height, longest.world.at);
     let top = first_row_in_view(&axis, height, longest.world.at);
 
-    // In a small window, the runs need the margins of the times more.
+    // In a window of medium width, the time axis gives two columns of its margins to the runs.
     let gutter_columns = axis::width(&axis, longest, area.width);
     let gutter_columns = gutter_columns - if (ROOMY_FROM..WIDE_FROM).contains(&area.width) { 2 } else { 0 };
     let each = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(COLUMNS_MAX);
@@ -173,7 +173,7 @@ fn count_forms(scene: &Scene<'_>) -> Vec<String> {
 /// The same, after the symbol of the run's outcome.
 fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String> {
     let mut forms = count_forms(scene);
-    // The count alone does not tell these outcomes from a right one.
+    // `1 charge` looks right even if the agent reported "failed", so such an outcome is named too.
     if kind != OutcomeKind::Right && !scene.world.is_duplicate() {
         let labelled = outcome::words(kind).labels.map(|label| format!("{}: {label}", forms[0]));
         forms.splice(..0, labelled);

@@ -140,7 +140,7 @@ impl Stage<'_> {
             return None;
         }
 
-        // The person plans the wait, so its length reveals nothing.
+        // The whole length is shown before the wait is over. The person chose it in advance, so it gives nothing away.
         let duration = time_left(until.since(asked_at));
         Some(self.label().with(StyleRole::Title, [format!("waits {duration}"), duration]))
     }

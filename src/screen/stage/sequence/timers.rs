@@ -61,7 +61,8 @@ impl Stage<'_> {
     /// Whether the picture shows a moment at which timers run.
     fn has_timers(&self) -> bool {
         let scene = self.scene;
-        // Within an instant, the old timer has run out and the next has not started.
+        // A lesson page can stop between two events with the same time. The old timer has then run out, and the next
+        // has not started.
         let is_mid_instant = scene.event_limit.is_some();
         !scene.is_finished() && !is_mid_instant && scene.revealed() == scene.world.at && !self.withholds_a_key()
     }
@@ -108,7 +109,7 @@ impl Stage<'_> {
             return label.fit(columns);
         };
 
-        // Without its bar, the time would read as part of the words about the key.
+        // Reserve room for the bar, or the row would read `makes a new key 18 s`.
         let bar_columns = if self.compares_keys() { COUNTDOWN_CELLS.start() + 1 } else { 0 };
         let words_columns = room.saturating_sub(bar_columns).max(label.required_columns());
         let line = label.fit(capped_u16(words_columns));
@@ -157,7 +158,8 @@ impl Stage<'_> {
             }
         }
 
-        // A stage that scrolls has rows ahead only if the run goes on, so a deadline there would give that away.
+        // A scrolled stage has free rows below the clock only if more events follow. A deadline drawn in those rows
+        // would tell the audience that the run goes on.
         if self.top > 0 && !self.scene.is_game {
             return;
         }

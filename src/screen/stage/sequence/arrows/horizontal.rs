@@ -31,7 +31,7 @@ const COMPLETE: u64 = 1_000;
 struct Segment {
     from: u16,
     to: u16,
-    /// The symbols at its two ends.
+    /// The symbols at `from` and at `to`, such as `├` and `▶`.
     tail: &'static str,
     head: &'static str,
     /// Whether the message is lost. Its label says so at once, and so does its head.
@@ -74,13 +74,15 @@ impl Stage<'_> {
 
         let has_sender = row.agent.is_some_and(|cell| cell.agent == message.agent);
         let is_lost = message.arrives_at().is_none();
+        // A request's departure ends at its lane, so its label stands beside the line: `┝━━┓ req 1`.
         let is_beside = segment.from.max(segment.to) < label_area.x;
         let mut taken = if is_beside { 0 } else { self.columns_around_label(message, &segment, label_area) };
         let mut label = self.message_label(message, wire, segment.role, has_sender).whole_or_nothing();
         if !is_lost {
             label = self.numbered(label, index, Pane::Wire);
         } else if let Some(number) = self.number_in(index, Pane::Wire) {
-            // The line stops short, which leaves room for the number.
+            // The number refers to the list of the outcome's causes. A lost message's line stops short, which leaves
+            // room for it.
             let x = if message.is_outbound() { span.right() - NUMBER_COLUMNS } else { span.x };
             put(
                 frame,
@@ -127,6 +129,7 @@ impl Stage<'_> {
         columns
     }
 
+    /// The line of a quick or a lost message. It is dashed if the message is *unseen*: only one end was recorded.
     fn whole(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
         let appearance = self.scene.appearance;
         let trace = self.scene.trace;

@@ -15,7 +15,7 @@ use super::spacing::{Spacing, longest_pause};
 use super::{AgentEntry, Agents, Diagram, Request, Row, RowKind, Script, Wire, window};
 use crate::runs::clock::events_until;
 
-/// A narrow run gives most events a row, so this many per row fill its stage.
+/// Side by side, most events get a row of their own, so this many events per row are enough to fill the height.
 const EVENTS_PER_ROW: usize = 2;
 
 pub(in crate::stage::sequence) struct Aligned {
@@ -31,7 +31,7 @@ type Heights = BTreeMap<Time, usize>;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Detail {
     All,
-    /// Without the prompt responses that nobody reads.
+    /// Without the quick responses that arrive after the agent has stopped waiting.
     WithoutUnread,
     /// Also without the row in which the model rewords. The next row still says which words are sent.
     Bare,

@@ -70,7 +70,8 @@ impl<'a> Builder<'a> {
         Diagram { earlier, continues, ignored: builder.ignored, ..builder.rows.finish(end) }.without(request.hidden)
     }
 
-    /// Takes over the state just before `start`.
+    /// For a diagram that starts midway through a long run: takes over the messages in flight and each agent's activity
+    /// from just before `start`. Returns the counts of the attempts and effects until then.
     fn resume(&mut self, start: Time) -> Earlier {
         let before = Snapshot::at(self.trace, start.back(SimDuration::ms(1)));
         for in_flight in &before.wire {
@@ -112,7 +113,8 @@ impl<'a> Builder<'a> {
                 self.arrive(at, id, false);
             }
             EventKind::AttemptStarted { .. } => self.unsent.push(*event),
-            // The harness's own step has said it.
+            // `Remembered` means that the agent finds a saved success and sends nothing. With a pinned key, the
+            // harness's step already has a row that says so.
             EventKind::Remembered if steps::unsent_call(self.trace, agent, at).is_some() => {}
             EventKind::Remembered if self.request.script.highlight == Highlight::Arguments => {
                 self.rows.push_action(Cell { entry: AgentEntry::SkippedOperation, ..own });
@@ -198,6 +200,7 @@ impl<'a> Builder<'a> {
         }
     }
 
+    /// Adds the agent's report. `completed` directly after a successful response takes over that response's row.
     fn report(&mut self, own: Cell<AgentEntry>, report: Report) {
         let payload = self.just_received(own).map(|message| message.payload);
         let follows_success = matches!(payload, Some(Payload::Response { answer: Response::Success { .. }, .. }));
@@ -215,7 +218,7 @@ impl<'a> Builder<'a> {
 
         let has_second_line = match event.what {
             EventKind::Replayed { charge, .. } => charge.is_some(),
-            // A duplicate's time may need that line.
+            // The second line holds `with key 25D8`, or the time of a duplicate if `DUPLICATE` fills the first.
             EventKind::Committed { charge, key, .. } => {
                 key.is_some() || self.trace.ledger().get(charge.index()).is_some_and(|charge| charge.nth > 1)
             }

@@ -1,6 +1,7 @@
 //! Removes the events of hidden panes from a diagram.
 //!
-//! Leaving their rows blank would not hide them: the axis would date each row, and the band would pause on it.
+//! A lesson page can hide a pane, such as the Ledger. A blank row in place of a charge would still give it away: the
+//! axis would show its time, and the highlight of the current row would pause on it.
 
 use retryscope_core::lesson::Pane;
 

@@ -37,7 +37,7 @@ impl Diagram {
             below_card: None,
         };
 
-        // Cards would hide a lane.
+        // A card would hide the vertical line (the lane) of a slow message.
         let has_cards = request.script.highlight == Highlight::LargeKeys && self.lanes.is_empty();
         for row in &self.rows {
             spreader.add(row);
@@ -125,8 +125,8 @@ impl Spreader {
         self.rows.push(*row);
     }
 
-    /// Moves the latest exchange down until no arrow crosses its card, and a sign fits between that and the card
-    /// before.
+    /// Moves the latest exchange down until no earlier arrow crosses its card, and a large `=` or `≠` fits between that
+    /// card and the one before.
     fn make_room_for_card(&mut self) {
         let request = self.rows.len() - 1;
         let below_arrow = self.rows[..request].iter().rposition(|row| row.wire.is_some()).map_or(0, |index| index + 1);

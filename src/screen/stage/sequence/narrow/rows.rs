@@ -147,7 +147,7 @@ impl Stage<'_> {
                 }
                 put(frame, (areas.text.x, areas.text.y), words.symbol, 1, self.scene.appearance.line_style(words.role));
 
-                // A chip brings its own space, so it may start in the gap after the lanes.
+                // A key on a solid background starts with a space of its own, so it may use the gap after the lanes.
                 let area = Rect { x: areas.words.x - 1, width: areas.words.width + 1, ..areas.words };
                 let with_gap = words.label.clone().whole_or_nothing().fit(area.width).line();
                 if with_gap.spans.first().is_some_and(|span| span.content.starts_with(' ')) {

@@ -34,7 +34,7 @@ pub(super) struct Words {
 }
 
 impl Words {
-    /// The words of an earlier step.
+    /// The same words in grey, for a row in the past.
     pub(super) fn faded(self) -> Self {
         let role = if matches!(self.role, StyleRole::Request | StyleRole::Title) { StyleRole::Dim } else { self.role };
         Self { role, label: self.label.faded(), ..self }
@@ -107,7 +107,7 @@ impl Stage<'_> {
             forms.extend([format!("{verb} {whole}"), format!("{verb} {age} words"), format!("{age} words")]);
         }
         forms.extend([format!("{age} args"), age.to_owned()]);
-        // A short quotation can be narrower than its description.
+        // Forms must be longest first, but `sends "May"` is shorter than `sends new words`.
         forms.sort_by_key(|form| Reverse(width(form)));
         Words { symbol: " ", role, label: label.with(role, forms) }
     }

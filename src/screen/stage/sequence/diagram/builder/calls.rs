@@ -3,6 +3,9 @@
 //! The model writes a tool call, and the *harness* is the code that sends it. With a pinned key, the harness keeps a
 //! *record* of the key and the first arguments, and may resend that or send nothing. A call gets rows of its own only
 //! if it explains the run, as a reworded retry does.
+//!
+//! A *narrow* run is one of several side by side, and an *observed* one was recorded from a real client. A call is
+//! *scripted* if a lesson page supplies its text.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Pin};
@@ -28,7 +31,8 @@ pub(super) struct Caller {
     is_waiting: bool,
 }
 
-/// Whether an agent's record is part of the story. In the summary's 16 runs it is not.
+/// Whether attempts mention the record, as in `harness saves and sends` in place of `attempt 1`. They do if it can
+/// affect the run, as after a crash or a `drift` (a retry with other arguments). In the summary's 16 runs they do not.
 fn shows_record(trace: &Trace, agent: AgentId) -> bool {
     let Some(pin) = trace.spec().key_of(agent).pin() else { return false };
     let strategy = trace.strategy_of(agent);
@@ -137,7 +141,7 @@ impl Builder<'_> {
         self.rows.set_activity(agent, Activity::Idle);
     }
 
-    /// Whether the words of a call are part of the story.
+    /// Whether a call is quoted: if it is scripted, or if arguments can change in this run and it is not a mere repeat.
     fn shows_words(&self, agent: AgentId, call: ModelCall, previous: Option<ArgsId>) -> bool {
         let is_scripted = agent.index() == 0 && (1..=self.request.script.calls).contains(&(call.attempt as usize));
         let can_change = self.trace.observed().is_some() || changes_arguments(self.trace, agent);
@@ -165,14 +169,15 @@ impl Builder<'_> {
         self.rows.set_activity(agent, Activity::Waiting { since: at });
     }
 
-    /// Gives the call behind an attempt its rows, if it is part of the story.
+    /// Adds any rows for the call behind an attempt, and returns how the attempt's own row refers to them.
     fn add_call(&mut self, Event { at, agent, .. }: Event, attempt: u32, key: Option<Key>, sent: ArgsId) -> Origin {
         let place = |entry| Cell { at, agent, entry };
         let trace = self.trace;
         let pin = trace.spec().key_of(agent).pin();
         let state = &mut self.callers[agent.index()];
         let is_new = std::mem::take(&mut state.has_saved);
-        // A call that had to wait has its rows already.
+        // Without a pinned key, the model wrote what was sent. With one, `written` is `None` if the harness made the
+        // call wait, because the call got its rows then.
         let written = state.written.take().or(pin.is_none().then_some(sent));
         let call = written.map(|args| ModelCall { attempt, args });
         let previous = call.and_then(|call| state.last_args.replace(call.args));

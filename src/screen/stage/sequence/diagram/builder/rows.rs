@@ -16,7 +16,9 @@ use crate::stage::sequence::messages::is_connection_refusal;
 
 pub(super) struct Rows<'a> {
     trace: &'a Trace,
+    /// Whether the run is one of several side by side. Every request that arrives then takes a lane.
     is_narrow: bool,
+    /// The longest time that a quick message takes.
     longest_pause: SimDuration,
     diagram: Diagram,
     /// The latest time in any row.
@@ -160,7 +162,7 @@ impl<'a> Rows<'a> {
 
     pub(super) fn send_to_agent(&mut self, message: &Message) {
         match travel_time(message) {
-            // A refusal takes a whole round trip, which is no delay.
+            // The error of a refused connection takes a whole round trip. That is its normal speed, so it gets no lane.
             Some(travel) if travel <= self.longest_pause || is_connection_refusal(message) => {
                 self.approaching.insert(message.id);
             }
@@ -172,7 +174,8 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// A copy that is far behind its original branches off from it.
+    /// Routes a copy that the network makes of a request. One that arrives soon after its original gets a row on
+    /// arrival. A later one takes a lane, which branches off from the original's arrow if that is in the last row.
     pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
         let last_row = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
         let has_just_left = last_row.and_then(|row| self.diagram.message_in(row)) == Some(original);
