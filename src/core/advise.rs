@@ -1,7 +1,8 @@
 //! Advice on a user's own client and service: a verdict, the recipe as this service needs it, and a checklist.
 //!
-//! The answers to ten questions describe a scenario. Its retry policy is *safe* if no run of the
-//! [safety check](crate::search::safety) within [`bounds`] ends in a duplicate or a false report.
+//! A user answers ten questions, such as "How long does the service keep a key?", and the answers make up a scenario.
+//! Its retry policy is *safe* if no run of the [safety check](crate::search::safety) within [`bounds`] ends in a
+//! duplicate or a false report. That check tries many *plans*: lists of faults, such as "response 1 is lost".
 
 mod changes;
 pub mod checklist;
@@ -52,15 +53,15 @@ pub enum Remedy {
     Answers {
         answers: Vec<Answer>,
         scenario: Box<Scenario>,
-        /// The policy that is safe once they have.
+        /// The policy that is safe once the service has made the changes in `answers`, which give `scenario`.
         mend: Fix,
     },
     /// No fix was found.
     None,
 }
 
-/// The bounds of the exhaustive search. A retrying SDK absorbs two single faults, so for it the search adds an
-/// outage.
+/// The bounds of the exhaustive search. An SDK (`transport`) that retries twice can hide both faults from the harness,
+/// whose own retries would go untested. So with an SDK, the search adds an outage, which hits many calls.
 pub fn bounds(scenario: &Scenario) -> Bounds {
     let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
     let Some(transport) = &scenario.strategy.transport else { return bounds };

@@ -1,5 +1,7 @@
 //! Bounded exhaustive search over fault plans, outcome probabilities and parameter maps.
 //!
+//! A *fault plan* says which calls get which faults, such as "the response to call 1 is lost".
+//!
 //! Everything here is a pure function built on the [simulator](crate::sim): no clock, no I/O, and only seeded
 //! randomness. Work runs on the caller's rayon pool and is merged in a fixed order, so results do not depend on the
 //! number of threads.

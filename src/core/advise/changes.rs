@@ -1,4 +1,7 @@
-//! The differences between two plain scenarios as instructions, in the words of the recipe wherever it has them.
+//! Words the differences between a retry policy and its fix as instructions, such as "Remove the lookup before a
+//! retry".
+//!
+//! It answers the questions of `retryscope advise` for both policies, and each changed answer gives one instruction.
 
 use super::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
 use super::{Question, answered, questions};
@@ -29,9 +32,10 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     // `explained` is the strategy that the instructions so far would give. The rest describes what it still lacks.
     // Apply the answers together, because some are invalid on their own.
     let mut explained = answered(scenario, &answers).unwrap_or_else(|_| scenario.clone()).strategy;
+    // A `drift` changes the arguments in a retry. To remove it while keeping one key is to pin the key.
     if explained.drift.is_some() && fix.strategy.drift.is_none() && fix.strategy.key == KeyPolicy::PerIntent {
         explained.drift = None;
-        // A change to this key has said so already.
+        // If the answer about the key has changed, the loop above has added this instruction already.
         if !has_key_change {
             changes.insert(0, pin_the_key());
         }

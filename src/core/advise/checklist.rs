@@ -27,7 +27,7 @@ impl SpecAdvice {
         let changes = self.changes();
         let steps = changes.as_ref().map_or(&[][..], |changes| changes.client());
         let states_lifetime = steps.iter().any(|step| matches!(step, ClientChange::StateLifetime(_)));
-        // The fix has dealt with an SDK that the file names.
+        // If the scenario has an SDK (`transport`), the user need not be told to check for one.
         let knows_sdk = self.spec().settings().strategy.transport.is_some();
         let may_ask = self.results().recommended_results().escalations > 0;
 
@@ -42,7 +42,7 @@ impl SpecAdvice {
 struct Context {
     states_lifetime: bool,
     knows_sdk: bool,
-    /// Whether some run ends with a person.
+    /// Whether some run reports unknown, so that a person has to decide.
     may_ask: bool,
 }
 
@@ -53,6 +53,7 @@ fn precautions(run: &RunSpec, Context { states_lifetime, knows_sdk, may_ask }: C
     let pin = run.key().pin();
     let sends_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
     let repeats_key = strategy.transport.as_ref().map(|transport| transport.repeats_key);
+    // Several agents with one task between them: something starts that task again.
     let is_restarted = !scenario.others.is_empty() && scenario.tasks().len() == 1;
     let may_retry = strategy.max_attempts.get() > 1 || strategy.crash.is_some() || is_restarted;
     let resends = may_retry && strategy.key != KeyPolicy::PerAttempt && !pin.is_some_and(Pin::sends_once);
@@ -61,10 +62,11 @@ fn precautions(run: &RunSpec, Context { states_lifetime, knows_sdk, may_ask }: C
     let needs_record = sends_key && pin.is_none() && strategy.key != KeyPolicy::PerAttempt;
     let names_operation = pin.is_some() || needs_record;
     let lag = contract.reads.lag;
+    let [name_step, pin_step, ..] = recipe::STEPS;
 
     let items = [
-        (names_operation, recipe::STEPS[0]),
-        (needs_record, recipe::STEPS[1]),
+        (names_operation, name_step),
+        (needs_record, pin_step),
         (
             resends && pin.is_some_and(|pin| pin.material.is_none()),
             "State the material arguments, or every reworded retry goes to a person.",

@@ -13,7 +13,7 @@ use crate::search::{Bounds, Delays, FaultKind, Forbid};
 /// The faults that provoke a retry, but make no two requests overlap.
 const LOSSES: [FaultKind; 3] = [FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost];
 
-/// Search chunks between two looks for a failure.
+/// How many chunks (units of search work) run before the next check for a failure.
 const CHUNKS: usize = 32;
 
 /// A run of `retryscope explore` that the recommended policy passes.
@@ -34,6 +34,8 @@ impl SpecAdvice {
         let policy = self.recommended();
         let sends_once = policy.key().pin().is_some_and(Pin::sends_once);
         let forgets_keys = self.changes().is_some_and(|changes| changes.service().contains(&ServiceChange::KeepKeys));
+        // The recipe stops resending a `margin` before the key expires, such as 1 h of 24 h. A request that is delayed
+        // for longer can outlive its key, so try only that delay. `Critical` tries every delay that reorders events.
         let delays = match margin(policy.settings()) {
             Some(margin) if forgets_keys && !sends_once => Delays::Listed(vec![margin]),
             _ => Delays::Critical,

@@ -1,4 +1,4 @@
-//! The questions, which are data (`assets/advise.json`).
+//! The questions of `retryscope advise`, such as "How long does the service keep a key?", from `assets/advise.json`.
 //!
 //! Each answer is a JSON merge patch (RFC 7386) of a scenario file. The current answers are read back from the
 //! scenario, so a preset or a file prefills them.
@@ -46,10 +46,11 @@ pub struct Answer {
     pub say: Text,
     /// The action that makes this answer true. `None` if it is never recommended.
     pub todo: Option<Text>,
+    /// The merge patch, such as `{"contract": {"retention": "24h"}}`.
     pub(super) set: Value,
 }
 
-/// The questions, with every answer that a scenario can hold.
+/// The questions without the answer that pins the key, because a `Scenario` cannot hold a record.
 pub fn questions() -> Vec<Question> {
     let mut questions = all_questions();
     for question in &mut questions {
@@ -107,7 +108,8 @@ impl Question {
     /// The text of the matching answer, or the scenario's own value if none matches.
     pub fn answer_text(&self, scenario: &Scenario) -> String {
         let strategy = &scenario.strategy;
-        // A file can change the arguments in ways that no answer describes.
+        // A `drift` changes the arguments in a retry. The answers know only a reworded description, but a file can
+        // change any argument.
         let has_own_drift = strategy.drift.as_ref().is_some_and(|drift| *drift != rewording::drift());
         let text = match (self.id.as_str(), self.given(scenario)) {
             (CLIENT_KEY, _) if has_own_drift && strategy.key == KeyPolicy::PerIntent => {

@@ -27,8 +27,8 @@ fn prepared(changed: &RunSpec) -> RunSpec {
     with_rewording(&named).unwrap_or(named)
 }
 
-/// The run with a model that rewords every retry, so that a check covers that. `None` if it has one already, if its
-/// task has no room for another argument, or if a record would take the new words for another write.
+/// The run with a model that rewords every retry, so that a check tests that. `None` if it has one already, if its task
+/// cannot take another argument, or if the reworded argument is material, so that the call would be no retry.
 fn with_rewording(run: &RunSpec) -> Option<RunSpec> {
     if run.rewording().is_some() {
         return None;
@@ -44,11 +44,11 @@ pub(super) fn unworded(run: &RunSpec) -> RunSpec {
     run.with(|parts| parts.circumstances.retain(|one| one.kind() != CircumstanceKind::Rewording))
 }
 
-/// The plain scenario that comes closest to a recipe's run, without the model's words.
+/// The closest `Scenario` to a run that follows the recipe. That type holds no record, so the rewording is left out.
 pub(super) fn as_scenario(recipe: &RunSpec) -> Scenario {
     let mut scenario = unworded(recipe).to_scenario();
     for strategy in scenario.strategies_mut() {
-        // The record resends the first arguments.
+        // A `drift` would change the arguments in a retry, but the record resends the first ones.
         strategy.drift = None;
         // The name appears in JSON output, and must not change. Under a preset's name, the strategy would be written as
         // a string.
@@ -62,8 +62,8 @@ fn checked(recipe: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
     Fix { strategy: as_scenario(recipe).strategy, swept }
 }
 
-/// Checks the client's changes. If they are not enough, checks all changes, and returns the client's as the policy
-/// until then.
+/// Checks the client's changes, and then those of the service if it needs any. Unless the client's are enough, they are
+/// also returned as the second value: the policy to use in the meantime.
 pub(super) fn remedy(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> (Remedy, Option<Fix>) {
     let today = checked(&for_today(spec), stop, progress);
     let changes = Changes::for_check(spec);
@@ -82,7 +82,7 @@ pub(super) fn remedy(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) ->
     (Remedy::Answers { answers, scenario, mend }, Some(today))
 }
 
-/// A change to the service as an answer, which sets the one field that it changes.
+/// A change to the service, in the form of an answer to the questionnaire: a patch of one field of the contract.
 fn request(change: ServiceChange, before: &RunSpec, after: &RunSpec) -> Answer {
     let field = change.field();
     let value = json!(after.settings().contract)[field].take();

@@ -1,4 +1,4 @@
-//! The retry that the answer "a hash of the model's arguments" assumes.
+//! The retry that `retryscope advise` simulates if a user says that their key is "a hash of the model's arguments".
 
 use serde_json::Map;
 

@@ -1,4 +1,6 @@
-//! The advice on any scenario file. The public [`Advice`] holds the results, but not a record or a circumstance.
+//! The advice on a `RunSpec`: a `Scenario` (its `plain` part), plus any pinned or hashed keys and circumstances.
+//!
+//! The public [`Advice`] holds only a `Scenario`, so `SpecAdvice` keeps the whole spec beside it.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -18,7 +20,8 @@ use crate::search::safety::{ExtraRuns, Failure, sweep};
 pub struct SpecAdvice {
     spec: RunSpec,
     results: Advice,
-    /// The results keep no runs, so a report simulates these again on first use.
+    /// The runs beyond the bounded search, such as an agent crash. `results` does not keep them, so a report simulates
+    /// them again on first use.
     extra_runs: OnceLock<ExtraRuns>,
 }
 
@@ -161,7 +164,8 @@ pub(super) fn searched(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| parts.plain = for_search(&without_fault(&parts.plain)))
 }
 
-/// A file's own fault may lie outside the bounds. A policy that `check` shows to be wrong must not be called safe.
+/// Adds the run under the scenario file's own fault, if it goes wrong. A file may state three faults while the search
+/// tries two, and a policy that fails `retryscope check` must not be called safe.
 fn add_own_fault(results: &mut SweepResult, own: &RunSpec) {
     let plan = &own.plain().fault.plan;
     let has_found_client_mistake =

@@ -43,7 +43,7 @@ impl Advice {
 }
 
 impl SpecAdvice {
-    /// See [`Advice::verdict_lines`].
+    /// The verdict, such as "Safe, if …" or "Not safe: it can …", followed by its details.
     pub fn verdict_lines(&self) -> Vec<String> {
         let assumptions = self.assumptions();
         let events = coverage::extra_events(self.extra_runs()).join(", ");
@@ -60,7 +60,7 @@ impl SpecAdvice {
         let mut lines = vec![self.objection()];
         lines.extend(failure.iter().map(|failure| format!("Example: {}.", failure.describe())));
         lines.extend(assumptions.describe_failed());
-        // A hint is about a crash, and the bounds on faults say nothing about that.
+        // Only a failure after a crash has a hint, on what to save. It replaces the bounds, which are about faults.
         lines.extend(failure.map(|failure| failure.hint().unwrap_or(tried)));
         lines
     }
@@ -93,7 +93,7 @@ impl SpecAdvice {
         )
     }
 
-    /// The same for the check of the changed client.
+    /// A sentence that names what the check of the fixed client, `recipe`, has left out.
     fn not_tested_after(&self, changes: &Changes, recipe: &RunSpec) -> String {
         let own_fault = if changes.client_corrects(self.spec()) { OwnFault::Tested } else { OwnFault::Ignored };
         let file = recipe.under(self.spec().plain().fault.clone());
@@ -163,9 +163,9 @@ fn evidence(recipe: &RunSpec, results: &SweepResult) -> String {
     )
 }
 
-/// The sentences on the two assumptions that no setting causes, each after a space.
+/// The caveats that keys never expire and that a person waits before deciding, if they apply, each after a space.
 fn fixed_assumptions(scenario: &Scenario, outcomes: &SweepResult) -> String {
-    // The default retention is rarely true.
+    // By default a contract keeps keys forever, which few real services do.
     let contract = &scenario.contract;
     let trusts_key = contract.stores_keys() && scenario.strategy.key != KeyPolicy::None;
     let retention =
@@ -184,10 +184,10 @@ pub(super) fn guarantee(outcomes: &SweepResult) -> String {
     }
 }
 
-/// How many plans a policy still fails under, with the smallest one.
+/// The harm that a policy can still do, with an example. `None` if no run has failed.
 pub(super) fn remaining_failures(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
     let failure = sweep::failure_behind(run, &bounds(run.settings()), outcomes)?;
-    // An example would read as if sending once did not work.
+    // If the network copies a client's only request, the usual wording would read as if sending once did not work.
     let is_copy = |call: &CallFault| matches!(call.request, RequestDelivery::Copied { .. });
     let is_redelivery = matches!(&failure.counterexample.plan.calls[..], [only] if is_copy(only));
     let sends_once = run.key().pin().is_some_and(Pin::sends_once) || run.settings().strategy.max_attempts.get() == 1;
@@ -199,7 +199,7 @@ pub(super) fn remaining_failures(run: &RunSpec, outcomes: &SweepResult) -> Optio
     Some(run.settings().task.effect().reword(&format!("It can still {harm}. Example: {}.", failure.describe())))
 }
 
-/// The actions that make these answers true.
+/// The actions that make these questionnaire answers true, such as "Ask the service owner to keep keys for 24 hours."
 pub(super) fn todo(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
     answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().reword(todo)).collect()
 }

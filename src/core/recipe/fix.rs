@@ -89,10 +89,10 @@ pub fn fails_over_stored_error(trace: &Trace) -> bool {
 fn by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<FixChange>) {
     let (mut needed, mut further): (Vec<FixChange>, Vec<FixChange>) =
         changes.iter().partition(|change| !corrects(run, &without(changes, **change)));
-    // Each of several changes may be enough on its own.
+    // If either of two changes corrects the run, neither is missed when it alone is left out. So pick one.
     if needed.is_empty() && !further.is_empty() {
         let is_enough = |change: &FixChange| corrects(run, &[*change]);
-        // For a client that has its one key already, a record is the largest of the changes.
+        // If the client already sends one key on every attempt, adding a record is the most work, so prefer the others.
         let is_small =
             |change: &FixChange| *change != FixChange::Client(ClientChange::PinKey) || !client::has_keys(run);
         let small = further.iter().position(|change| is_small(change) && is_enough(change));

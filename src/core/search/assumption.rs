@@ -2,8 +2,8 @@
 //!
 //! No list of runs covers everything. So every value of a strategy and a contract is classified as harmless, or as
 //! needing an [`Assumption`]. Each assumption has *witnesses*: runs, computed from the policy's own numbers, in which
-//! it does not hold. If an *ordinary* witness breaks the policy, the check fails. Otherwise the verdict names the
-//! assumption.
+//! it does not hold. A witness is *ordinary* if it is to be expected with the stated settings. If such a witness breaks
+//! the policy, the check fails. Otherwise the verdict names the assumption.
 //!
 //! For example, a service locks a key for 1 min. That needs the assumption "the service's work never outlasts its 60 s
 //! lock". Its witness has 61 s of work, and a copy of the request after 60 s. If the contract states a processing time
@@ -115,7 +115,7 @@ impl Assumption {
         runs.find(|run| self.kind.is_broken_in(run)).map(|run| run.trace.spec().clone())
     }
 
-    /// Whether it is needed only because an intent key has no record.
+    /// Whether it is needed only because the client has one key per operation, but does not save the first arguments.
     pub(super) fn is_for_lack_of_record(&self) -> bool {
         self.kind == AssumptionKind::SameArguments
             && self.profiles.iter().any(|agent| *agent.source() == KeySource::PerIntent)

@@ -145,7 +145,7 @@ pub enum Delays {
 }
 
 impl Delays {
-    /// The delay that an extra run of `spec` uses in place of `wanted`, so that it keeps to the bounds.
+    /// The allowed delay to use in place of `wanted`. With 10 s and 2 min listed, 90 s and 5 min both become 2 min.
     pub(super) fn nearest(&self, wanted: SimDuration, spec: &RunSpec) -> SimDuration {
         match self {
             Self::Critical => wanted.min(delay_limit(spec).unwrap_or(SimDuration::MAX)),
@@ -157,13 +157,13 @@ impl Delays {
     }
 }
 
-/// The longest critical delay, if a person decides. Otherwise a message can arrive until the horizon after the last
-/// report. A person's wait postpones that report, so no wait could outlast such a delay.
+/// The longest delay to try, if a person decides. Otherwise a message can arrive up to `horizon` after the last report.
+/// But a person's wait postpones that report, so a request could then outlast any wait, and no policy would pass.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().has_person().then(|| spec.settings().horizon)
 }
 
-/// The limits of a search. A result says nothing about plans outside them.
+/// The limits of a search. A *plan* is one choice of faults, and a result says nothing about plans outside the limits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bounds {
     /// Faults are injected into the first `calls` calls and lookups; 1 to [`Bounds::CALLS_MAX`].

@@ -162,7 +162,7 @@ impl Lateness {
     pub(super) fn tail_within((from, to): (SimDuration, SimDuration), first: Time, last: Time) -> f64 {
         let low = from.as_ms().max(1);
         let high = to.as_ms();
-        // A draw of `ms` is anything from it to the next millisecond, rounded down.
+        // `below(ms)` is P(delay < ms). Delays are rounded down, so `last` includes everything below `last` + 1.
         #[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
         let below = |ms: u64| match ms {
             ms if ms <= low => 0.0,
@@ -203,6 +203,7 @@ struct File {
 #[derive(Default)]
 struct FaultTable<const OF_LOOKUP: bool>(Vec<(FaultKind, f64)>);
 
+/// The allowed field names of the `calls` object, and then those of `lookups`.
 static NAMES: LazyLock<[Vec<&str>; 2]> = LazyLock::new(|| {
     [false, true].map(|of_lookup| {
         let kinds = FaultKind::ALL.into_iter().filter(|kind| kind.is_of_lookup() == of_lookup);

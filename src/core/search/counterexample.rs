@@ -1,4 +1,4 @@
-//! A failing fault plan, as both the bounded search and the extra runs report it.
+//! A list of faults that breaks a policy, such as "the response to call 1 is lost", with its outcome.
 
 use super::bounds::Forbid;
 use crate::model::{Fault, FaultPlan, Scenario, Text, Time};

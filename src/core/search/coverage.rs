@@ -1,4 +1,7 @@
-//! What a search did and did not try, in plain terms.
+//! The wording of what a safety check did and did not try.
+//!
+//! A check searches all faults within its bounds, and adds *extra runs*, such as an agent crash. Among those are the
+//! *ordinary events*: a fixed list of everyday faults, such as a 503, also tried with a slow service.
 
 use strum::VariantArray as _;
 
@@ -110,7 +113,7 @@ impl Bounds {
     }
 }
 
-/// Whether a verdict covers the run of a file with its own fault.
+/// Whether a verdict includes the run under the fault that the scenario file itself states.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OwnFault {
     Tested,
@@ -190,7 +193,7 @@ fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl I
         tested.extend(Hazard::all_in(&single_fault(*kind, Call::new(1), SimDuration::ZERO)));
     }
     tested.extend(bounds.outages.iter().map(|_| Hazard::Outage));
-    // A search can delay a lookup, but cannot reset one or make it stale.
+    // This kind stands for late, reset and stale lookups. A search can only delay one, so it stays listed as untested.
     tested.remove(&Hazard::OtherLookupFault);
 
     let looks_up = spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.verify != Verify::None);
@@ -210,6 +213,7 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
         CircumstanceKind::SlowService => Some("a slower service"),
         CircumstanceKind::SecondOperation if settings.tasks().len() > 1 => Some("additional operations"),
         CircumstanceKind::SecondOperation => Some("a second operation"),
+        // With fewer tasks than agents, two workers already share a task.
         CircumstanceKind::SecondWorker if settings.tasks().len() <= settings.others.len() => Some("additional workers"),
         CircumstanceKind::SecondWorker => Some("a second worker"),
         CircumstanceKind::TurnRepeats => Some("a repeated turn"),

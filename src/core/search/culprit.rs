@@ -2,6 +2,8 @@
 //!
 //! A list of faults does not explain a run in which a lease is shorter than the work, a timeout is shorter than a
 //! response, or two workers have the same operation.
+//!
+//! A *lease* is the time that a queue waits for a response before it delivers the request again.
 
 use super::duplicate::{self, Origin};
 use crate::model::fault::RequestDelivery;
@@ -14,7 +16,7 @@ use crate::trace::{OutcomeKind, Trace};
 pub enum Culprit {
     /// A queue's lease of this length expired.
     Lease(SimDuration),
-    /// The operations of these two agents met.
+    /// These two agents ran the same operation, or one's effect led to the other's false report.
     Agents(AgentId, AgentId),
     /// This agent gives up before any response can arrive.
     Timeout(AgentId),
@@ -58,7 +60,8 @@ impl Culprit {
         (round_trip(settings) > timeout_of(settings, agent)).then_some(Self::Timeout(agent))
     }
 
-    /// Whether it comes from one of the run's circumstances, which have their own words.
+    /// Whether a circumstance, such as a slow service, brought this setting in. Circumstances are described separately.
+    /// `plain` is the scenario without them, and `settings` is the scenario with them.
     pub(super) fn is_circumstance(self, spec: &RunSpec) -> bool {
         match self {
             Self::Lease(_) => false,

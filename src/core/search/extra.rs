@@ -28,7 +28,7 @@ pub enum Trigger {
     LateRestart(AgentId),
     /// A person decides, and every request is late.
     LateRequests,
-    /// One of the ordinary events, which every policy meets.
+    /// One of a fixed list of everyday faults, such as a 503, which is tried on every policy.
     OrdinaryEvent,
     /// Any other run in which an assumption of the policy does not hold.
     Witness,
@@ -52,6 +52,7 @@ impl Trigger {
     }
 }
 
+/// A copy of `spec` with `plan` in place of its own fault.
 pub(super) fn under(spec: &RunSpec, plan: FaultPlan) -> RunSpec {
     spec.under(Fault { name: Text::new("found by search"), plan })
 }

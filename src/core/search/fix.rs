@@ -1,5 +1,7 @@
 //! Finds the smallest change that makes a retry policy safe under every plan within bounds.
 //!
+//! A *plan* says which calls get which faults, and a *sweep* runs one policy under every plan.
+//!
 //! These are the bounded searches alone: [`safety`](super::safety) adds the runs beyond them. They take a `stop` flag
 //! for cancellation. If it is set, discard their result.
 
@@ -92,7 +94,8 @@ pub fn sweep(
     is_wrong: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> SweepResult {
-    run_plans(&RunSpec::of(scenario.clone()), bounds, is_wrong, false, stop)
+    let fail_fast = false;
+    run_plans(&RunSpec::of(scenario.clone()), bounds, is_wrong, fail_fast, stop)
 }
 
 /// With `fail_fast`, stops at the first wrong outcome.
@@ -158,7 +161,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
     if works {
         swept.never_works = None;
     }
-    // A run without one of its agents proves nothing either.
+    // A circumstance is left out if its agent would exceed the limit on agents. That is inconclusive too.
     SweepResult { too_long: too_long + spec.left_out().len() as u64, ..swept }
 }
 
@@ -169,7 +172,7 @@ const fn gives_up(kind: OutcomeKind) -> bool {
 
 /// The safe policy that is smallest by [`Fix::size`], if any.
 ///
-/// A look-alike lookup is the last resort: it could match another task's effect, which no fault plan models.
+/// A lookup that compares arguments is the last resort: it could match another task's effect, which no plan models.
 pub fn smallest_fix(
     scenario: &Scenario,
     bounds: &Bounds,
@@ -262,6 +265,7 @@ const fn key_rank(strategy: &Strategy) -> u8 {
     }
 }
 
+/// The number of settings that differ. All settings beyond the six named here count as one.
 fn differences(one: &Strategy, other: &Strategy) -> usize {
     let Strategy { key, verify, max_attempts, on_exhausted, on_unverified, transport, .. } = one.clone();
     let parts = [

@@ -1,4 +1,5 @@
-//! Every kind of fault that the simulator can inject, and whether it is an ordinary event.
+//! Every kind of fault that the simulator can inject, and whether it is an *ordinary event*: an everyday fault that the
+//! safety check tries on every policy.
 //!
 //! No `match` here has a wildcard. A new kind of fault therefore does not compile until it has a [`Hazard`], and a
 //! hazard that no run of a check contains is listed under "Not tested".

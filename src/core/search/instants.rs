@@ -1,5 +1,8 @@
 //! Critical delays: those at which the order of events changes.
 //!
+//! For example, a response that arrives at 10 s or at 20 s gives the same order. One just after a 30 s timeout does
+//! not.
+//!
 //! **Why they suffice.** Fix everything in a run except the arrival time `x` of one message. Every other time in
 //! the run is a sum of scenario durations, added either to zero or to `x`. As `x` moves, each time therefore stays
 //! fixed or moves with it, and the order of events changes only when a moving time crosses a fixed one.
@@ -7,7 +10,7 @@
 //! [`Sweep`] jumps from one crossing to the next. It simulates `x` and `x` + 1 ms, and if both runs have the same
 //! order of events, it sees which times moved and computes the first crossing. This includes deadlines that never
 //! become events: cancelled timers, key and lock expiry, read lag, outage edges, a client crash, the deadlines of a
-//! pinned key's record, and the horizon.
+//! pinned key's record, and the horizon, after which no message arrives.
 //!
 //! That is complete for one late message. Several late messages are fixed in arrival order, each at the first and
 //! last millisecond of every range. This covers every arrival order, but not every combination of milliseconds.
@@ -119,7 +122,8 @@ impl Sweep {
     }
 }
 
-/// Appends a marker for the end of a backoff delay, which moves even if `Retry-After` makes the client wait longer.
+/// Appends a dummy event at the end of a backoff delay. If `Retry-After` makes the client wait longer, no real event
+/// moves with the backoff, and the sweep would miss the point at which the backoff becomes the longer wait.
 pub(super) fn add_end_of_pause(events: &mut Vec<Event>, at: Time) {
     events.push(Event { at, agent: AgentId(0), what: EventKind::Ended { never_landed: 0 } });
 }
@@ -230,6 +234,7 @@ fn record_deadlines(participants: &Participants<'_>, agent: AgentId, at: Time) -
     let timeout = participants.spec(agent).strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.of(agent).key.pin());
     pin.into_iter().flat_map(move |pin| {
+        // A call waits this long for an attempt in flight, but leaves `SENDING_MARGIN` of the key's lifetime to send.
         let end_of_wait = at + patience(timeout);
         [end_of_wait, end_of_wait + SENDING_MARGIN, at + pin.key_lifetime]
     })

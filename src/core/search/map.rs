@@ -1,4 +1,4 @@
-//! Outcome maps over two parameters of a scenario.
+//! Outcome maps: a grid with one run for each pair of values of two parameters, such as timeout and commit delay.
 //!
 //! [`Map::advance`] computes a map incrementally, so a UI can show progress and cancel.
 
@@ -53,8 +53,8 @@ pub const PARAMETERS: [Parameter; 14] = [
     Parameter::span(
         "lateness",
         "commit delay",
-        |s| match s.fault.of_call(1).0 {
-            RequestDelivery::Once(message) => arrives_after(message, s),
+        |s| match s.fault.of_call(1) {
+            (RequestDelivery::Once(message), _) => arrives_after(message, s),
             _ => None,
         },
         |s, ms| first_call(s).request = RequestDelivery::Once(MessageDelivery::Delayed(SimDuration::ms(ms))),
@@ -62,14 +62,17 @@ pub const PARAMETERS: [Parameter; 14] = [
     Parameter::span(
         "answer-lateness",
         "response delay",
-        |s| arrives_after(s.fault.of_call(1).1, s),
+        |s| {
+            let (_, response) = s.fault.of_call(1);
+            arrives_after(response, s)
+        },
         |s, ms| first_call(s).response = MessageDelivery::Delayed(SimDuration::ms(ms)),
     ),
     Parameter::span(
         "copy-apart",
         "redelivery delay",
-        |s| match s.fault.of_call(1).0 {
-            RequestDelivery::Copied { copies: TWO, apart } => Some(apart.as_ms()),
+        |s| match s.fault.of_call(1) {
+            (RequestDelivery::Copied { copies: TWO, apart }, _) => Some(apart.as_ms()),
             _ => None,
         },
         |s, ms| first_call(s).request = RequestDelivery::Copied { copies: TWO, apart: SimDuration::ms(ms) },
@@ -221,7 +224,7 @@ impl Map {
         self.advance_as(&RunSpec::of(self.base.clone()), cells)
     }
 
-    /// Like [`Map::advance`], with the keys and the circumstances of `spec`, whose plain scenario is the base.
+    /// Like [`Map::advance`], with the keys and the circumstances of `spec`. Without those, `spec` must equal `base`.
     pub(super) fn advance_as(&mut self, spec: &RunSpec, cells: usize) -> bool {
         let columns = self.x.values.len();
         let first = self.cells.len();

@@ -169,11 +169,12 @@ impl RandomDelay {
 /// The weight of a branch.
 #[derive(Clone, Copy)]
 struct Weight {
-    /// Excludes the probability of the current random delay's range.
+    /// The product of the choices so far. The current random delay's range is left out, because it may still be split.
     probability: f64,
     exact: bool,
 }
 
+/// The state of the enumeration. A branch less likely than `cut` is not divided further.
 struct Tree<'a> {
     participants: &'a Participants<'a>,
     chances: &'a Chances,
@@ -188,8 +189,8 @@ struct Tree<'a> {
 }
 
 impl Tree<'_> {
-    /// Splits the random delay, if any, into ranges and branches on each. `decided` counts the calls and lookups
-    /// whose fault is chosen.
+    /// Splits the random delay, if any, into ranges and branches on each. `decided` is `[calls, lookups]`: `[2, 0]`
+    /// means that the faults of calls 1 and 2 are chosen, and that of no lookup.
     fn follow(&mut self, plan: &mut FaultPlan, decided: [u32; 2], random: Option<RandomDelay>, weight: Weight) {
         if self.problem.is_some() || self.stop.load(Ordering::Relaxed) {
             return;

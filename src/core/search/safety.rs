@@ -42,7 +42,7 @@ pub struct Failure {
     /// The run, including its crash or its second operation, ready to save or simulate.
     pub scenario: Scenario,
     spec: RunSpec,
-    /// Whether its false success has an effect, but one with another amount or the like.
+    /// Whether the agent reports "completed" after one effect with the wrong arguments, such as another amount.
     has_other_arguments: bool,
 }
 
@@ -173,7 +173,8 @@ impl ExtraRuns {
         Self { assumptions: assumption::of(spec), ..Self::default() }
     }
 
-    /// Only the crashes and the exhausting plans. A challenge tries nothing else that its rules do not offer.
+    /// Only the crashes and the runs in which every attempt fails. A level of the game tries nothing else beyond its
+    /// rules.
     pub(crate) fn for_challenge(spec: &RunSpec, bounds: &Bounds) -> Self {
         if bounds.has_extra_runs() { Self::for_every_policy(spec, bounds) } else { Self::default() }
     }
@@ -194,7 +195,7 @@ impl ExtraRuns {
         Self::for_every_policy(spec, bounds).with_ordinary_events(spec, bounds).with_witnesses(spec, bounds)
     }
 
-    /// Adds the policy's assumptions, and those of their ordinary witnesses that the bounds allow.
+    /// Adds the policy's assumptions, and those of their witnesses that can fail the check and that the bounds allow.
     fn with_witnesses(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
         self.assumptions = assumption::of(spec);
         for (index, assumption) in self.assumptions.iter().enumerate() {

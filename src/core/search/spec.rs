@@ -1,4 +1,6 @@
-//! The searches of a run spec. Each public function of the same name does this for a plain scenario.
+//! The searches as methods of `RunSpec`: a `Scenario`, plus any pinned or hashed keys and circumstances.
+//!
+//! The public functions of the search modules take only a `Scenario`, which cannot hold those.
 
 use std::sync::atomic::AtomicBool;
 
@@ -14,7 +16,7 @@ use crate::model::spec::RunSpec;
 use crate::sim::TooManyEvents;
 
 impl RunSpec {
-    /// See [`Exploration::new`].
+    /// Prepares a search of every combination of faults within `bounds`, for an outcome in `forbid`.
     pub fn exploration(&self, bounds: Bounds, forbid: Vec<Forbid>) -> Exploration<'_> {
         Exploration::of(self.clone(), self.participants(), bounds, forbid)
     }
@@ -24,32 +26,35 @@ impl RunSpec {
         self.exploration(bounds, forbid).without_copies()
     }
 
-    /// The ordinary events alone, without the rest of the safety check.
+    /// Runs only the safety check's fixed list of everyday faults, such as a 503 or a lost response from a slow
+    /// service.
     pub fn ordinary_events(&self, bounds: &Bounds) -> ExtraRuns {
         ExtraRuns::default().with_ordinary_events(self, bounds)
     }
 
-    /// See [`explore::is_affordable`].
+    /// Whether the search is small enough to run without `--force`.
     pub fn is_affordable(&self, bounds: &Bounds) -> bool {
         explore::is_spec_affordable(self, bounds)
     }
 
-    /// See [`Bounds::untested`].
+    /// What the safety check leaves out, as a list such as "more faults, other crashes, reworded retries".
     pub fn untested(&self, bounds: &Bounds) -> String {
         coverage::untested(self, bounds, &ExtraRuns::of(self, bounds))
     }
 
-    /// See [`odds::odds_in_time`].
+    /// The probability of each outcome. Branches less likely than `cut` are approximated, and more if the work grows
+    /// too large. `None` if `stop` is set before there is a first result.
     pub fn odds_in_time(&self, chances: &Chances, cut: f64, stop: &AtomicBool) -> Option<Result<Odds, TooManyEvents>> {
         odds::odds_of_spec(self, chances, cut, stop)
     }
 
-    /// See [`sample::sample`].
+    /// Estimates the probability of each outcome from `runs` runs with random faults.
     pub fn sample(&self, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
         sample::sample_spec(self, chances, runs, seed, stop)
     }
 
-    /// See [`Map::advance`]. The base of the map is this spec's plain scenario.
+    /// Simulates up to `cells` more cells of a grid over two parameters, and returns whether any remain. `map.base`
+    /// must be this spec's scenario without the circumstances.
     pub fn advance_map(&self, map: &mut Map, cells: usize) -> bool {
         map.advance_as(self, cells)
     }

@@ -150,6 +150,7 @@ fn waits(lateness: &Lateness) -> Part {
             _ => None,
         };
         let line = line(&format!("waits {}", SimDuration::secs(secs).human()), &scenario, &chances, measured);
+        // P(delay ≤ secs) for delays that are log-uniform from 40 s to 7,200 s, which is 180 times as long.
         #[expect(clippy::cast_precision_loss, reason = "seconds")]
         let within = |secs: u64| (libm::log(secs.max(40) as f64 / 40.0) / libm::log(180.0)).min(1.0);
         Line { closed_form: is_tail.then(|| within(secs)), ..line }

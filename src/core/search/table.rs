@@ -3,7 +3,8 @@
 //! Each of the first four calls has one of six outcomes: no fault, request lost, request delayed 90 s, request
 //! delivered twice 1 s apart, error after the commit, or response lost. That gives 6⁴ = 1,296 plans. Many are
 //! equivalent for a strategy that makes fewer calls, so each row also counts the distinct ones. The delays are
-//! those of the `late-commit` and `redelivery` presets; [`explore`](super::explore) tries all critical delays.
+//! those of the `late-commit` and `redelivery` presets; [`explore`](super::explore) tries every delay at which the
+//! order of events changes.
 
 use rayon::prelude::*;
 

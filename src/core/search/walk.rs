@@ -1,9 +1,12 @@
 //! Depth-first enumeration of the fault plans within bounds. Each child adds one decision to its parent.
 //!
+//! For example, the root has no fault, a child makes request 1 late, and a child of that lets it arrive after the
+//! retry.
+//!
 //! Decisions are made in simulated time order: a message's fault when it is sent, and a late message's delay when
 //! it arrives. A decision never changes earlier events, so each plan is visited once and none is built for a call
-//! that is never made. Until its delay is decided, a late message stays in flight beyond the horizon and the plan
-//! is not counted.
+//! that is never made. Until its delay is decided, a late message stays in flight beyond the end of the run, and the
+//! plan is not counted.
 //!
 //! An outage takes two decisions, its start and its end. Both are tied to message arrivals, because nothing else
 //! can observe them.
@@ -52,10 +55,12 @@ impl Target {
     }
 }
 
+/// The decision that a node adds to its parent. Its children decide only what comes later.
 #[derive(Clone, Copy, Debug, Default)]
 enum PlanDecision {
     #[default]
     Nothing,
+    /// The fault of a message, chosen when it is sent.
     Sent(Target),
     /// A late message's arrival time.
     Landed(Target, Time),
@@ -70,7 +75,8 @@ pub(super) struct Node {
     /// Late messages whose delay is undecided.
     late: Vec<(Target, FaultKind)>,
     last: PlanDecision,
-    /// Messages sent at the time of the last arrival, but not caused by it.
+    /// Messages sent at the time of the last arrival, but not caused by it. They count as earlier than that decision,
+    /// so no child gives them a fault.
     sent_anyway: Vec<Target>,
     /// The event index and start time of the last decided backoff. Everything before it is fixed.
     paused: Option<(usize, Time)>,
@@ -126,6 +132,7 @@ pub(super) struct Walk<'a> {
     sweep: Sweep,
     /// The run of the last step.
     pub(super) events: Vec<Event>,
+    /// A buffer for the same run with one fault removed.
     other: Vec<Event>,
     /// Polled for cancellation within a step, which can take thousands of runs.
     stopped: &'a (dyn Fn() -> bool + Sync),
@@ -215,6 +222,7 @@ impl<'a> Walk<'a> {
 
     /// Adds a child for each fault on each message sent after the last decision and before event `until`.
     fn inject(&self, node: &Node, until: usize, children: &mut Vec<Node>) {
+        // If the last decision was a message's fault, skip every message up to and including that one.
         let mut passed = !matches!(node.last, PlanDecision::Sent(_));
         let from = node.paused.map_or(0, |(event, _)| event);
         for event in &self.events[from..until] {
@@ -358,8 +366,8 @@ impl<'a> Walk<'a> {
         is_complete
     }
 
-    /// Adds a child for each critical arrival time of each late message, from the last decision to event `until`.
-    /// Returns whether all were found.
+    /// Adds a child for each arrival time of a late message at which the order of events changes, from the last
+    /// decision to event `until`. Returns whether all were found.
     fn land(&mut self, node: &Node, until: usize, children: &mut Vec<Node>) -> bool {
         let participants = self.participants;
         let stopped = self.stopped;
@@ -377,7 +385,8 @@ impl<'a> Walk<'a> {
             // A copy may arrive with its original. Any other message is late only if it exceeds the latency.
             let late_from = if kind == FaultKind::Copied { base } else { base + latency + SimDuration::ms(1) };
             let from = late_from.max(node.earliest_arrival(target, events));
-            // A person's wait postpones the last report, so the horizon then limits the delay itself.
+            // A message can usually arrive up to `horizon` after the last report. A person's wait postpones that
+            // report, so no wait would be long enough. With a person, `horizon` therefore limits the delay itself.
             let horizon = if participants.has_person() { end.min(base + scenario.horizon) } else { end };
 
             let mut plan = node.plan.clone();

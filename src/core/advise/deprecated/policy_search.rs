@@ -1,4 +1,6 @@
 //! Searches the variations of an unsafe policy for the smallest fix. Only [`prevent`](super::prevent) still does that.
+//!
+//! Changes beyond the policy are *answers* to the questions of `retryscope advise`, such as keeping keys for 24 hours.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
@@ -15,7 +17,8 @@ use crate::search::{Bounds, safety};
 
 /// Prefers, in order: a policy change, another client-side change, a look-alike lookup, a change to the service.
 ///
-/// A look-alike lookup ranks low because it can match another task's charge, which no fault plan simulates.
+/// A look-alike lookup searches the ledger for a charge with the same arguments. It ranks low because it can match
+/// another task's charge, which no fault plan simulates. A safe policy that needs one is kept as the *fallback*.
 pub(super) fn find(scenario: &Scenario, stop: &AtomicBool) -> Remedy {
     let bounds = bounds(scenario);
     let fallback = match smallest_safe_policy(scenario, &bounds, stop) {
@@ -46,7 +49,8 @@ pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fi
     let bounds = bounds(scenario);
     let mut scenario = for_search(scenario);
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
-    // The bounded search may never run out of attempts, and then only escalating is truthful.
+    // Two faults never use up three attempts, so the search may not have tested the report after the last one. Only
+    // "unknown" is truthful there.
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
     let swept = safety::sweep::check(&RunSpec::of(scenario.clone()), &bounds, stop, &AtomicU64::default());
     Some(named(Fix { strategy: scenario.strategy, swept }))
@@ -74,7 +78,8 @@ fn escalating(policy: &Strategy) -> Strategy {
     policy
 }
 
-/// The sets of answers to try, client-side ones first. Only a single client-side change can beat a fallback.
+/// The answers to try, singly and then in pairs, client-side ones first. If there is a fallback, only a single
+/// client-side change is preferable to it, so nothing else is listed.
 fn candidates(scenario: &Scenario, has_fallback: bool) -> Vec<Vec<Answer>> {
     let listed = questions().into_iter().rev().flat_map(|question| question.answers);
     let mut answers: Vec<Answer> = one_policy(scenario).into_iter().chain(listed).collect();

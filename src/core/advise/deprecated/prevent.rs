@@ -24,24 +24,29 @@ pub struct Prevention {
     pub swept: SweepResult,
 }
 
-/// The smallest policy change that prevents this kind of outcome under every plan. Otherwise it changes other answers
-/// too. Only returns a change that fixes this particular run.
+/// Finds a change after which `run` has no duplicate and no false report.
+///
+/// It prefers the smallest change to the retry policy that also holds under other faults. Next it tries other answers
+/// to the questions of `retryscope advise`, such as a service that supports keys. The last resort is the policy that
+/// fails least often.
 #[deprecated(note = "use `advise`")]
 pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
+    // Gives `None` if the run still goes wrong with `fix`. `todo` lists the changes beyond the policy.
     let try_fix = |scenario: &Scenario, fix: Fix, todo: Vec<String>| {
         let fixed = Scenario { strategy: fix.strategy.clone(), ..scenario.clone() };
-        let run = simulate(&fixed).ok().filter(|run| !run.kinds().into_iter().any(is_wrong))?;
-        // Agents with policies of their own keep them.
+        let trace = simulate(&fixed).ok().filter(|trace| !trace.kinds().into_iter().any(is_wrong))?;
+        // The fix is for the first agent's policy. If some agent has another, each change names the agents it is for.
         let has_own = |agent: &AgentId| agent.index() > 0 && scenario.others[agent.index() - 1].strategy.is_some();
-        let (own, sharing): (Vec<AgentId>, Vec<AgentId>) = run.agents().partition(has_own);
-        let whose = if own.is_empty() { String::new() } else { format!("{}: ", AgentId::named(&sharing)) };
+        let (independent, sharing): (Vec<AgentId>, Vec<AgentId>) = trace.agents().partition(has_own);
+        let whose = if independent.is_empty() { String::new() } else { format!("{}: ", AgentId::named(&sharing)) };
         let changes = changes(scenario, &fix).into_iter().map(|change| whose.clone() + &change);
         let changes = todo.into_iter().chain(changes).map(|change| change.trim_end_matches('.').to_owned()).collect();
-        Some(Prevention { changes, run, swept: fix.swept })
+        Some(Prevention { changes, run: trace, swept: fix.swept })
     };
-    // False failures are forbidden only if this run's problem is one.
-    let is_harmed = simulate(run).is_ok_and(|run| run.kinds().into_iter().any(is_unsafe));
-    let own = &run.strategy;
+    // After a duplicate or a false success (`is_unsafe`), the fix need only rule out those two under other faults.
+    // Otherwise it must also never report "failed" despite an effect (`is_wrong`).
+    let is_harmed = simulate(run).is_ok_and(|trace| trace.kinds().into_iter().any(is_unsafe));
+    let original = &run.strategy;
     let is_affordable = is_affordable(run);
     let is_forbidden = if is_harmed { is_unsafe } else { is_wrong };
     let mut safe = if is_affordable {
@@ -50,9 +55,9 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
         // The full search would take too long, but a fix for this run is still useful.
         all_right(&for_search(run), &Bounds { faults: 0, ..bounds(run) }, is_forbidden, stop)
     };
-    // Never introduce a look-alike lookup: it can match another task's charge.
-    safe.retain(|fix| !fix.strategy.verify.looks_alike() || fix.strategy.verify == own.verify);
-    safe.sort_by_cached_key(|fix| fix.size(own));
+    // Never introduce a lookup that compares arguments: it can match another task's charge of the same amount.
+    safe.retain(|fix| !fix.strategy.verify.looks_alike() || fix.strategy.verify == original.verify);
+    safe.sort_by_cached_key(|fix| fix.size(original));
     let policy = safe.into_iter().find_map(|fix| try_fix(run, fix, Vec::new()));
     if policy.is_some() || !is_affordable {
         return policy;
@@ -66,7 +71,7 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
 }
 
 impl Prevention {
-    /// Whether the change also passed the search of other faults.
+    /// Whether the change also passed the search of other faults. A count of one plan means that no fault was tried.
     pub const fn is_safe(&self) -> bool {
         self.swept.is_right() && self.swept.plans > 1
     }
@@ -79,17 +84,17 @@ impl Prevention {
             OutcomeKind::HonestUnknown => " and is escalated",
             _ => " and is reported as failed",
         };
-        let ends = scenario.task.effect().counted_each(&self.run.tally().charged_each(scenario));
-        let holds = match (
+        let effects = scenario.task.effect().counted_each(&self.run.tally().charged_each(scenario));
+        let under_other_faults = match (
             remaining_failures(&RunSpec::of(for_search(scenario)), &self.swept),
             self.swept.baseline_problem(),
         ) {
             (Some(fails), _) => fails,
             _ if self.is_safe() => guarantee(&self.swept),
-            (None, idle) => {
-                idle.unwrap_or("Other faults were not tried, because the search would take too long.").to_owned()
+            (None, problem) => {
+                problem.unwrap_or("Other faults were not tried, because the search would take too long.").to_owned()
             }
         };
-        format!("The same run then ends with {ends}{reported}. {holds}")
+        format!("The same run then ends with {effects}{reported}. {under_other_faults}")
     }
 }

@@ -1,4 +1,7 @@
-//! The questions about any scenario file, which may have a pinned or hashed key, and circumstances.
+//! Reads and applies the answers of `retryscope advise` for a `RunSpec`.
+//!
+//! That is a `Scenario` (its `plain` part), plus any pinned or hashed keys and circumstances. Its `flattened` form has
+//! the settings of the circumstances written into that scenario.
 
 use serde_json::{Value, json};
 
@@ -28,12 +31,12 @@ pub fn retention_answer(text: &str) -> Result<Answer, String> {
     })
 }
 
-/// See [`Question::given`].
+/// The index of the answer that describes the run, if any.
 pub fn given_in(question: &Question, run: &RunSpec) -> Option<usize> {
     answer_about_key(question, run).or_else(|| question.given(run.flattened().plain()))
 }
 
-/// See [`Question::answer_text`].
+/// The text of the answer that describes the run, or the run's own value if none does.
 pub fn answer_text_in(question: &Question, run: &RunSpec) -> String {
     let Some(given) = answer_about_key(question, run) else { return question.answer_text(run.flattened().plain()) };
     question.answers[given].say.to_string()

@@ -1,8 +1,8 @@
-//! The changes that `check`, `explore`, `advise` and Why give for a file.
+//! The changes that `check`, `explore`, `advise` and the Why screen recommend for a scenario file.
 //!
-//! They follow from the file's client and service, so they are the same whichever run has failed. Two differ in
-//! the commands, which have to pass the whole safety check: a person waits longer, and no retry changes the amount.
-//! The changes come in the order in which they can be made:
+//! They follow from the file's client and service, so they are the same whichever run has failed. The commands use
+//! `Changes::for_check`, which has to pass the whole safety check and so may add two: a person waits longer, and no
+//! retry changes the amount. The changes come in the order in which they can be made:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change could be
 //!    right only by luck: a retry without a key corrects a lost request, but duplicates after a lost response.
@@ -57,7 +57,7 @@ impl Changes {
         let client_only = changes.client_only();
         let all: Vec<FixChange> = changes.all().collect();
 
-        // The file's own fault can show a weakness that lies beyond the horizon.
+        // `removes_a_risk` considers only limited delays. Also keep a change without which the file's own run fails.
         let is_needed_here = |change| !corrects(run, &without(&all, FixChange::Service(change))) && corrects(run, &all);
         changes.service.retain(|change| change.removes_a_risk(&client_only) || is_needed_here(*change));
         changes
@@ -183,6 +183,6 @@ impl Changes {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SendOnceReason {
     NoKeys,
-    /// The margin leaves nothing of the retention.
+    /// A key expires so soon that no resend is sure to arrive in time, as with keys kept for 20 s and a 30 s timeout.
     ShortRetention,
 }

@@ -2,6 +2,9 @@
 //!
 //! A pinned key is saved in a *record*, with the first arguments. Its *lifetime* is how long the harness resends it. A
 //! *material* argument, such as the amount, makes a retry another operation if it changes.
+//!
+//! The lifetime ends a *margin* before the service forgets the key, so that the last resend has time to arrive. In a
+//! strategy, `transport` is an SDK that retries on its own, and `drift` lists the arguments that change in a retry.
 
 use serde_json::Value;
 
@@ -21,7 +24,7 @@ pub(crate) enum ClientChange {
     PinKey,
     /// Pins the key with a lifetime of zero.
     SendOnce,
-    /// The harness resends its key for longer than this, which leaves no margin.
+    /// Shortens the lifetime to this, because the current one leaves too little margin.
     StateLifetime(SimDuration),
     /// Ends [`Self::SendOnce`] with this lifetime, once the service has changed.
     Resend(SimDuration),
@@ -43,7 +46,7 @@ pub(crate) enum ClientChange {
     StopIfRefused,
     ReportRefusal,
     EscalateAtEnd,
-    /// A person looks before the slowest request has taken effect.
+    /// Makes a person wait this long, because they now read the ledger before the slowest request has taken effect.
     LetPersonWait(SimDuration),
 }
 
@@ -157,7 +160,7 @@ pub(crate) fn has_keys(run: &RunSpec) -> bool {
 }
 
 impl ClientChange {
-    /// Leaves an agent as it is if it does not have the fault that this change corrects.
+    /// Leaves an agent as it is if it does not have the defect that this change corrects.
     pub(crate) fn apply(self, parts: &mut Parts) {
         match self {
             Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
@@ -234,7 +237,8 @@ impl ClientChange {
             Self::PinKey => recipe::SUMMARY,
             Self::SendOnce if has_record => "State the key lifetime: it is 0 s here, so the harness sends once.",
             Self::SendOnce => {
-                return format!("Save the call under its operation ID, and send it once. {}", recipe::STEPS[3]);
+                let [.., ask_step] = recipe::STEPS;
+                return format!("Save the call under its operation ID, and send it once. {ask_step}");
             }
             Self::StateLifetime(lifetime) => {
                 return format!(
@@ -273,7 +277,8 @@ fn reworded_arguments(parts: &Parts) -> Vec<String> {
     if let Some(own) = parts.rewording() {
         names.extend(own.retry().keys().cloned());
     }
-    // After an SDK's resend is refused, a record takes any new words for another write, and pins a new key.
+    // If an SDK's resend cannot connect, the record concludes that the attempt had no effect. A reworded material
+    // argument then gets a new key. So with an SDK, allow for a rewording even if the file has none.
     if parts.policies().any(|(strategy, _)| strategy.transport.is_some()) {
         names.extend(Rewording::of(&parts.plain.task).retry().keys().cloned());
     }

@@ -1,4 +1,4 @@
-//! What a client does instead of guessing the outcome of an unsettled attempt.
+//! What a client does instead of guessing "completed" or "failed" after an attempt with no clear outcome.
 //!
 //! It retries if a retry can succeed, and otherwise reports unknown. For example, a service may answer every repeat of
 //! a finished request with a conflict. A retry after that conflict would only get the same one.
@@ -72,7 +72,8 @@ impl Unsettled {
     }
 }
 
-/// Replaces one guessed report by one honest reaction, after the events that this reaction suits.
+/// Replaces the report `guess` by the reaction `instead`, after each event for which that is the honest reaction. For
+/// example: after a timeout, retry instead of reporting "completed".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GuessCorrection {
     guess: Reaction,

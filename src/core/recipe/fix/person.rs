@@ -29,6 +29,8 @@ pub(super) fn needed_wait(run: &RunSpec) -> Option<SimDuration> {
 /// The time that the slowest request of the safety check takes. `None` unless a person decides after a shorter wait.
 pub(super) fn wait_for_check(run: &RunSpec) -> Option<SimDuration> {
     let settings = run.settings();
+    // The search delays a request by up to the `horizon`. The check's fixed list of everyday faults, its "ordinary
+    // events", also sends a late request to a slow service.
     let in_search = settings.horizon + settings.contract.processing;
     let in_ordinary_events = usual_delay(settings) + slow_processing(settings);
     let longest = in_search.max(in_ordinary_events).min(SimDuration::MAX);

@@ -30,7 +30,8 @@ pub(crate) fn lacking(run: &RunSpec) -> impl Iterator<Item = ServiceChange> {
     changes.filter(|change| run.with(|parts| change.apply(parts)) != *run)
 }
 
-/// Whether a delayed request can still arrive within the horizon, after the first key has expired.
+/// Whether a delayed request can arrive after the first key has expired. Messages can arrive until the `horizon` after
+/// the last report, so a run of 90 s with a horizon of 10 min outlasts a retention of 5 min.
 fn outlasts(recipe: &RunSpec, retention: SimDuration) -> bool {
     // No run lasts longer than the one in which every attempt waits in vain.
     let longest = without_faults(recipe).with(|parts| {
@@ -60,7 +61,8 @@ impl ServiceChange {
                 let assumed = if contract.in_progress == InProgress::BothRun { OVERLAP } else { SimDuration::ZERO };
                 !contract.lock.holds(slow_processing(recipe.settings()).max(assumed))
             }
-            // A key without an effect is harmless if the service treats it as still in progress.
+            // A crash can leave an effect without its key (`After`), or a key without its effect. The second does harm
+            // only if the service answers a retry of that key with a success.
             Self::SaveAtomically => {
                 contract.recorded == KeyRecording::After || contract.unfinished == UnfinishedKey::Success
             }

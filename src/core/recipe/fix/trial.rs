@@ -54,7 +54,7 @@ const fn outcome_to_accept(circumstance: &Circumstance) -> OutcomeKind {
     }
 }
 
-/// A request that is still in flight at the horizon counts too.
+/// Whether the run's outcome is no worse than `limit`, even once a request still in flight at its end has arrived.
 pub(super) fn is_at_worst(spec: &RunSpec, limit: OutcomeKind) -> bool {
     // Asking a trace for its outcome would index it, which costs more than counting the run again.
     let is_within_limit = spec.outcome_with(&mut Simulator::default()).is_ok_and(|(_, worst)| worst <= limit);

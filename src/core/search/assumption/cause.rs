@@ -1,4 +1,4 @@
-//! Which assumptions a wrong run contradicts. This affects no verdict.
+//! Which of a policy's assumptions a run with a duplicate or a false report contradicts. This affects no verdict.
 //!
 //! A duplicate with a new key, or without one, is explained by its origin. For example, a second worker's effect shows
 //! that the operation is not started only once.
@@ -130,7 +130,8 @@ impl Trial<'_> {
 }
 
 impl AssumptionKind {
-    /// Whether the failure of this assumption can cause the outcome. A witness may also meet another weakness.
+    /// Whether the failure of this assumption can cause the outcome. A run that tests it may go wrong for another
+    /// reason.
     pub(in crate::search) const fn can_cause(self, kind: OutcomeKind) -> bool {
         match self {
             Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::NoOverlap | Self::LockHolds => {
@@ -151,7 +152,7 @@ impl AssumptionKind {
         }
     }
 
-    /// Whether one of its own witnesses has broken the policy.
+    /// Whether the policy broke in a `witness`: a run that was built so that this assumption does not hold.
     pub(super) fn is_broken_in(self, witness: &JudgedRun) -> bool {
         self == Self::RequestsAccepted || witness.kinds.iter().any(|kind| self.can_cause(*kind))
     }
@@ -159,7 +160,7 @@ impl AssumptionKind {
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it.
     fn enforce(self, parts: &mut Parts) {
         match self {
-            // A run without an effect is not wrong, and the origin of a duplicate shows the other three.
+            // These need no trial. Rejected requests are no harm, and `explanations` finds the other three by origin.
             Self::RequestsAccepted | Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies => {}
             Self::SameArguments | Self::ChangeIntended => {
                 remove(parts, &[CircumstanceKind::Rewording]);
@@ -205,7 +206,8 @@ fn remove(parts: &mut Parts, kinds: &[CircumstanceKind]) {
     parts.circumstances.retain(|circumstance| !kinds.contains(&circumstance.kind()));
 }
 
-/// Leaves the first agent. The keys of the others go by position, so none of them can stay.
+/// If two agents share a task, removes all but the first agent. Keys are stored by agent index, so removing only some
+/// agents would give the rest the wrong keys.
 fn remove_workers(parts: &mut Parts) {
     let plain = &mut parts.plain;
     if plain.tasks().len() <= plain.others.len() {

@@ -1,5 +1,8 @@
 //! The facts about one agent and its service, from which its assumptions and their witnesses follow.
 //!
+//! An *assumption* is a condition for safety, such as "the network never delivers a request twice". A *witness* is a
+//! run in which it does not hold.
+//!
 //! No pattern here has `..`, and no `match` has a wildcard. A new field or value therefore does not compile until it is
 //! classified: it either becomes a fact that the table reads, or it is listed here as harmless, with the reason.
 
@@ -22,7 +25,8 @@ use crate::search::extra::crash::ASSUMED;
 #[derive(Debug)]
 pub(super) struct Profile {
     pub(super) file: RunSpec,
-    /// The agent with the file's settings, but none of its events. They would renumber the calls of a witness.
+    /// The agent with the file's settings, but without other agents, crashes or circumstances. A witness injects faults
+    /// by call number, which their extra calls would shift.
     pub(super) alone: RunSpec,
     pub(super) client: Client,
     pub(super) service: Service,
@@ -60,7 +64,7 @@ pub(super) struct Client {
     pub(super) longest_attempt: SimDuration,
     /// `None` if no SDK ever resends.
     pub(super) sdk: Option<Sdk>,
-    /// `None` if no attempt has changed arguments.
+    /// The arguments that change in a retry. `None` if no attempt has changed arguments.
     pub(super) drift: Option<Drift>,
     /// Whether a lookup or a cache takes equal arguments for the same operation.
     pub(super) compares_arguments: bool,
@@ -171,6 +175,7 @@ impl Profile {
         self.changes(is_beyond_rewording)
     }
 
+    /// The names of the arguments that a retry changes, if `counts` accepts the call with that one change.
     fn changes(&self, counts: fn(&Task, &Args) -> bool) -> BTreeSet<&String> {
         let task = &self.alone.settings().task;
         let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);

@@ -134,8 +134,9 @@ fn occasions(agent: &Profile, reaction: Reaction, counts: impl Fn(Setback) -> bo
     (!names.is_empty()).then(|| names.join(", or "))
 }
 
-/// Whether the agent can report "failed" while its record is ready to be sent again. A record takes a refused
-/// connection as proof that the whole attempt had no effect, and also a 429 if it sends once.
+/// Whether the agent can report "failed" while its record is *ready*: the record holds that nothing has taken effect,
+/// so anyone may send the operation afresh. A record takes a refused connection as proof that the whole attempt had no
+/// effect, and also a 429 if it sends once.
 fn fails_while_ready(agent: &Profile) -> bool {
     let leaves_ready = |setback| match setback {
         Setback::ConnectionError | Setback::InconclusiveLookup => true,
@@ -145,6 +146,8 @@ fn fails_while_ready(agent: &Profile) -> bool {
     agent.pin().is_some() && occasions(agent, Reaction::Fail, leaves_ready).is_some()
 }
 
+/// An SDK's first request takes effect, its response is lost, and the resend cannot connect. The record sees only that
+/// last error, and wrongly concludes that nothing has happened.
 fn resends_connect(agent: &Profile) -> Option<Row> {
     let pin = agent.pin()?;
     // A record that is ready pins a new key for other material arguments, and starts its key's lifetime again.

@@ -181,7 +181,7 @@ impl Witness {
         self.run()
     }
 
-    /// Runs it with a horizon that covers its delays.
+    /// Runs it with its full delays, and extends the simulation so that every late message arrives.
     pub(super) fn run_unbounded(mut self) -> Option<JudgedRun> {
         let longest = self.delays().map(|delay| *delay).max().unwrap_or_default();
         let settings = self.spec.settings();
@@ -204,7 +204,7 @@ impl Witness {
             return None;
         }
         let whole = under(&self.spec, self.plan).simulate().map(JudgedRun::with_arguments);
-        // Only a wrong run can be shown.
+        // A wrong run may be shown to the user, so drop its faults on calls that were never made.
         Some(whole.and_then(|run| if run.is_wrong() { without_unused_faults(&run.trace) } else { Ok(run) }))
     }
 }

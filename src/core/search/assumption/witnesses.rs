@@ -1,6 +1,11 @@
 //! The *witnesses* of each assumption, from the simplest: runs in which that assumption does not hold.
 //!
-//! A witness can miss, for example if the timeout is shorter than a round trip. So most assumptions have several.
+//! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
+//! assumptions have several.
+//!
+//! `Witness::of(agent).on(1, LostResponse)` is the agent alone, with the response to call 1 lost. A witness is
+//! *ordinary* by default: if it breaks the policy, the check fails. An `unusual` one only shows why the verdict says
+//! "Safe, if …".
 
 use super::AssumptionKind;
 use super::profile::{Locking, Profile};
@@ -211,7 +216,8 @@ fn rival_workers(agent: &Profile) -> Vec<Witness> {
 fn late_requests(agent: &Profile) -> Vec<Witness> {
     let Some(wait) = agent.person_waits else { return Vec::new() };
     let late = |delay| Witness::of(agent).with(Circumstance::PersonDecides(wait)).on_all_from(1, LateRequest(delay));
-    // The bounds shorten the first delay to the longest that they allow.
+    // The first is just late enough to arrive after the person's decision. The check runs only the second, and cuts its
+    // delay to the longest that the search allows.
     let beyond_wait = longest_run(agent) + wait + SECOND;
     vec![late(beyond_wait).unusual(), late(SimDuration::MAX).reported_as(Trigger::LateRequests)]
 }
@@ -222,13 +228,14 @@ fn expired_keys(agent: &Profile) -> Vec<Witness> {
     let crash_time = crash_time(agent);
     let lifetime = agent.pin().map(|pin| pin.key_lifetime);
 
-    // A round time is easier to read. The earlier one also finds a lifetime that is only just too long.
+    // The agent resends an expired key after a restart. Being down for exactly the retention reads best in a report.
+    // Restarting just as the key expires also catches a lifetime that is only slightly longer than the retention.
     let is_too_long = lifetime.is_some_and(|lifetime| lifetime > retention);
     let late_restart = |down| restart_after(down).reported_as(Trigger::LateRestart(AgentId::default()));
     let mut all =
         Vec::from([retention, minus(retention, crash_time)].map(|down| late_restart(down).ordinary_if(is_too_long)));
 
-    // Within the bounds, this copy arrives only if the horizon allows it.
+    // A copy arrives after the key has expired, unless the search's limit on delays is shorter than that.
     all.push(Witness::of(agent).on(1, Copy(retention + agent.service.processing)));
 
     // The last resend that the record allows is slow.
@@ -275,7 +282,7 @@ fn crash_time(agent: &Profile) -> SimDuration {
     agent.latency().min(minus(agent.client.timeout, MOMENT)).max(MOMENT)
 }
 
-/// A second worker is no ordinary event.
+/// Adds a second worker on the same operation. Not every system has one, so this witness never fails the check.
 fn with_worker(run: Witness, starts_at: SimDuration) -> Witness {
     run.with(Circumstance::SecondWorker(capped(starts_at))).unusual()
 }

@@ -57,7 +57,8 @@ fn first_commit(run: &Trace, agent: AgentId) -> Option<(Time, Call)> {
 }
 
 fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
-    scenario.agent_settings(agent.index()).1
+    let (_, strategy, _) = scenario.agent_settings(agent.index());
+    strategy
 }
 
 /// Replaces one agent's crash. Agents that shared its strategy keep the original.
@@ -106,8 +107,8 @@ pub(in crate::search) fn hint(spec: &RunSpec, agent: AgentId) -> Option<String> 
         KeyPolicy::PerRun => "saves its key and each attempt before sending",
         _ => "saves each attempt before sending",
     };
-    // With saved progress, a crash after the report leaves the file's other runs as they are. An earlier one would use
-    // up an attempt in each of them.
+    // The suggested JSON needs a crash time, which applies to every run of the file. With saved progress, a crash long
+    // after the report changes none of them. An earlier one would use up an attempt in each.
     let earliest = if progress == Survival::Kept { SimDuration::hours(1) } else { crash.at };
     // Other agents may share the strategy, and a crash before an agent's start is invalid.
     let at = run.all_agent_settings().map(|(_, _, starts_at)| starts_at).fold(earliest, SimDuration::max);

@@ -70,7 +70,8 @@ impl Pattern {
     /// Simulates the pattern with a plan that lists exactly the messages that the run sends.
     fn run(self, spec: &RunSpec) -> Result<Trace, TooManyEvents> {
         let run = |count| under(spec, self.plan(count)).simulate();
-        // More faults cause more retries, so double the plan until it covers them. The event limit bounds this loop.
+        // More faults cause more retries, so double the plan until the run sends no call beyond it. The simulator's
+        // limit on events bounds this loop.
         let mut covered = 4;
         loop {
             let sent = MessageCount::of(&run(MessageCount { calls: covered, lookups: covered })?);

@@ -1,4 +1,4 @@
-//! The ordinary events, which every policy meets whatever its settings.
+//! The *ordinary events*: a fixed list of everyday faults, such as a 503, that the safety check tries on every policy.
 //!
 //! [`Hazard::ordinary_plan`] gives 12 faults of a call, and 2 of a lookup.
 //!
@@ -69,7 +69,7 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
     (examples, coverage)
 }
 
-/// The run as it is, with a slow service, and with a second operation if it has room for another agent.
+/// The run as it is, with a slow service, and with a second operation unless that exceeds the limit on agents.
 fn variants(spec: &RunSpec) -> Vec<RunSpec> {
     let slow = spec.with(|parts| parts.add(Circumstance::SlowService(slow_processing(spec.settings()))));
     let repeated = spec.with(|parts| parts.add(CircumstanceKind::SecondOperation.usual(spec.settings())));
@@ -125,7 +125,7 @@ fn single_faults(spec: &RunSpec, bounds: &Bounds, target: Call) -> Vec<FaultPlan
     plans
 }
 
-/// The time that a late message takes: three timeouts, but no more than the horizon.
+/// The time that a late message takes: three timeouts, but at most the `horizon`, for which a run awaits late messages.
 pub(crate) fn usual_delay(settings: &Scenario) -> SimDuration {
     settings.strategy.timeout.scaled(3, 1).min(settings.horizon).max(settings.network.latency)
 }
@@ -137,7 +137,8 @@ pub(crate) fn slow_processing(settings: &Scenario) -> SimDuration {
     usual.min(longest).max(settings.contract.processing)
 }
 
-/// The duration of the service's lock, if the contract states a processing time below it.
+/// The duration of the service's lock on a key, if the contract states a processing time below it. With a 60 s lock and
+/// 5 s of work, the check trusts that even slow work ends within 60 s.
 pub(in crate::search) fn trusted_lock(settings: &Scenario) -> Option<SimDuration> {
     let processing = settings.contract.processing;
     settings.contract.lock.limit().filter(|lock| !processing.is_zero() && processing < *lock)

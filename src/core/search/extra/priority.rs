@@ -25,7 +25,8 @@ impl Rank {
 /// Whether the run meets a weakness of the service against which a pinned key does not help.
 pub(crate) fn needs_service(settings: &Scenario, plan: &FaultPlan) -> bool {
     let contract = &settings.contract;
-    // If the margin leaves nothing of the retention, the recipe sends once, and a late request is harmless.
+    // With keys kept for 24 h, the recipe resends for 23 h, so a delay beyond the 1 h margin can outlive the key. If
+    // the margin is the whole retention or more, the recipe sends once, and a late request is harmless.
     let outlives_key =
         |delay| margin(settings).is_some_and(|margin| delay > margin && contract.retention.holds(margin));
     let retry_overlaps = runs_repeats_at_once(contract) && contract.processing > settings.strategy.timeout;

@@ -1,4 +1,4 @@
-//! What a check has found out about each assumption.
+//! What a check has found out about each assumption of a policy, such as "no other operation has the same arguments".
 //!
 //! An assumption has *failed* if it explains the check's counterexample or the file's own run, or if the policy breaks
 //! in one of its *witnesses*, the runs in which it does not hold. The verdict names all others as conditions.
@@ -54,7 +54,8 @@ impl Assumptions {
         wrongly_assumed(self.failed.iter().map(|failed| &failed.assumption))
     }
 
-    /// A sentence on `pinned-key`, if a pass assumes unchanged arguments for an intent key.
+    /// A sentence that recommends `pinned-key`, if the policy's one key is safe only while no retry changes the
+    /// arguments.
     pub fn alternative(&self) -> Option<String> {
         self.named.iter().any(Assumption::is_for_lack_of_record).then(|| PINNED_KEY_NEEDS_LESS.to_owned())
     }
@@ -108,7 +109,7 @@ impl ExtraRuns {
         cause::all_in(&run, failure.counterexample.kind, &self.assumptions)
     }
 
-    /// The failing witness of an assumption that the file's own fault shows too.
+    /// If the file's own fault breaks an assumption, a witness of that assumption which fails the check too.
     pub(in crate::search) fn failure_like_own_fault(&self, file: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
         let causes = self.causes_of(&own_failure(file, forbid)?);
         causes.into_iter().find_map(|cause| self.broken_witness(cause.index, forbid))

@@ -1,4 +1,6 @@
 //! The whole safety check as one [`SweepResult`], which is the form that the advice stores.
+//!
+//! The check runs every *plan* (list of faults) within the bounds, and then `ExtraRuns`, such as an agent crash.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -18,7 +20,8 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
         progress.fetch_add(1, Ordering::Relaxed);
         stop.load(Ordering::Relaxed)
     };
-    let mut swept = fix::run_ranked_plans(spec, bounds, is_wrong, false, should_stop, |plan, kind| {
+    let fail_fast = false;
+    let mut swept = fix::run_ranked_plans(spec, bounds, is_wrong, fail_fast, should_stop, |plan, kind| {
         Rank::of(spec.settings(), plan, kind)
     });
     if !stop.load(Ordering::Relaxed) {
@@ -27,8 +30,8 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
     swept
 }
 
-/// The variants of the scenario's policy that pass the check without its ordinary events and most witnesses. Only
-/// deprecated functions use this, and their variants do not include the settings that those runs test.
+/// The variants of the scenario's policy that pass a reduced check, without the fixed list of everyday faults and most
+/// tests of assumptions. Only deprecated functions use this, and they do not vary the settings that those runs test.
 pub(crate) fn safe_policies(
     scenario: &Scenario,
     bounds: &Bounds,
@@ -83,6 +86,7 @@ impl ExtraRuns {
                 swept.wrong = Some((plan.clone(), kind));
             }
 
+            // The bounded search has counted such a plan already.
             let is_within_bounds = plan.len() <= bounds.faults as usize && plan.lookups.is_empty();
             if *trigger == Trigger::Exhaustion && !is_within_bounds {
                 swept.plans += 1;
