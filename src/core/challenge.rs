@@ -96,7 +96,7 @@ impl Challenge {
     /// The JSON Schema of a challenge file.
     pub const SCHEMA: &str = include_str!("assets/challenge.schema.json");
 
-    /// The 17 challenges that the program listed up to version 0.1.1. This type cannot hold the rules of today's.
+    /// The 17 challenges of version 0.1.1. The current built-in ones have `rules`, which this type cannot hold.
     pub fn built_in() -> Vec<Self> {
         earlier::ALL.clone()
     }
@@ -106,7 +106,8 @@ impl Challenge {
     pub fn from_json(text: &str) -> Result<Self, Errors> {
         json::checked(text, |challenge: &Self| {
             challenge.check_texts()?;
-            challenge.check_solution(0)?;
+            let circumstances = 0;
+            challenge.check_solution(circumstances)?;
             challenge.scenario.check().map_err(|errors| errors.under("scenario"))
         })
     }

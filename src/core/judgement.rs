@@ -31,7 +31,7 @@ impl Judgement {
 }
 
 /// The worst outcome of any agent. `None` if a recording shows too little to judge the run, or if the run has a
-/// [`caveat`].
+/// [`caveat`], such as a request that is still in flight and would change the verdict.
 pub fn of_run(trace: &Trace) -> Option<OutcomeKind> {
     if trace.incomplete_outcome().is_some() {
         // A duplicate is wrong, whatever the client reported.

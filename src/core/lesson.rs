@@ -119,7 +119,8 @@ pub struct ResolvedBeat {
     /// The index of its chapter.
     pub chapter: usize,
     pub title: Text,
-    /// The run, or the nearest to it if the file has `whatIf` or the key `pinned` or `hashed`.
+    /// The run. It is only an approximation if the file has `whatIf` or the key `pinned` or `hashed`, which this type
+    /// cannot hold.
     pub scenario: Scenario,
     pub screen: View,
     pub at: Time,
@@ -129,6 +130,7 @@ pub struct ResolvedBeat {
     pub say: Vec<Text>,
     pub note: Option<Text>,
     pub question: Option<ResolvedQuestion>,
+    /// The cells to highlight in the summary.
     pub mark: Vec<MarkedRun>,
 }
 

@@ -2,6 +2,9 @@
 //! [`Tally`] counts its results.
 //!
 //! Every view is a pure function of a trace and a time. A live trace can grow between views.
+//!
+//! A run is either simulated, or *observed*: recorded from a real client or imported from a log. An observed run may
+//! lack its ledger or its report. A *charge* is any effect in the ledger, even an e-mail.
 #![warn(missing_docs)]
 
 pub mod cause;
@@ -72,6 +75,7 @@ pub struct Trace {
     timeline: OnceLock<Box<Timeline>>,
 }
 
+/// The arguments behind each `ArgsId`, and the task of each agent.
 #[derive(Clone, Debug)]
 struct Names {
     args: Vec<NamedArgs>,
@@ -111,6 +115,7 @@ impl Trace {
 
     #[inline]
     pub(crate) fn of_spec(spec: RunSpec) -> Self {
+        // A plain spec is only a `Scenario`, which cannot ask for hashed keys.
         let keys = if spec.is_plain() { Vec::new() } else { hashes(&spec) };
         let names = OnceLock::new();
         let timeline = OnceLock::new();
@@ -122,8 +127,8 @@ impl Trace {
         self.steps = steps;
     }
 
-    /// The scenario of this run. If its file has `whatIf`, or the key `pinned` or `hashed`, these are only its
-    /// settings, and simulating them again can give another run.
+    /// The scenario of this run. That type cannot hold a file's `whatIf`, or the key `pinned` or `hashed`. It has only
+    /// the settings that follow from them, such as a crash time, so simulating it again can give another run.
     pub fn scenario(&self) -> &Scenario {
         self.spec.settings()
     }
@@ -286,6 +291,7 @@ impl Trace {
 
     /// Whether any request of an agent carries a key.
     pub fn has_keys(&self, agent: AgentId) -> bool {
+        // `with_more` is a running count of the actions that show a key, so the last action has the total.
         self.agent_actions(agent, self.end()).last().is_some_and(|last| last.with_more > 0)
     }
 
@@ -322,6 +328,8 @@ impl Trace {
     /// The run's counts. In an observed run, a missing task takes precedence over tasks that took effect once.
     pub fn tally(&self) -> Tally {
         let mut tally = self.timeline().tally;
+        // In an observed run, entry 0 is the count of the worst task. Of three tasks with 1, 1 and 0 charges, the
+        // events show only the first two, so the 0 has to be put in here.
         if tally.by_task[0] == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
             tally.by_task[0] = 0;
         }
@@ -369,7 +377,8 @@ impl Trace {
 
     /// An agent's task.
     pub fn task_of(&self, agent: AgentId) -> &Task {
-        self.scenario().agent_settings(agent.index()).0
+        let (task, ..) = self.scenario().agent_settings(agent.index());
+        task
     }
 
     /// Whether a real client was charged for more tasks than the scenario lists.
@@ -409,7 +418,8 @@ impl Trace {
 
     /// An agent's retry strategy.
     pub fn strategy_of(&self, agent: AgentId) -> &Strategy {
-        self.scenario().agent_settings(agent.index()).1
+        let (_, strategy, _) = self.scenario().agent_settings(agent.index());
+        strategy
     }
 
     /// The arguments with this id.
@@ -440,7 +450,7 @@ impl Trace {
         self.spec.change_scenario(|scenario| scenario.strategy = strategy);
     }
 
-    /// The idempotency keys sent by real clients, indexed by [`KeyId`].
+    /// The idempotency keys sent by real clients, or the hashed keys of a simulated run, indexed by [`KeyId`].
     pub fn given_keys(&self) -> &[Text] {
         &self.keys
     }

@@ -43,7 +43,8 @@ pub enum Obstacle {
     AlreadySo,
     /// A key cannot expire in a service that stores none.
     NoStoredKeys,
-    /// The key `per-intent` could be pinned or hashed, and a rewording depends on that.
+    /// The strategy's key `per-intent` does not say what a rewording does: a pinned key stays, but a hashed one
+    /// changes.
     UndecidedKey,
     /// The run would exceed a limit on its agents or events.
     TooLarge,
@@ -113,8 +114,9 @@ fn settles_question(circumstance: &Circumstance, run: &Trace) -> bool {
     match circumstance {
         // A speaker may lengthen the timeout again, until it exceeds a delay.
         Circumstance::LongerTimeout(_) => false,
-        // The run may have ended before it was due.
+        // The run may have ended before the crash was due, and then the question is still open.
         Circumstance::Restart { .. } => has_restart(run),
+        // A circumstance is left out of the simulation if it would exceed the limit on agents.
         _ => !run.spec().left_out().contains(&circumstance),
     }
 }
@@ -130,13 +132,14 @@ pub fn has_restart(run: &Trace) -> bool {
 fn lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
     let fault = Fault::preset("lost-request").expect("a preset");
     let (lost, _) = fault.of_call(1);
-    let (own, _) = scenario.fault.of_call(1);
-    if own == lost { Err(Obstacle::AlreadySo) } else { Ok(RunChange::Fault(fault)) }
+    let (first_request, _) = scenario.fault.of_call(1);
+    if first_request == lost { Err(Obstacle::AlreadySo) } else { Ok(RunChange::Fault(fault)) }
 }
 
 /// Refuses a circumstance that adds nothing to the run, or that cannot be simulated truthfully.
 fn check(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
     let changed = run.spec().with(|parts| {
+        // The file's expected outcome describes the run before the change.
         parts.plain.expect = None;
         parts.add(circumstance.clone());
     });

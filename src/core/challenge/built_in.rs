@@ -20,7 +20,7 @@ pub const HEADINGS: [(usize, &str); 2] = [(0, "Start here"), (5, "More challenge
 impl ChallengeSpec {
     /// The built-in challenges, with `task` in their runs and their texts.
     ///
-    /// The default task gets the lesson's operation ID. So does a task that does not suit a challenge.
+    /// A challenge keeps the task of its file if `task` is the default one, or would make the challenge invalid.
     pub fn built_in(task: &Task) -> Vec<Self> {
         let read = |(_, text): &(&str, &str)| {
             let original = Self::from_json(text).expect("a shipped challenge");

@@ -34,6 +34,8 @@ impl ChallengeSpec {
 
         let rewording = CircumstanceKind::Rewording.usual(&challenge.scenario);
         let late_or_copied = vec![Exclusion::LateRequests, Exclusion::Copies];
+        // These are the numbers in `FILES`: 1 is `01-naive-retry`. Faults in `without` do not count as a solution, and
+        // those in `best_without` do not earn the best mark.
         match number {
             1 => rules.best_without = late_or_copied,
             2 => rules.without = vec![Exclusion::Copies],
@@ -42,6 +44,8 @@ impl ChallengeSpec {
             6 => rules = ChallengeRules { without: vec![Exclusion::Copies], best_has_no_lookup: true, ..rules },
             _ => {}
         }
+        // A fix must also survive a reworded retry. The key `per-intent` does not say whether new words change it, so
+        // it becomes a pinned key with a record.
         if challenge.kind == Kind::Mend {
             spec = spec.with(|parts| parts.add(rewording));
             if !spec.key().decides_rewording(&challenge.scenario.strategy) {
@@ -64,6 +68,7 @@ fn number_of(challenge: &Challenge) -> Option<usize> {
     ALL.iter().position(is_same).map(|index| index + 1)
 }
 
+/// The challenge with `task` in its scenario and its texts. The default task changes nothing.
 fn about(mut challenge: Challenge, task: &Task) -> Challenge {
     if *task != challenge.scenario.task && *task != Task::default() {
         challenge.scenario.task = task.clone();

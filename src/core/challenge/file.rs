@@ -95,14 +95,18 @@ impl ChallengeFile {
         challenge.check_texts()?;
         checked.map_err(|errors| errors.under("scenario"))?;
 
+        // Without rules, circumstances, or a pinned or hashed key, this may be a file of an earlier release.
         if rules.is_none() && spec.is_plain() {
-            challenge.check_solution(0)?;
+            let circumstances = 0;
+            challenge.check_solution(circumstances)?;
             return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::of(challenge) });
         }
         let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
         challenge.check_solution(rules.chosen_in(&spec).count())?;
 
-        // A rewording gives `pinned-intent-key` a record. It has that from the start, so that no move changes the past.
+        // Adding a rewording turns `pinned-intent-key` into a pinned key with a record. In the middle of a game, that
+        // would change what the player has already seen. So add every offered circumstance now, and remove them again:
+        // the record stays.
         let with_every_move = spec.with(|parts| parts.circumstances.extend(rules.circumstances.iter().cloned()));
         let spec = with_every_move.with(|parts| parts.circumstances = spec.circumstances().to_vec());
         Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::new(challenge, spec, rules) })

@@ -3,9 +3,9 @@
 //! A *stop* is such an instant, for example halfway along a message. A *move* is what the player does there, and a
 //! *trick* is a move that a healthy system would not make. A player holds a message in one of two *hands*.
 //!
-//! There is no second simulator. The moves so far become a [`RunSpec`], whose run is simulated to its end and shown up
-//! to the stop. For example, "hold request 1" at 00:01 gives that request a delay beyond the horizon. "Release it" at
-//! 00:36 changes the delay to 37 s. No move changes an event before its stop.
+//! There is no second simulator. The moves so far become a [`RunSpec`], the simulator's input. Its run is simulated to
+//! the end and shown up to the stop. For example, "hold request 1" at 00:01 delays that request beyond the end of the
+//! run. "Release it" at 00:36 changes the delay to 37 s. No move changes an event before its stop.
 
 pub(crate) mod deadlines;
 mod moves;
@@ -35,6 +35,7 @@ pub struct Game {
     challenge: Arc<ChallengeSpec>,
     /// The run without any move.
     start: RunSpec,
+    /// The player's decision about each message so far, such as `Response(1)`: `Lost`.
     fates: BTreeMap<Slot, Fate>,
     hands: [Option<Slot>; HANDS],
     /// The circumstances that the moves have added.
@@ -53,7 +54,7 @@ pub struct Game {
 /// The reason why the clock has stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// The player chooses among the circumstances of the file, which keep its times.
+    /// Before the run, the player switches the file's circumstances on or off. The file decides when they happen.
     Opening,
     /// This message is halfway.
     Message(MessageId),
@@ -82,7 +83,7 @@ pub enum Move {
 pub struct Played {
     pub at: Time,
     pub made: Move,
-    /// A copy renumbers the later messages, so this is no [`MessageId`].
+    /// The message, such as `Request(2)`. A [`MessageId`] would go stale, because a copy renumbers the later messages.
     slot: Option<Slot>,
 }
 
@@ -91,7 +92,8 @@ impl Game {
     pub fn new(challenge: &ChallengeSpec) -> Result<Self, TooManyEvents> {
         let mut start = challenge.start();
         let rules = challenge.rules();
-        // Adding the model's words only with the trick would change the first call, and so its hash.
+        // A rewording sets the words of the first call as well as the retry's. Adding it in the middle of a game would
+        // change that first call, and so its hash. So start with one whose retry repeats the first words.
         if let Some(Circumstance::Rewording(rewording)) = rules.circumstance_of(Trick::Reword) {
             start = start.with(|parts| parts.add(Circumstance::Rewording(rewording.with_same_words())));
         }
@@ -109,6 +111,7 @@ impl Game {
             since: Time::ZERO,
             stop: Stop::Opening,
         };
+        // Skip the opening if there is nothing to switch on. A level adds circumstances through tricks instead.
         if rules.is_level() || rules.circumstances.is_empty() {
             game.advance()?;
         }
@@ -171,7 +174,8 @@ impl Game {
         released.spec()
     }
 
-    /// The run whose code suits this game to its end. In a level, it has every circumstance that a trick can add.
+    /// The run from which to generate the code that the player reads. In a level, it has every circumstance that a
+    /// trick can add, so the code stays true whatever the player does.
     pub fn fullest_run(&self) -> RunSpec {
         if !self.challenge.rules().is_level() {
             return self.trace.spec().clone();
@@ -216,7 +220,7 @@ impl Game {
     }
 }
 
-/// The fault is not called the player's until they have injected one.
+/// Renames the fault from "yours" to "none" while the player has not injected any.
 fn name_empty_fault(parts: &mut Parts) {
     if parts.plain.fault.plan.is_empty() {
         parts.plain.fault.name = Text::new("none");

@@ -1,7 +1,9 @@
 //! Grades a solution: a run by its outcome, and a policy or a claim by a bounded exhaustive search.
 //!
-//! A *claim* says that nothing breaks the challenge's strategy. A *fix* is the player's policy in a `mend` challenge.
-//! *Par* is the best known score. *Ordinary events* are the everyday faults that the safety check tries on any policy.
+//! The player causes harm (`break`), reproduces a target run (`read`), or submits a retry policy as a *fix* (`mend`). A
+//! *claim* says that nothing breaks the challenge's strategy. A *plan* is the list of faults in one run. *Par* is the
+//! best known score, which earns the *best mark*. *Ordinary events* are the everyday faults that `explore` tries on any
+//! policy, such as a reset connection, a 503 or a 429. They count only for the best mark.
 
 use std::cmp::Reverse;
 
@@ -202,6 +204,7 @@ impl ChallengeSpec {
         let horizon = scenario.horizon.human();
         let mut feedback = format!("None of {runs} simulated runs {harm} ({bounds}, delays up to {horizon}).");
 
+        // Without `drift`, which changes a retry's arguments, a key derived from the task is the same in every attempt.
         let is_steady = *spec.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
         let has_one_key = spec.key().pin().is_some() || is_steady;
         if spec.key().pin().is_some_and(Pin::sends_once) {
@@ -287,13 +290,14 @@ impl ChallengeSpec {
 
     /// Whether a pinned key is resent too close to its expiry, although the rules offer a lifetime that is not.
     ///
-    /// A challenge without late requests cannot show that by a run, so it would reward the longest lifetime.
+    /// Such a resend causes a duplicate only if it is slow. If the challenge excludes late requests, no run shows that,
+    /// and without this check the longest lifetime would get the best score.
     fn lacks_margin(&self, policy: &RunSpec) -> bool {
         let is_offered = |longest| self.rules.key_lifetimes.iter().any(|offered| *offered <= longest);
         lifetime::lacks_margin(policy) && lifetime::longest(policy).is_some_and(is_offered)
     }
 
-    /// The first wrong run among those that the safety check adds to the search.
+    /// The first wrong run among those that are tried beside the search: an agent crashes, or every attempt fails.
     fn extra_failure(&self, spec: &RunSpec) -> Option<Failure> {
         ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&OutcomeKind::ALL.map(Forbid::Kind))
     }

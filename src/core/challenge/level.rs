@@ -1,4 +1,7 @@
 //! Grades a game. A *level* is a challenge with `rules.tricks`; any other is graded by its finished run alone.
+//!
+//! Two searches look for a solution. The *grader's* simulates lists of faults that are fixed before the run. The one
+//! over *stops* plays the game, and tries every move at each instant at which a player has a choice.
 
 use super::game::Game;
 use super::game::search::Games;

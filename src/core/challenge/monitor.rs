@@ -30,7 +30,7 @@ impl Monitor {
     }
 }
 
-/// A monitor is no part of the challenge that it watches.
+/// All monitors are equal, so that comparing two challenges ignores the progress of their searches.
 impl PartialEq for Monitor {
     fn eq(&self, _: &Self) -> bool {
         true

@@ -19,8 +19,8 @@ use crate::trace::OutcomeKind;
 
 /// With less latency, a message has no halfway point at which a game could stop.
 pub(super) const LATENCY_MIN: SimDuration = SimDuration::ms(2);
-/// The most tricks of a level, apart from a rewording, which has a stop of its own. With the button that proceeds, no
-/// stop then has more than six.
+/// The most kinds of trick in a level. Each has a button, as does proceeding, so the player sees at most six. A
+/// rewording does not count, because the game offers it alone, just before the model's second call.
 pub(super) const TRICKS_MAX: usize = 5;
 
 /// A challenge's rules, with their defaults filled in.
@@ -100,7 +100,8 @@ impl ChallengeRules {
         self.tricks.iter().filter(|trick| **trick != Trick::Reword).count()
     }
 
-    /// The most messages that the player can hold at once. Each needs a button for its release.
+    /// The most messages that the player can hold at once. Each needs a button for its release, so a level with the
+    /// full number of trick buttons allows only one.
     pub(super) fn hands(&self) -> usize {
         if self.trick_buttons() < TRICKS_MAX { 2 } else { 1 }
     }

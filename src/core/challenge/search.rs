@@ -109,9 +109,10 @@ impl ChallengeSpec {
 
     /// How often a policy asks a person, and the most calls that it makes without a circumstance.
     ///
-    /// The search tries a delay for every instant at which something happens, so a timer that sends nothing would add
-    /// runs. The score therefore counts *cases*: combinations of moves, with one usual delay. A challenge without
-    /// choices counts runs, because the grades of earlier releases must not change.
+    /// Counting runs would be unfair. The search tries a delay for every instant at which something happens, so a
+    /// policy with one more timer gets more runs, even if that timer sends nothing. The score therefore counts *cases*:
+    /// combinations of moves, with one delay of three timeouts. A challenge that offers no circumstances or key
+    /// lifetimes still counts runs, because the grades of earlier releases must not change.
     pub(super) fn score(&self, policy: &RunSpec) -> Score {
         let late = self.spec.plain().strategy.timeout.scaled(3, 1);
         let delays = if self.rules.has_choices() { Delays::Listed(vec![late]) } else { Delays::Critical };
@@ -132,7 +133,8 @@ impl ChallengeSpec {
     /// The usual variants of the challenge's strategy. A pinned key comes with each lifetime that the rules offer.
     pub(super) fn standard_policies(&self) -> Vec<RunSpec> {
         let start = self.start();
-        // If the challenge has choices, or a spec that is not plain, the key `per-intent` stands for the pinned key.
+        // A candidate is a `Strategy`, whose nearest thing to a pinned key is `per-intent`, without a record. It gets
+        // the record if the challenge has circumstances, key lifetimes, or a pinned or hashed key.
         let needs_record = self.rules.has_choices() || !start.is_plain();
         let mut policies = Vec::new();
         for strategy in candidates(start.plain()) {

@@ -1,4 +1,6 @@
 //! A challenge together with its rules and the spec of its run, which the public [`Challenge`] cannot hold.
+//!
+//! The *spec* is the simulator's whole input: the *plain* `Scenario`, the circumstances, and any pinned or hashed key.
 
 use std::sync::Arc;
 

@@ -43,7 +43,7 @@ impl Trick {
         self.circumstance().is_none()
     }
 
-    /// Its circumstance at the usual time, with which the grader's search tries it.
+    /// Its circumstance with the default timing. A player picks the moment, but the search that grades uses this one.
     pub(super) fn usual(self, scenario: &Scenario, restart_after: Option<SimDuration>) -> Option<Circumstance> {
         let mut usual = self.circumstance()?.usual(scenario);
         if let (Circumstance::Restart { crash, .. }, Some(after)) = (&mut usual, restart_after) {
@@ -52,7 +52,7 @@ impl Trick {
         Some(usual)
     }
 
-    /// Whether it can cause this fault of the grader's search.
+    /// Whether a player can cause this fault with it. The search that grades a level tries only such faults.
     pub(super) const fn causes(self, fault: FaultKind) -> bool {
         matches!(
             (self, fault),

@@ -1,7 +1,8 @@
 //! What the counts of a simulated run hide. A run with a caveat is never simply called right.
 //!
-//! For example, a copy of a request is due after 25 hours, when its key has expired. The run ends an hour after the
-//! report, with one charge. With a horizon of 25 hours it has two, so it has a [`LateRequest`].
+//! The *horizon* is how long messages can still arrive after the last report. For example, a copy of a request is due
+//! after 25 hours, when its key has expired. With a horizon of one hour, the run ends with one charge. With 25 hours it
+//! has two, so the shorter run has the caveat [`LateRequest`].
 
 use super::Judgement;
 use crate::model::kind::words::words;
@@ -51,7 +52,7 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
     None
 }
 
-/// Simulates the run again without a horizon, but only if that has cut off a request.
+/// If the horizon has cut off a request, simulates the run again without one to see whether that request matters.
 pub fn late_request(trace: &Trace) -> Option<LateRequest> {
     let last = trace.event(trace.event_count().checked_sub(1)?)?;
     if trace.observed().is_some() || !matches!(last.what, EventKind::Ended { never_landed: 1.. }) {
@@ -102,7 +103,8 @@ pub fn other_arguments(trace: &Trace) -> Option<ChargeId> {
     other.map(|charge| charge.id)
 }
 
-/// Other text counts as a rewording, unless it names the customer or the currency, or identifies the effect.
+/// Whether `sent` differs from the task in more than wording. A new description is only a rewording, but another
+/// customer, currency or material argument is not.
 pub(crate) fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
     let mut changed = task.args.map().iter().filter(|(name, value)| sent.map().get(*name) != Some(value));
     // The customer is compared without regard to case.

@@ -62,8 +62,8 @@ pub fn warnings(text: &str) -> Vec<Finding> {
     })
 }
 
-/// The marks that highlight nothing, in file order. `lesson check` rejects them, but the lesson still opens, because
-/// earlier releases accepted them.
+/// The `mark` entries that highlight no cell of the summary, in file order. `lesson check` rejects them, but the lesson
+/// still opens, because earlier releases accepted them.
 pub fn idle_marks(text: &str) -> Vec<Finding> {
     findings(text, |resolver| resolver.idle_marks)
 }
@@ -241,6 +241,8 @@ impl Resolver {
     /// The index of a run in `runs`. On its first use, it is simulated, and the errors of its check are reported.
     fn run_index(&mut self, path: &str, spec: RunSpec, checked: Result<(), json::Errors>) -> usize {
         let known = self.runs.iter().position(|(known, _)| *known == spec);
+        // A run that two beats state is reported only once. But if the run itself is valid, the errors are in how this
+        // beat wrote it, so they are new.
         if let Err(errors) = checked
             && (known.is_none() || spec.check().is_ok())
         {
@@ -258,6 +260,7 @@ impl Resolver {
         self.runs.len() - 1
     }
 
+    /// Checks the second run of a page: the one at index `own` of `runs`, under the fault of `versus`.
     fn check_versus_run(&mut self, path: &str, versus: Option<&Versus>, own: usize) {
         if let Some(versus) = versus {
             let spec = versus_run(versus, &self.runs[own].0);
@@ -274,7 +277,8 @@ impl Resolver {
         match self.current {
             InheritedRun::Run(run) => Some(run),
             InheritedRun::Unreadable => None,
-            // A lesson may open with slides. Leaving one of them shows a healthy run.
+            // A lesson may open with slides, before it names a run. A user who leaves the lesson there still needs a
+            // run to see, and gets naive retry without a fault.
             InheritedRun::Unnamed if screen.is_slide() => {
                 let [strategy, ..] = Strategy::presets();
                 let [fault, ..] = Fault::presets();

@@ -1,7 +1,8 @@
-//! Gives a record to the pages of earlier releases, which could only show a pinned key as the key `per-intent`.
+//! Upgrades lesson files of earlier releases, which could not simulate the record in which a harness pins its key.
 //!
-//! Such a page drew the record from its `model` rows. Here it gets a real one, but only if that changes none of its
-//! events.
+//! Such a file imitated a pinned key with the key `per-intent`, and listed the model's words for each attempt in the
+//! page's `model` field. Here its run gets a real record, but only if that changes none of its events. Only a *plain*
+//! run can be that old: one without circumstances, and without the key `pinned` or `hashed`.
 
 use super::BeatStaging;
 use crate::model::circumstance::{Circumstance, Rewording};
@@ -20,12 +21,14 @@ pub(super) fn add_records(beats: &mut [BeatStaging]) {
             add_record(run, model.len() > 1, if is_reworded { &rewordings } else { &[] });
         }
         if let Some(run) = &mut beat.answer_run {
-            add_record(run, false, &[]);
+            let draws_record = false;
+            add_record(run, draws_record, &[]);
         }
     }
 }
 
-/// `draws_record` if the page has rows for the model's retry. One of `rewordings` may have the words of those rows.
+/// Pins the key of `run`, if its strategy is the recipe's or its page lists the words of a retry (`draws_record`).
+/// `rewordings` come from all runs of the lesson. The first that starts with this run's words is added too.
 fn add_record(run: &mut RunSpec, draws_record: bool, rewordings: &[Rewording]) {
     let scenario = run.plain();
     let is_called_pinned = draws_record || Policy::stands_for_recipe(&scenario.strategy);

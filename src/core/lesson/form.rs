@@ -26,8 +26,10 @@ pub(super) struct Outline {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct ChapterOutline {
     pub(super) title: Text,
+    /// Whether `--short` skips this chapter.
     #[serde(default)]
     pub(super) extra: bool,
+    /// Whether this is an optional chapter, which the last main page links to.
     #[serde(default)]
     pub(super) advanced: bool,
     /// The time that the speaker plans for this chapter.
@@ -62,14 +64,17 @@ pub(super) struct Beat {
     pub(super) note: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) question: Option<Question>,
+    /// The cells to highlight in the summary.
     #[serde(default)]
     pub(super) mark: Vec<MarkedRun>,
     #[serde(default)]
     pub(super) focus: Vec<Pane>,
     #[serde(default)]
     pub(super) hide: Vec<Pane>,
+    /// The model's words for each attempt.
     #[serde(default)]
     pub(super) model: Vec<Text>,
+    /// A second run to show, under another fault.
     #[serde(default, deserialize_with = "present")]
     pub(super) versus: Option<Versus>,
     #[serde(default, deserialize_with = "present")]
@@ -80,23 +85,27 @@ pub(super) struct Beat {
     pub(super) title: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) link: Option<Text>,
+    /// What each party provides, on a diagram slide.
     #[serde(default, deserialize_with = "present")]
     pub(super) roles: Option<Roles>,
     #[serde(default)]
     pub(super) bars: Vec<Bar>,
     #[serde(default, deserialize_with = "present")]
     pub(super) compare: Option<Comparison>,
+    /// The name of the fix that the run tries, for the title row.
     #[serde(default, deserialize_with = "present")]
     pub(super) fix: Option<Text>,
+    /// The sentence that takes the headline's place while the page plays.
     #[serde(default, deserialize_with = "present")]
     pub(super) setup: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) stop: Option<StopForm>,
+    /// Whether the page has the progress bar.
     #[serde(default)]
     pub(super) lanes: bool,
 }
 
-/// A stop has either `at` or `before`.
+/// The point at which a playing page waits for the speaker. It has either `at` or `before`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct StopForm {
@@ -157,6 +166,7 @@ pub(super) struct Question {
     pub(super) reveal: Reveal,
 }
 
+/// The page that shows the answer to a question.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Reveal {

@@ -16,7 +16,7 @@ pub const ABOUT: Limit = Limit { rows: 3, columns: 58 };
 pub const CHAPTER: Limit = Limit { rows: 1, columns: 34 };
 /// The title of an advanced chapter, which is often a whole question.
 pub(super) const ADVANCED_CHAPTER: Limit = Limit { rows: 1, columns: 41 };
-/// The sentences of a beat, or of a reveal, together.
+/// All sentences of one page, together.
 pub const SAY: Limit = Limit { rows: 3, columns: 58 };
 pub const NOTE: Limit = Limit { rows: 3, columns: 58 };
 pub const ASK: Limit = Limit { rows: 2, columns: 56 };

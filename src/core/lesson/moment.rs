@@ -1,4 +1,5 @@
-//! A beat's clock position (`at`), and how it resolves to a time in a run.
+//! The clock position (`at`) of a lesson's page, and how it resolves to a time in a run. For example,
+//! `{"event": "committed", "nth": 2}` is the time of the second charge.
 
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;

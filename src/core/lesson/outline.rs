@@ -15,7 +15,7 @@ pub fn outline() -> &'static Listing {
             _ => None,
         });
         let mut listing = listing.expect("the built-in lesson has a page for the recipe");
-        // It is shown for any task, so its steps lose the lesson's example of an ID.
+        // The lesson's steps name an example ID. Advice is shown for any task, so use the general sentences instead.
         for (step, sentence) in listing.steps.iter_mut().zip(STEPS) {
             let (verb, text) = sentence.split_once(' ').expect("a step starts with its verb");
             step.verb = Some(Text::new(verb));

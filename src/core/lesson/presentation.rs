@@ -1,4 +1,6 @@
 //! Reads the parts of a page that its public types keep private.
+//!
+//! A *beat* is one step of a lesson: a page, or a question and its answer page. *Staging* is how a page is presented.
 
 use super::staging::{Bar, Comparison, PageStop, RecipeDecision, Step};
 use crate::lesson::{BeatStaging, Code, Listing, Pane, Staging, Versus};
@@ -90,6 +92,7 @@ pub const fn chapter_duration(beat: &BeatStaging) -> Option<SimDuration> {
 
 /// The name of the argument that the lesson's model rewords, and its value in the retry.
 pub fn reworded_argument(task: &Task) -> [String; 2] {
-    let Wordings { name, retry, .. } = Wordings::of(task, false);
+    let is_payment = false;
+    let Wordings { name, retry, .. } = Wordings::of(task, is_payment);
     [name, retry]
 }

@@ -23,6 +23,8 @@ pub fn quiz_about(task: &Task) -> Talk {
     Talk::from_json(&filled(pre_test, task)).or_else(|_| Talk::from_json(pre_test)).expect("the built-in quiz is valid")
 }
 
+/// Rewrites texts about a payment for another effect. "Make acme pay twice" first becomes "Cause a second charge", and
+/// then "charge" becomes the effect's noun.
 pub(crate) fn retell<'a>(texts: impl IntoIterator<Item = &'a mut Text>, effect: &Effect) {
     for text in texts {
         let mut general = text.to_string();

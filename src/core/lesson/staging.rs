@@ -1,5 +1,7 @@
 //! How a page is presented: its headline, the columns that it emphasises, the code that it shows, or a slide instead of
 //! a run.
+//!
+//! A *beat* is one step of a lesson. It has one page, or two if it asks a question.
 
 use serde::{Deserialize, Deserializer};
 

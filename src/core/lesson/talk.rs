@@ -1,4 +1,7 @@
 //! A lesson together with the way that its pages are presented.
+//!
+//! A *beat* is one step of a chapter. `--short` skips the *extra* chapters. *Advanced* chapters are optional ones after
+//! the end of the talk, and all others are *main* chapters.
 
 use std::sync::LazyLock;
 

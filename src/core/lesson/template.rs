@@ -35,7 +35,8 @@ pub struct OwnLesson {
     pub unused: Vec<String>,
 }
 
-/// Like [`full_text`], but the model rewords its retry with the arguments in `drift`, if they change a text.
+/// Like [`full_text`], with the author's own rewording. `drift` has the arguments that the model changes in its retry,
+/// such as `{"description": "Invoice for March"}`. The lesson uses at most one, which must change a text.
 pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> OwnLesson {
     let own = Wordings::in_drift(task, drift);
     let unused = drift.keys().filter(|name| own.as_ref().is_none_or(|own| own.name != **name)).cloned().collect();
@@ -77,6 +78,7 @@ fn fill(template: &str, values: &Placeholders, format: fn(&Filling) -> String) -
             return Err(unknown_placeholder(&template[..template.len() - after.len()], values));
         };
         if matches!(value, Filling::Words(_)) {
+            // Words go inside a JSON string, so they need its escapes but not its quotes.
             let quoted = compact(value);
             text.extend([before, &quoted[1..quoted.len() - 1]]);
             rest = after;

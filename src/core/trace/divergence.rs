@@ -72,7 +72,8 @@ pub(crate) fn first_difference<T: PartialEq>(
     }
 }
 
-/// Normalises `events` for comparison, mapping argument ids to those of run `one`.
+/// Normalises `events` for comparison. Two runs can give the same arguments different ids, so each id becomes the one
+/// that run `one` uses, or `u32::MAX` if that run lacks those arguments.
 fn normalise_all<'a>(
     trace: &'a Trace,
     events: &'a [Event],
@@ -139,6 +140,7 @@ fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Even
 const fn is_near(one: SimDuration, other: SimDuration) -> bool {
     let one = one.as_ms();
     let other = other.as_ms();
+    // A fortieth of the sum is 5 % of the mean.
     one.abs_diff(other) <= 250 + (one + other) / 40
 }
 
@@ -199,8 +201,9 @@ pub(crate) fn observable(event: &Event, payload: impl Fn(MessageId) -> Payload) 
         // Notifications have no effect.
         EventKind::Arrived(id) if matches!(payload(*id), Payload::Notice { .. }) => return None,
         EventKind::Sent(message) => {
+            // Nobody can tell yet whether or when it will arrive, so every message gets the same delivery.
             message.delivery = Delivery::Lost;
-            message.payload = plain_payload(message.payload);
+            message.payload = blanked_payload(message.payload);
             None
         }
         // The deadline only becomes observable when it passes.
@@ -223,7 +226,7 @@ pub(crate) fn observable(event: &Event, payload: impl Fn(MessageId) -> Payload) 
             None
         }
         EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) | EventKind::Unheard { message: id } => {
-            Some(plain_payload(payload(*id)))
+            Some(blanked_payload(payload(*id)))
         }
         _ => None,
     };
@@ -236,7 +239,7 @@ pub(crate) fn observable(event: &Event, payload: impl Fn(MessageId) -> Payload) 
 /// Replaces every message id.
 const ANY: MessageId = MessageId::from_index(0);
 
-fn plain_payload(mut payload: Payload) -> Payload {
+fn blanked_payload(mut payload: Payload) -> Payload {
     match &mut payload {
         Payload::Request { copy_of, key, .. } => (*copy_of, *key) = (None, None),
         Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => *to = ANY,

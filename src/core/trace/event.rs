@@ -1,4 +1,7 @@
 //! The events of a run. They are small and `Copy`, so recording one is cheap.
+//!
+//! A *charge* is any effect in the ledger. The *transport* is a layer below the harness, such as an SDK, that can
+//! resend a request within one attempt. The *horizon* is how long messages can still arrive after the last report.
 
 mod message;
 
@@ -290,13 +293,13 @@ index!(KeyId);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Key {
-    /// The intent key of a task with these arguments.
+    /// The key derived from a task and these arguments, which is the same for every attempt.
     Intent(ArgsId),
     /// The key of one attempt of an agent.
     Attempt(AgentId, u32),
     /// The key that an agent generated in its n-th run, from 1.
     Run(AgentId, u8),
-    /// A key sent by a real client.
+    /// A key whose text the trace stores: one sent by a real client, or a simulated hash of the arguments.
     Given(KeyId),
 }
 

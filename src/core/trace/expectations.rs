@@ -13,6 +13,7 @@ impl Trace {
         if let Some(reason) = self.missing_evidence() {
             return vec![reason];
         }
+        // A circumstance was not simulated, because it would exceed the limit on agents. Such a run never passes.
         if !self.spec.left_out().is_empty() {
             return self.spec.setup().left_out;
         }

@@ -11,7 +11,7 @@ pub trait Feed: Debug {
     /// updates the run number `run`.
     fn catch_up(&mut self, trace: &mut Trace, run: &mut u32) -> Time;
 
-    /// Injects the fault's entry for call 1 into the next call.
+    /// Applies to the client's next call what `fault` plans for call 1. With `lost-ack`, that call loses its response.
     fn arm(&mut self, fault: &Fault);
 
     /// Starts a new run with an empty ledger, restarting the client if the lab runs one.

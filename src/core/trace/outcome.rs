@@ -53,6 +53,7 @@ impl Recorder for Tally {
                 let charged = &mut self.by_task[task.index()];
                 *charged = charged.saturating_add(1);
             }
+            // Only an observed run states `nth`, the charge's number within its task. Keep the highest.
             EventKind::Committed { nth: Some(nth), .. } => {
                 self.charges += 1;
                 self.by_task[0] = self.by_task[0].max(u16::try_from(nth).unwrap_or(u16::MAX));

@@ -1,5 +1,7 @@
 //! The record format: a run as JSON Lines, so that a partly written file is still readable.
 //!
+//! A *record* here is a recording of a whole run, not the record in which a harness pins a key.
+//!
 //! Every line is an object with one field (I-JSON, RFC 7493):
 //!
 //! ```text
@@ -54,7 +56,7 @@ struct Header {
     observed: Option<Observed>,
 }
 
-/// Serializes a growing trace incrementally.
+/// Serializes a growing trace incrementally. It counts the keys, arguments and events that it has written.
 #[derive(Clone, Debug, Default)]
 pub struct Writer {
     keys: usize,
@@ -72,6 +74,7 @@ impl Writer {
         let fault = &trace.scenario().fault;
         if self.fault.is_none() {
             self.fault = Some(fault.clone());
+            // A reader derives the scenario's own arguments from the header, so they need no lines.
             self.args = count(arguments(trace.scenario()).len());
             self.observed = trace.observed().cloned();
             let scenario = trace.scenario().clone();

@@ -20,7 +20,7 @@ pub(super) struct State {
     pending_lookups: Vec<PendingLookup>,
     /// The number of charges without the pre-existing ones.
     pub(super) made: usize,
-    /// The charges per task; see [`Tally::by_task`](super::Tally::by_task).
+    /// The charges per task. An observed run can have more tasks than fit here, so its entry 0 is the highest count.
     pub(super) charged: [u32; Scenario::AGENTS_MAX],
     /// In-flight messages that will arrive, in sending order.
     in_flight: Vec<MessageId>,
@@ -83,6 +83,7 @@ impl State {
             EventKind::Committed { task, nth, .. } => {
                 self.charges += 1;
                 self.made += 1;
+                // Only an observed run states `nth`: the charge's number within its task, such as 2 for a duplicate.
                 match nth {
                     None => self.charged[task.index()] += 1,
                     Some(nth) => self.charged[0] = self.charged[0].max(nth),
@@ -112,7 +113,8 @@ impl State {
             EventKind::Ended { .. } => self.ended = true,
             EventKind::TimedOut { attempt } => self.end_attempt(agent, attempt, AttemptEnd::TimedOut, ends),
             EventKind::LookupTimedOut { lookup } => self.end_lookup(agent, lookup, LookupEnd::TimedOut, ends),
-            // A response that triggers a resend never reaches the agent, so the attempt stays open.
+            // An SDK resends within one attempt. After the SDK's own timeout, the attempt is still open. After a
+            // response such as a 500, `Arrived` has closed it. The agent never sees that response, so reopen it.
             EventKind::Resending { attempt, .. } => {
                 if let Some(open) = self.open_mut(agent, attempt) {
                     open.awaited = None;
@@ -250,7 +252,8 @@ impl State {
 
     /// Records that an agent learned of a charge. If it has seen another one before, it knows of a duplicate.
     fn learn_charge(&mut self, agent: AgentId, charge: ChargeId) {
-        // If a real client has several tasks, a different charge need not be a duplicate.
+        // If a real client has several tasks, a different charge need not be a duplicate. `charged` then counts only
+        // one of the tasks, so its sum is less than `made`.
         let one_task = self.made <= self.charged.iter().sum::<u32>() as usize;
         let agent = &mut self.agents[agent.index()];
         let before = agent.last_charge_seen.replace(charge);
@@ -312,7 +315,7 @@ impl State {
 }
 
 impl AgentState {
-    /// Merges new evidence into the belief. The strongest wins.
+    /// Merges new evidence into the belief. The strongest wins: a timeout after a success leaves it at `Done`.
     fn learn(&mut self, belief: Belief) {
         self.belief = self.belief.max(belief);
     }

@@ -3,7 +3,7 @@
 //! For example, a restarted agent with a pinned key has the steps `Restarts`, `Called`, `Waits` and `Sends`: its model
 //! repeats the call, and its harness waits for the attempt that is in flight before it sends the saved key again.
 //!
-//! A run of a plain scenario has no steps.
+//! A run has no steps unless it has a circumstance, a pinned key or a hashed key.
 
 use serde::Serialize;
 use strum::IntoStaticStr;
@@ -26,27 +26,27 @@ pub struct HarnessStep {
     pub what: StepKind,
 }
 
-/// The kind of a [`HarnessStep`]. The rows, such as S2, are those of the table in the starter's `once.py`.
+/// The kind of a [`HarnessStep`]. A code such as (S2) is only a cross-reference to the same rule in `once.py`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum StepKind {
     /// The model writes a call with these arguments.
     Called(ArgsId),
-    /// S2: the harness saves a new key with the arguments of that call.
+    /// The harness saves a new key with the arguments of that call (S2).
     Saves(Key),
-    /// S5, S8: it sends the saved key and the saved arguments.
+    /// The harness sends the saved key and the saved arguments (S5, S8).
     Sends(Key, ArgsId),
-    /// S6, S7: it waits for an attempt in flight, until this time at most.
+    /// The harness waits for an attempt in flight, until this time at most (S6, S7).
     Waits(Time),
-    /// S3: it refuses the call, because a material argument differs from these saved ones.
+    /// The harness refuses the call, because a material argument differs from these saved ones (S3).
     Refuses(ArgsId),
-    /// S4: it answers from a record that is completed or failed.
+    /// The record is already completed or failed, so the harness returns that result and sends nothing (S4).
     Answers(RecordState),
-    /// S6: it blocks the repeat, because the service may not know the key.
+    /// The harness blocks a repeat that the service may not recognise, as after the key's lifetime (S6).
     Blocks,
-    /// F1 to F6: it stores the response to an attempt, or that there was none, which leads to this state.
+    /// The harness stores an attempt's response, or that there was none, which gives the record this state (F1 to F6).
     Stores(Option<Response>, RecordState),
-    /// R2: a lookup has found the effect, which completes the record.
+    /// A lookup has found the effect, which completes the record (R2).
     Confirms,
     /// The process restarts, which ends its call. The record survives.
     Restarts,
@@ -54,7 +54,7 @@ pub enum StepKind {
     RepeatsTurn,
     /// After a report of unknown, a person lists the record and waits until this time.
     PersonWaits(Time),
-    /// R1 to R5: the person reads the ledger. They choose "completed" if they find an effect, and else "failed".
+    /// The person reads the ledger. They choose "completed" if they find an effect, and else "failed" (R1 to R5).
     PersonDecides {
         /// The operation's first effect.
         found: Option<ChargeId>,
@@ -106,7 +106,7 @@ pub fn repeats_turn(trace: &Trace, agent: AgentId, instant: Time) -> bool {
 
 /// The latest decision of a person about an agent's operation, up to a time.
 pub fn decision(trace: &Trace, agent: AgentId, until: Time) -> Option<&HarnessStep> {
-    // Most runs have no person, and every frame asks.
+    // A screen calls this on every frame, so skip the search if no person decides in this run.
     trace.spec().person_waits()?;
     let known = &trace.steps[..trace.steps.partition_point(|step| step.at <= until)];
     known.iter().rfind(|step| step.agent == agent && matches!(step.what, StepKind::PersonDecides { .. }))

@@ -1,6 +1,7 @@
 //! Narrates events as sentences.
 //!
-//! For example, a `Paused` event becomes "The agent backs off until 00:31." `plain` has one arm for each kind of event.
+//! For example, a `Paused` event becomes "The agent backs off until 00:31." The function `plain` writes that sentence
+//! for each kind of event, and `sentence` puts `[agent 2]` before it if the run has several agents.
 
 pub(crate) mod brief;
 mod message;
@@ -52,6 +53,7 @@ impl Actor {
 pub fn who(trace: &Trace, event: &Event) -> Actor {
     match event.what {
         attempt_event!() | agent_event!() | EventKind::ArrivedToNobody(_) => Actor::Agent,
+        // Only one end of this message was observed, so the event belongs to that end.
         EventKind::Sent(message) if trace.is_unseen(message.id) => {
             if message.is_outbound() || message.arrives_at().is_some() { Actor::Agent } else { Actor::Service }
         }

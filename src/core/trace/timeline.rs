@@ -231,7 +231,8 @@ impl Timeline {
             EventKind::Held { .. } | EventKind::Read { .. } => self.add_service_action(at, place, Prominence::Minor),
             EventKind::Paused { .. } => self.add_agent_action(event, ActionSubject::Other(place), Prominence::Minor),
             EventKind::Resending { attempt, .. } => {
-                // The response that triggered the resend had marked the attempt as ended.
+                // If an SDK resends after a response such as a 500, that response has marked the attempt as ended. The
+                // agent never sees it, so the attempt goes on.
                 if let Some(latest) = self.now.agents[agent.index()].attempt
                     && self.attempts[latest].number == attempt
                 {
@@ -290,6 +291,7 @@ impl Timeline {
         if !contract.stores_keys() || self.expiry_by_key.get(&key).is_some_and(|until| at < *until) {
             return;
         }
+        // The retention counts from the arrival of the request.
         let expires = request.arrives_at().unwrap_or(at).min(at) + kept;
         self.expiry_by_key.insert(key, expires);
         self.schedule_expiry(expires, Expiry::Key(key));

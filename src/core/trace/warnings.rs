@@ -41,6 +41,7 @@ impl Trace {
         warnings
     }
 
+    /// A `Pause` fixes the length of the n-th random backoff. Pause 3 is unused in a run with only two of those.
     fn unused_pause(&self, entry: &Pause) -> Option<String> {
         let drawn = self.events().windows(2).filter(|pair| self.draws_backoff(&pair[0], &pair[1])).count();
         if entry.pause.get() as usize <= drawn {
@@ -104,6 +105,7 @@ impl Trace {
             }
         }
 
+        // A queue redelivers a leased request only if no response comes in time. Otherwise the lease changed nothing.
         let is_only_leased =
             matches!(fault.request, RequestDelivery::Leased { .. }) && !has_service_fault && !has_response_fault;
         let is_redelivery =
@@ -157,6 +159,7 @@ impl Trace {
         Some(format!("The outage from {from} to {until} has no effect: nothing reaches the service in that time."))
     }
 
+    /// Checks the crash in the agent's strategy, and a second one if `agent-restarts` adds it at another time.
     fn unused_crashes(&self, agent: AgentId) -> impl Iterator<Item = String> {
         let second =
             self.spec.circumstances().iter().filter_map(move |one| one.second_crash_of(agent.index(), self.scenario()));
@@ -166,9 +169,12 @@ impl Trace {
     fn unused_crash(&self, agent: AgentId, crash: &Crash) -> Option<String> {
         let mut crashes = self.events().iter().filter(|event| matches!(event.what, EventKind::HarnessCrashed { .. }));
         let has_happened = if self.spec.is_plain() {
-            // A recorded crash is never exactly on time.
+            // Without circumstances, an agent has at most one planned crash, so any crash of it counts. The times are
+            // not compared, because a recording of a real client never crashes at exactly the planned time.
             crashes.any(|event| event.agent == agent)
         } else {
+            // With circumstances, the agent may have two planned crashes, and a repeated turn is logged as
+            // `HarnessCrashed` too. Only a `Restarts` step at the planned time shows that this very crash happened.
             let mut steps = steps::at(self, agent, Time::ZERO + crash.at);
             crashes.next().is_some() && steps.any(|step| step.what == steps::StepKind::Restarts)
         };

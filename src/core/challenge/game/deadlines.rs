@@ -115,6 +115,7 @@ fn of_agents(trace: &Trace, past: &[Event]) -> BTreeMap<AgentId, Deadline> {
             EventKind::Sent(message) if message.is_outbound() => {
                 let Some(&end) = attempt_ends.get(&agent) else { continue };
                 match &strategy.transport {
+                    // An SDK has its own timeout for each request. It counts if it fires before the attempt's.
                     Some(sdk) if at + sdk.timeout < end => (at + sdk.timeout, DeadlineKind::SdkTimeout(agent)),
                     _ => (end, DeadlineKind::Timeout(agent)),
                 }

@@ -91,7 +91,8 @@ impl Game {
             Trick::Hold => self.free_hand().is_some() && slot.is_some_and(|slot| self.may_hold(slot)),
             Trick::Copy => self.free_hand().is_some() && matches!(slot, Some(Slot::Request(_))),
             Trick::Crash => is_busy(AgentId::default()),
-            // A worker gets its number before a second operation does, and so would renumber that.
+            // The simulator numbers a second worker before the agent of a second operation. If that agent is already on
+            // screen as agent 2, a new worker would turn it into agent 3.
             Trick::SecondWorker => {
                 self.trace.agents().any(is_busy) && !self.has_played(Move::Trick(Trick::SecondOperation))
             }
@@ -104,7 +105,8 @@ impl Game {
     fn may_hold(&self, slot: Slot) -> bool {
         match slot {
             Slot::Request(_) => !self.challenge.rules().without.contains(&Exclusion::LateRequests),
-            // One release would have to serve the responses to both the request and its copy.
+            // A fault plan has one delay for the responses to a request and to its copy, so the player could not
+            // release them separately.
             Slot::Response(call) => !self.fates.contains_key(&Slot::Copy(call)),
             Slot::Copy(_) | Slot::Lookup(_) | Slot::LookupResult(_) => true,
         }
@@ -113,7 +115,8 @@ impl Game {
     fn may_release(&self, hand: usize) -> bool {
         let Some(held) = self.held_in(hand) else { return false };
         let arrival = self.now + self.second_half();
-        // Simultaneous messages arrive in sending order, which must not contradict the order of the moves.
+        // Simultaneous messages arrive in sending order. If the player has just delivered request 2, then request 1,
+        // released at the same instant, would arrive first, although it was let through second.
         let would_overtake =
             |other: &Message| other.id > held.id && other.arrives_at() == Some(arrival) && self.is_decided(other);
         let is_late = held.sent_at + self.first_half() < self.now;
@@ -168,7 +171,8 @@ impl Game {
         let mut circumstance = self.challenge.rules().circumstance_of(trick)?.clone();
         match &mut circumstance {
             Circumstance::Restart { crash, .. } => {
-                // A crash comes before the timers of its instant, and would erase one that is already on screen.
+                // The simulator handles a crash first within its instant. A crash at 00:30 would thus erase a timeout
+                // at 00:30 that is already on screen, so it comes a little later.
                 let has_step = steps::all(&self.trace).iter().any(|step| step.at == self.now);
                 let is_tied = has_step || !self.trace.events_at(self.now).is_empty();
                 crash.at = if is_tied { soon } else { now };

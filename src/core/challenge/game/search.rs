@@ -57,7 +57,8 @@ impl ChallengeSpec {
     }
 }
 
-/// Whether a move stays within the limit. The order of switches does not matter, so only one order is tried.
+/// Whether a move stays within `limit` tricks. A switch turns a circumstance on before the run. Switching 0 and then 1
+/// gives the same game as 1 and then 0, so only ascending order is tried.
 fn is_worth_trying(game: &Game, made: Move, limit: usize) -> bool {
     match made {
         Move::Proceed | Move::Release(_) => true,

@@ -6,7 +6,7 @@ use crate::model::fault::{Call, Copies, MessageDelivery, RequestDelivery};
 use crate::model::{FaultPlan, SimDuration};
 use crate::trace::{Message, Payload, Trace};
 
-/// The delay of a message that is still held. It is beyond the horizon of a run, so the message never arrives.
+/// The delay of a message that is still held. The run ends before it is over, so the message never arrives.
 const HELD: SimDuration = SimDuration::MAX;
 
 /// The place of a message in a fault plan, with the number of its call or lookup.
@@ -57,6 +57,7 @@ impl Slot {
             Self::Request(call) => plan.call_mut(Call::new(call)).request = RequestDelivery::Once(delivery),
             Self::Copy(call) => {
                 let delay = if let Fate::Released(delay) = fate { delay } else { HELD };
+                // A plan states how long after the original a copy arrives, and the original takes the latency.
                 let apart = SimDuration::ms(delay.as_ms().saturating_sub(latency.as_ms()));
                 plan.call_mut(Call::new(call)).request = RequestDelivery::Copied { copies: Copies::new(2), apart };
             }

@@ -30,7 +30,8 @@ impl Game {
             if let Stop::Message(id) = stop
                 && !self.is_awaited(self.trace.message(id))
             {
-                // The fate of this response changes nothing, but it may be the moment to release another message.
+                // The agent no longer waits for this response, so deliver it without asking. Stop here only to let the
+                // player release a held message, unless the next message stops at this instant anyway.
                 self.proceed();
                 let is_next_due = self.next_message().is_some_and(|(at, _)| at <= self.now);
                 if is_next_due || self.held().next().is_none() {
@@ -82,7 +83,7 @@ impl Game {
     }
 
     fn next_message(&self) -> Option<(Time, Stop)> {
-        // A circumstance may lose a message without asking.
+        // Skip a message that a circumstance has already lost, because the player has no choice about it.
         let message = self.trace.messages().find(|one| !self.is_decided(one) && one.arrives_at().is_some())?;
         Some((message.sent_at + self.first_half(), Stop::Message(message.id)))
     }
@@ -112,12 +113,13 @@ impl Game {
             EventKind::Committed { .. } => is_slow,
             _ => false,
         };
-        // A message that is released later than this would not arrive before the horizon.
+        // Ignore expiries in the last moments of the run: a message released then would not arrive before the end.
         let expiries = self.trace.expiries(self.trace.end().back(self.latency()));
         self.trace.events().iter().filter(is_timer).map(|event| event.at).chain(expiries.iter().map(|(at, _)| *at))
     }
 
-    /// In a diagnosis, the instants at which a release gives a held message the very delay of the target.
+    /// Extra stops for a `read` challenge, in which the player reproduces a target run. If the target delays request 1
+    /// by 90 s and the player holds it, the game stops when a release gives it exactly that delay.
     fn target_releases(&self) -> impl Iterator<Item = Time> {
         let is_read = self.challenge.challenge().kind == Kind::Read;
         let target = &self.challenge.spec().plain().fault.plan;

@@ -1,4 +1,5 @@
-//! Validates the cells that a beat highlights in the summary.
+//! Validates *marks*: the cells that a beat (one step of a lesson) highlights in the summary of strategies and faults.
+//! A mark is *idle* if it highlights nothing, but does not stop the lesson from opening.
 
 use super::Resolver;
 use crate::lesson::form::ScreenName;
@@ -30,7 +31,7 @@ impl Resolver {
     }
 }
 
-/// A marked name that the summary does not show. A preset's name costs a warning, and any other is an error.
+/// A marked name that the summary does not show. A preset's name makes the mark idle, and any other is an error.
 struct MissingName {
     message: String,
     is_preset: bool,

@@ -40,6 +40,8 @@ impl Resolver {
         }
     }
 
+    /// Resolves the answer page, which a file calls `reveal`. It continues the question's run, at index `run` of
+    /// `self.runs`, unless it states its own.
     pub(super) fn reveal(
         &mut self,
         path: &str,

@@ -29,7 +29,7 @@ impl Resolver {
         let point = match page.screen {
             ScreenName::Run => self.stop_in_run(&path, form, page)?,
             ScreenName::Summary => self.stop_in_summary(&path, form)?,
-            // The field has been reported as misplaced.
+            // No other screen can stop, and `check_fields_of_screen` has already reported that.
             _ => return None,
         };
         Some(PageStop { point, say: form.say.clone() })
@@ -54,6 +54,8 @@ impl Resolver {
             return None;
         }
 
+        // `at` stops after all events of an instant. `before` stops among them, so it also needs the number of events
+        // that have happened. `field` is the end of the path in an error.
         let (field, found) = match (form.at, form.before) {
             (Some(moment), None) => (".at", moment.instant(trace).map(|at| (at, None))),
             (None, Some(_)) if page.staging.versus.is_some() => {

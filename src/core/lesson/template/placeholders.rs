@@ -1,4 +1,6 @@
 //! The words and tasks that the placeholders of the built-in lesson stand for.
+//!
+//! For example, the entry `("noun", words("charge"))` turns every `{{noun}}` in the lesson file into `charge`.
 
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};

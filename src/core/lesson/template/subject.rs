@@ -34,8 +34,8 @@ impl<'a> Subject<'a> {
         self.operation.args == self.second_operation.args
     }
 
-    /// The talk's charge is a row in the service's database. Any other effect may be beyond a transaction, as an SMS
-    /// is.
+    /// Whether a transaction can undo the effect. The talk's charge is a row in the service's database, so it can. Any
+    /// other effect may be like an SMS, which cannot be unsent.
     pub(super) fn can_roll_back(&self) -> bool {
         self.task.effect().is_charge()
     }

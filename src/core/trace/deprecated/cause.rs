@@ -40,7 +40,7 @@ pub fn why_again(trace: &Trace, world: &Snapshot<'_>) -> Option<String> {
         _ if trace.scenario().contract.keys == Keys::Ignored => "the service ignores idempotency keys".to_owned(),
         None => new("without an idempotency key"),
         Some(key) if before.key == Some(key) => why_not_deduplicated(trace, charge, before),
-        // Distinct keys with the same text are placeholders for keys that were not observed.
+        // Keys that were not observed each get their own id, but share a placeholder text. They may have been equal.
         Some(key) if trace.key_text(key) == key_words(trace, before.key) => {
             "it is unknown whether it had the same idempotency key".to_owned()
         }

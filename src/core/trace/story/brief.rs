@@ -110,7 +110,8 @@ fn sentence_in(trace: &Trace, event: &Event, vocabulary: &impl Vocabulary) -> St
     with_agent(trace, event, text, vocabulary)
 }
 
-/// `None` if [`plain`] has the right name already.
+/// The sentence for an event that the JSON output calls "refused" and a screen does not: a 409 is a "conflict", and a
+/// refused connection is "no connection". `None` for any other event, whose [`plain`] sentence is used.
 fn with_screen_names(trace: &Trace, event: &Event) -> Option<String> {
     let message = trace.message(event.what.message()?);
     let label = trace.message_label(message.answers().unwrap_or(message.id));
