@@ -18,7 +18,8 @@ use crate::tui::theme::rgb::Rgb;
 /// The width of a cell, in the units of a drawing. It is the advance of a typical monospace font of size 20.
 pub(super) const CELL_WIDTH: i32 = 12;
 
-/// The classes of the shapes. Colours come from a [`Palette`].
+/// The classes of the shapes. Text is bold (`b`), underlined (`u`) or centred (`m`), and the other letters stand for
+/// the pens in `Shape::style_classes`. Colours come from a [`Palette`].
 pub(super) const STYLE: &str = "\
 text{fill:currentColor;font-family:ui-monospace,Menlo,'DejaVu Sans Mono','Cascadia Mono',Consolas,monospace;white-space:pre}
 .b{font-weight:700}.u{text-decoration:underline}.m{text-anchor:middle}
@@ -110,7 +111,8 @@ impl Shape {
     }
 }
 
-/// The shapes of a picture's first `format.rows` rows, in painting order. `background` is left out.
+/// The shapes of a picture's first `format.rows` rows, in painting order. Cells get no background shape if it would
+/// have the colour `background`. With `has_chips`, a background that stands alone gets round corners.
 fn shapes(picture: &Picture, format: Format, background: Rgb, has_chips: bool) -> Vec<Shape> {
     let mut figures = Figures::new(format.row_height);
     let mut labels = text::Labels::default();

@@ -64,10 +64,13 @@ pub(super) struct Step {
     pub(super) tone: &'static str,
     #[serde(skip_serializing_if = "Not::not")]
     pub(super) is_event: bool,
+    /// Whether a lesson page waits here for the speaker.
     #[serde(skip_serializing_if = "Not::not")]
     pub(super) is_stop: bool,
+    /// Whether the frame is part of a wait, which plays faster.
     #[serde(skip_serializing_if = "Not::not")]
     is_hurried: bool,
+    /// Whether the clock shows the same time as in the previous frame.
     #[serde(skip_serializing_if = "Not::not")]
     is_between_ticks: bool,
     /// The index of the line of code that is executing.

@@ -19,6 +19,7 @@ pub fn diagram(run: &Trace) -> String {
         "    participant S as Service".to_owned(),
         "    participant L as Ledger".to_owned(),
     ];
+    // Add a note if the run has circumstances, or a pinned or hashed key.
     if !run.spec().is_plain() {
         lines.push(format!("    Note over A,L: {}", escape(&run.spec().setup().to_string())));
     }
@@ -126,6 +127,7 @@ const fn endpoints(message: &Message) -> (&'static str, &'static str) {
     if message.is_outbound() { ("A", "S") } else { ("S", "A") }
 }
 
+/// Whether a message is one arrow between the agent and the service, without a halt at the network participant.
 fn is_direct(trace: &Trace, message: &Message) -> bool {
     let copy = matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
     !copy && trace.is_on_time(message) && !trace.is_unseen(message.id)

@@ -25,6 +25,7 @@ pub fn trace(run: &Trace) -> String {
     pretty(&json!({ "resourceSpans": resources }))
 }
 
+/// The hash of the run's inputs, from which the trace ID and the span IDs are derived.
 struct Ids([u8; 32]);
 
 impl Ids {
@@ -47,7 +48,8 @@ fn resource(spans: &[Span], actor: Actor, ids: &Ids) -> Value {
 }
 
 fn span_json(n: usize, span: &Span, ids: &Ids) -> Value {
-    // The numbers of SpanKind and StatusCode in opentelemetry/proto/trace/v1/trace.proto.
+    // From opentelemetry/proto/trace/v1/trace.proto: a span's kind is 1 (internal), 2 (server) or 3 (client), and its
+    // status code is 1 (OK) or 2 (error).
     let kind = match span.actor {
         Actor::Agent if span.parent.is_some() => 3,
         Actor::Service => 2,

@@ -29,7 +29,7 @@ pub(crate) use stills::stills;
 
 const TEMPLATE: &str = include_str!("../../assets/export/page.html");
 const STYLE: &str = include_str!("../../assets/export/player.css");
-/// Draws a step of a film.
+/// Draws one frame of a `Film`, which holds the pre-rendered pictures of a page.
 pub(crate) const STAGE_SCRIPT: &str = include_str!("../../assets/export/stage.js");
 const SCRIPTS: [&str; 4] = [
     STAGE_SCRIPT,

@@ -2,6 +2,9 @@
 //!
 //! Agent, transport, service and store are processes. Overlapping spans get separate threads, and flow arrows link a
 //! span to its children in other processes.
+//!
+//! An event's `ph` is its type: `M` names a process, `X` is a span, and `s` and `f` are the start and the finish of an
+//! arrow. `"bp": "e"` attaches an arrow to the enclosing span. `ts` and `dur` are in microseconds.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;

@@ -66,11 +66,11 @@ pub(super) enum Ticks {
 
 /// The frames of a whole run, at the pace of the run screen. Fails if the run has too many events.
 pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, String> {
-    let stops = stops(trace)?;
+    let clock_times = stops(trace)?;
     let schedule = Schedule::new(&[trace], Pace::RUN, Span::between(Time::ZERO, trace.end()));
     let mut required: Vec<Duration> = schedule.boundaries().collect();
     if ticks == Ticks::Every {
-        required.extend(stops.into_iter().map(|at| schedule.playing_time(at)));
+        required.extend(clock_times.into_iter().map(|at| schedule.playing_time(at)));
     }
     Ok(sample(&schedule, required))
 }

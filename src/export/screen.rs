@@ -96,7 +96,7 @@ impl Screen {
 /// Why a screen cannot be drawn for a run.
 #[derive(Debug)]
 pub(crate) enum Unavailable {
-    /// The screen simulates variations of the run.
+    /// The screen simulates variations of the run, which is impossible for a recording of a real client.
     Recorded,
     /// The sentence that the TUI would show.
     Refused(String),

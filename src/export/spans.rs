@@ -101,10 +101,13 @@ struct SpanBuilder<'a> {
 /// Indices of the spans created so far.
 #[derive(Default)]
 struct SpanIndex {
+    /// The latest attempt of each agent.
     attempts: BTreeMap<AgentId, usize>,
     /// The transport of each message.
     messages: Vec<usize>,
+    /// The service's handling of each request or lookup.
     service: BTreeMap<MessageId, usize>,
+    /// The span of each effect, in the order of the ledger.
     commits: Vec<usize>,
 }
 
@@ -286,6 +289,7 @@ impl SpanBuilder<'_> {
         self.add(Actor::Store, name, (at, at), self.serving(request))
     }
 
+    /// Marks the server span of a message as failed. If there is none, it adds one without duration.
     fn fail(&mut self, id: MessageId, at: Time, error: String) {
         let span = self.serving(id).unwrap_or_else(|| self.serve("nothing", id, at));
         self.spans[span].error = Some(error);

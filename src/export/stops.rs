@@ -1,4 +1,7 @@
 //! Chooses the clock times that become frames of an animated export.
+//!
+//! Those times are the *stops*. A *tick* is a whole simulated second. Events at 0.5 s and 3 s give stops at 0, 0.5, 1,
+//! 2 and 3 s.
 
 use retryscope_core::model::{TICK, Time};
 use retryscope_core::trace::Trace;
@@ -15,6 +18,7 @@ pub fn stops(trace: &Trace) -> Result<Vec<Time>, String> {
         let found = instants.len();
         return Err(format!("the run has events at {found} instants; an animated export allows at most {STOPS_MAX}"));
     }
+    // The frames that the events leave over are shared among the waits between them.
     let most = ((STOPS_MAX - instants.len()) / instants.len()).min(BETWEEN_MAX);
     let mut stops = vec![Time::ZERO];
     for pair in instants.windows(2) {

@@ -1,4 +1,4 @@
-//! The terminal user interface, at its released paths.
+//! The terminal user interface, at the paths that earlier releases published and other crates may import.
 //!
 //! This module holds re-exports, deprecated code, and the released methods that start threads. No other module of this
 //! crate imports it. A renamed enum stays a re-export, although rustc cannot deprecate one: `use Alias::Variant` does

@@ -1,5 +1,5 @@
-//! The pictures of a seat, in the shapes of an exported page. Each refers to the shapes that the previous one already
-//! had.
+//! A seat's screen as vector shapes, for the player's browser. A shape that the previous picture already had is sent
+//! only as its index in that picture.
 
 use std::collections::HashMap;
 
@@ -54,11 +54,13 @@ impl Stream {
     /// If the picture has fewer rows than the page has room for, they are taller, and their letters are not.
     pub(crate) fn next(&mut self, picture: &Picture, rows_of_page: u16) -> Drawing {
         let (columns, rows) = picture.size();
+        // Round down to a multiple of 4, so that quadrants and dashes come out even.
         let row_height = ROW_HEIGHT * i32::from(rows_of_page) / i32::from(rows) / 4 * 4;
         let format = Format { columns, rows, row_height };
         // The title bar starts every picture, and has no background of its own.
         let background = picture.row(0).next().map(|(.., style)| style.ground).unwrap_or_default();
-        let shapes = shapes(picture, format, background, true);
+        let rounds_corners = true;
+        let shapes = shapes(picture, format, background, rounds_corners);
 
         let sent =
             shapes.iter().map(|shape| self.0.get(shape).copied().map_or_else(|| in_full(shape), SentShape::Known));

@@ -9,8 +9,10 @@ use crate::tui::picture::Picture;
 use crate::tui::theme::rgb::{Rgb, rgb};
 use crate::tui::theme::{Appearance, StyleRole, Theme};
 
-/// Shapes have their colour in the first theme, which determines it in the others. So a screen is rendered in those
-/// only if it has a new colour.
+/// A table with a row for each colour and a column for each theme. Row 2 becomes the CSS class `c2`.
+///
+/// A shape holds only its colour in the first theme, which identifies the row. So a screen is rendered in the other
+/// themes only if it has a colour that the table lacks.
 #[derive(Debug)]
 pub(in crate::export) struct Palette {
     themes: Vec<Theme>,

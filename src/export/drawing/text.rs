@@ -83,6 +83,8 @@ impl Labels {
     pub(super) fn add(&mut self, symbol: &str, left: i32, middle: i32, width: i32, style: ResolvedStyle) {
         let script = Script::of(symbol, width);
         let baseline = middle + BASELINE;
+        // The cell joins the last label if it has the same row, script and style, and at most one space lies between
+        // them.
         if self.is_open
             && let Some(label) = self.labels.last_mut()
             && (label.baseline, label.script) == (baseline, script)

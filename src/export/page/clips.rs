@@ -1,4 +1,7 @@
 //! The animation of each page of a lesson. Pages that differ only in their words share one clip.
+//!
+//! A *clip* is a list of *steps*, each a frame with its caption, and the *film* holds all clips of the HTML file. A
+//! page's *staging* says how it looks, such as its headline and the columns that it hides.
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Staging;
@@ -23,7 +26,8 @@ struct Subject {
     span: Span,
     kind: PageKind,
     staging: Staging,
-    /// It shows what earlier pages contribute, such as whether the lesson has introduced keys.
+    /// Two pages with equal settings can still look different, as when the lesson introduces keys between them.
+    /// Comparing their last frames detects that.
     last_step: Step,
 }
 
@@ -43,7 +47,8 @@ impl Clips {
             kind: app.lesson_state().page().kind,
             staging,
         };
-        // Code is a diff against earlier pages, so the index of its current line can differ.
+        // A step holds the index of the executing line of code. That code is a diff against earlier pages, so the same
+        // run can need other indices on another page.
         let is_shareable = subject.staging.code.is_none();
         if let Some((_, clip)) = self.recorded.iter().find(|(known, _)| is_shareable && *known == subject) {
             return *clip;
@@ -73,6 +78,7 @@ pub(super) fn step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
     step
 }
 
+/// The page's code, if the lesson file asks for any on this page.
 pub(super) fn discussed_code(app: &App) -> Option<CodeView> {
     if app.lesson_state().staging().code.is_some() { app.code() } else { None }
 }

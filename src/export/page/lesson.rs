@@ -1,4 +1,8 @@
 //! A whole lesson, with a section for each of its pages and for each run of its summaries.
+//!
+//! It turns the pages of an `App` that has no terminal, and writes each as HTML. A page's *beat* is its entry in the
+//! lesson file, and its *staging* says how it looks. Its animation is a *clip*, which may wait at a *stop*. The *film*
+//! holds all clips.
 
 use retryscope_core::internal::lesson::{Bar, bars, decisions, setup, steps, stop};
 use retryscope_core::internal::recipe;
@@ -182,7 +186,8 @@ fn headline(app: &App) -> Option<&Text> {
     lesson.staging().headline.as_ref().or(question).or(title)
 }
 
-/// What the user and the model say on the stage. A narrow stage shortens it, and a screen reader does not see it.
+/// What the user and the model say on the stage, repeated as text: a narrow stage shortens it, and a screen reader
+/// cannot read the picture. If the stage shows a copy of a request, this explains its label instead.
 pub(super) fn speech(app: &App) -> Option<Element> {
     if app.slide().is_some() {
         return None;

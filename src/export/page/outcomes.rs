@@ -29,7 +29,8 @@ pub(super) fn table(
 
 /// The table while its runs play. It holds no outcome of a run that has not ended. `cells` are listed row by row.
 pub(super) fn table_so_far(grid: &Grid, cells: &[Option<CellProgress>]) -> Element {
-    layout(grid, false, |cell| {
+    let needs_reports = false;
+    layout(grid, needs_reports, |cell| {
         element("td").child(match &cells[cell.fault * grid.strategies.len() + cell.strategy] {
             Some(progress) => element("div")
                 .class(progress.tone)

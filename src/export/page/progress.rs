@@ -1,4 +1,4 @@
-//! The clip of a summary, in which all runs play on one clock. It changes the table's cells, and has no picture.
+//! The animation of a summary, in which all runs play on one clock. It changes the table's cells, and has no picture.
 
 use retryscope_core::internal::names;
 use retryscope_core::trace::{Payload, Report, Snapshot, Trace};

@@ -2,6 +2,9 @@
 //!
 //! An exported page holds everything, and hides what is still to come. A still holds only what the projector has shown
 //! by its moment. It also leaves out the options of a question, which the phone shows as a ballot.
+//!
+//! A *still* is a page's text and one frame of its picture. The *stop* is the point at which its run waits for the
+//! speaker.
 
 use retryscope_core::internal::lesson::{hides_picture, stop};
 use retryscope_screen::internal::{Moment, Still, page_schedule, still};
@@ -16,7 +19,8 @@ use crate::tui::lesson::{LessonState, PageKind};
 
 /// Passes each still to `keep`, as the JSON that `assets/room/still.js` reads.
 pub(crate) fn stills(lesson: &LessonState, mut keep: impl FnMut(Still, String)) -> Result<(), String> {
-    lesson::visit_pages(lesson, false, |app| {
+    let ascii = false;
+    lesson::visit_pages(lesson, ascii, |app| {
         let page = still(app).page;
         for moment in moments(app) {
             let still = Still { page, moment };

@@ -1,4 +1,7 @@
 //! The summaries of a lesson, and the runs that their cells open.
+//!
+//! A *summary* is the table of every strategy under every fault. Each cell links to an HTML `<section>` that plays its
+//! run. The frames of those runs are recorded in the `Film`.
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::Policy;
@@ -14,6 +17,7 @@ use crate::tui::grid::{Cell, Grid};
 /// The runs of all summaries so far. Summaries that show the same run share its section.
 pub(super) struct Summaries {
     ascii: bool,
+    /// The inputs of each recorded run, by which a repeat is recognised.
     specs: Vec<RunSpec>,
     /// The section of each run.
     sections: Vec<Element>,

@@ -158,6 +158,8 @@ fn layer(Interval { start_ms, end_ms }: Interval, total_ms: u32) -> Element {
     if duration_ms == total_ms {
         return element("g");
     }
+    // The keyframes show a group at the start of its cycle, and a negative delay shifts that cycle. To appear 4 s into
+    // a loop of 10 s, a group starts 6 s into its own.
     let advance_ms = total_ms - (start_ms + LAST_FRAME_FIRST_MS) % total_ms;
     element("g")
         .attribute("style", format!("animation:v{duration_ms} {total_ms}ms -{advance_ms}ms step-end infinite"))

@@ -1,6 +1,9 @@
-//! Why a run went as it did, in at most four causes. Why lists them, and the run's closing sentences repeat them.
+//! Why a run went as it did, in at most four causes. The Why screen and the run's closing sentences show them.
 //!
 //! An explanation uses only the events up to its snapshot, so it never reveals the future.
+//!
+//! For example: response 1 was lost, so the agent timed out; it retried; and without a key, the service could not spot
+//! the repeat. A `Charge` is any effect in the ledger, and one with `nth > 1` is a duplicate.
 
 pub(super) mod initiator;
 mod key;
@@ -58,6 +61,7 @@ pub(crate) enum Place {
 #[derive(Clone, Copy)]
 pub(crate) struct History<'a> {
     pub(crate) trace: &'a Trace,
+    /// The run's state at the time on the clock.
     pub(crate) world: &'a Snapshot<'a>,
 }
 
@@ -76,6 +80,7 @@ impl<'a> History<'a> {
         let Some(original) = self.original_of(duplicate) else {
             return Explanation::of(format!("{} repeats an earlier entry.", self.trace.effect_id(duplicate.id)));
         };
+        // With three or more effects, these can differ: `original` is chosen by its key, and `repeated` by who sent it.
         let repeated = self.effect_repeated_by(duplicate).unwrap_or(original);
         let Repeat { reason, mut causes } = self.explain_repeat(repeated, duplicate);
         let has_same_key = duplicate.key.is_some() && original.key == duplicate.key;
@@ -116,7 +121,8 @@ impl<'a> History<'a> {
         }
     }
 
-    /// A message that is due after the run's horizon never arrives, even if the run is still going on.
+    /// The arrival time alone does not tell. A message that is due after the run's horizon, the time limit for late
+    /// messages, stays in flight even if the clock passes its arrival time.
     fn has_arrived(self, message: &Message) -> bool {
         let is_in_flight = self.world.wire.binary_search_by_key(&message.id, |sent| sent.message.id).is_ok();
         message.arrives_at().is_some_and(|at| at <= self.world.at) && !is_in_flight

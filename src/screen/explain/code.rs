@@ -36,7 +36,7 @@ pub struct CodeLine {
     pub is_marked: bool,
     /// How this line has duplicated or lost an effect in the run so far.
     pub flaw: Option<&'static str>,
-    /// Whether this line goes first if the listing is too long for its area.
+    /// Whether this line is among the first to be hidden if the listing is too long for its area.
     pub(crate) is_detail: bool,
 }
 
@@ -83,6 +83,7 @@ impl CodeView {
         self
     }
 
+    /// A listing that the speaker wrote in the lesson's file.
     pub(crate) fn own(listing: &Listing) -> Self {
         let is_diff = listing.language.as_deref() == Some("diff");
         let lines = listing.lines.iter().zip(1..).map(|(text, number)| {

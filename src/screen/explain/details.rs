@@ -69,7 +69,7 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
     } else {
         all.extend(keys(trace, disclosure));
     }
-    // The first agent of a simulated run has been described above.
+    // In a simulated run, skip two paragraphs: the first agent's task and strategy have been described above.
     all.extend(reported(&[Topic::Task, Topic::Strategy]).skip(if is_simulated { 2 } else { 0 }));
     all.extend(service(trace));
     all.extend(reported(&[Topic::Before]));
@@ -119,7 +119,7 @@ fn strategy(trace: &Trace) -> [Paragraph; 3] {
     ]
 }
 
-/// The first keys, each beside its badge from the stage, and then how a key is made.
+/// The first keys in full, each beside its badge (the short name that the stage shows), and then how a key is made.
 fn keys(trace: &Trace, disclosure: Disclosure) -> Option<Paragraph> {
     // A second key could be the answer to the audience's question.
     let most = if disclosure == Disclosure::Settings { 1 } else { KEYS_MAX };

@@ -1,4 +1,4 @@
-//! The fix that Why writes and plays.
+//! The fix that the Why screen describes and plays.
 //!
 //! A fix is a changed run and three lines of text: the change that is needed, further changes, and the condition under
 //! which they work.
@@ -12,8 +12,9 @@ use retryscope_core::trace::world::Charge;
 use super::causes::History;
 
 pub(crate) struct Fix {
-    /// The three lines of `Why::said`.
+    /// The three lines, joined by newlines. The second may be empty.
     pub(crate) text: String,
+    /// The inputs of the run, with the fix applied.
     pub(crate) spec: RunSpec,
 }
 
@@ -47,12 +48,14 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     // The simulated service stands in for one about which a recording may prove nothing.
     let condition = if history.trace.knows_contract() { fix.condition } else { "The service must honour the key." };
 
+    let [_name, _pin, _resend, ask_a_person] = recipe::STEPS;
     let mut spec = fix.spec;
     let [action, rest, condition] = if !recorded.contract.stores_keys() && !fix.changes_service {
-        ["Send once.", recipe::STEPS[3], fix.condition]
+        ["Send once.", ask_a_person, fix.condition]
     } else if !changes.is_empty() {
         [changes.as_str(), if had_one_key { "" } else { recipe::SUMMARY }, condition]
     } else if had_one_key {
+        // Both effects had the same key, so the service is at fault. The fix plays against the default service.
         let own = &spec.plain().contract;
         let standard = Contract { processing: own.processing, ledger: own.ledger.clone(), ..Contract::default() };
         let name = if standard == Contract::default() { standard.name.clone() } else { Text::new("fixed") };
@@ -65,7 +68,7 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     } else if history.trace.worst() == OutcomeKind::FalseFailure {
         [recipe::REPORT_UNKNOWN, "", "Retry only with a pinned key."]
     } else {
-        [recipe::SUMMARY, recipe::STEPS[3], condition]
+        [recipe::SUMMARY, ask_a_person, condition]
     };
     Some(Fix { text: [action, rest, condition].join("\n"), spec })
 }

@@ -1,4 +1,6 @@
 //! Plain terms for outcomes, settings and fault plans, shared by the screens around the lesson.
+//!
+//! A *grid* is the table of runs behind the summary, with a column for each strategy and a row for each fault.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::steps::{self, StepKind};
@@ -17,7 +19,7 @@ pub(crate) const fn outcome(kind: OutcomeKind) -> &'static str {
     outcome::words(kind).phrase
 }
 
-/// The outcome of a whole run, or its caveat.
+/// The outcome of a whole run, or the long label of a reason to doubt it, such as `a request still in flight`.
 pub(crate) fn outcome_of(trace: &Trace) -> &'static str {
     caveat::of_run(trace).map_or(outcome(trace.worst()), |caveat| caveat.labels()[0])
 }
@@ -87,7 +89,7 @@ pub(crate) fn circumstances(grid: &Grid) -> Vec<String> {
     simulated_circumstances(grid).iter().map(|circumstance| circumstance.describe_in(settings)).collect()
 }
 
-/// The circumstances of a grid, without those that its runs have no room for.
+/// The circumstances of a grid, without any that would add an agent to a run that already has the most agents allowed.
 pub(crate) fn simulated_circumstances(grid: &Grid) -> Vec<Circumstance> {
     let left_out = grid.open_spec().left_out();
     grid.circumstances().into_iter().filter(|one| !left_out.contains(&one)).collect()

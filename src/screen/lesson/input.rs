@@ -1,4 +1,7 @@
-//! The input of a screen that can be a lesson page.
+//! The data for drawing a screen that can be a lesson page.
+//!
+//! A page plays its run up to a simulated time, the page's *moment*. It may have a *stop* on the way, at which it waits
+//! for the speaker.
 
 use retryscope_core::model::{Text, Time};
 
@@ -27,7 +30,8 @@ pub(crate) struct PageInput<'a> {
     pub(crate) stop: StopProgress,
     /// Whether the user has stepped the clock away from the page's moment.
     pub(crate) is_stepped: bool,
-    /// The setup or the stop's sentence, which replaces the page's text until its run has ended.
+    /// The sentence that replaces the page's text until its run has ended. It introduces the run, or comments on the
+    /// stop.
     pub(crate) interim_sentence: Option<&'a Text>,
     pub(crate) shows_code: bool,
     /// The presenter's note, if notes are switched on.
@@ -38,7 +42,7 @@ pub(crate) struct PageInput<'a> {
     pub(crate) quiz_save: Option<&'a Result<String, String>>,
     /// The first quiz of a workshop, with which the second is compared.
     pub(crate) quiz_before: Option<&'a LessonState>,
-    /// It takes the place of a first quiz that has no votes.
+    /// Results from a saved file, which are used if `quiz_before` has no votes.
     pub(crate) earlier_quiz: Option<&'a EarlierQuiz>,
 }
 

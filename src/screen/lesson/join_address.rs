@@ -32,7 +32,7 @@ impl AddressChoice {
     }
 
     /// Looks again, and returns whether anything has changed. The choice returns to the best address if that is a new
-    /// one, or if the chosen one has gone. So a container that starts does not undo the host's choice.
+    /// one, or if the chosen one has gone. Otherwise it stays, as when starting a container adds a network interface.
     pub(crate) fn refresh(&mut self) -> bool {
         let found = (self.find)();
         if found == self.candidates {

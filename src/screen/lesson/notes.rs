@@ -19,7 +19,7 @@ pub struct PresenterNotes {
     /// A description of the current screen, if it is not the lesson.
     pub now: Option<Text>,
     pub note: Option<Text>,
-    /// The answers to the open question: whether each is right, and how many chose it in this count.
+    /// The answers to the open question: whether each is right, and how many chose it in this round of voting.
     pub answers: Vec<(bool, Text, u16)>,
     pub next: Vec<Text>,
 }

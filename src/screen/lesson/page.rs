@@ -1,4 +1,7 @@
 //! The text of a lesson page: headline, sentences, links and presenter notes.
+//!
+//! `lesson.beat()` is the page's entry in the lesson file, and `lesson.staging()` says how it looks: its headline, its
+//! slide and the columns that it hides. A page's *stop* is a point at which its run waits for the speaker.
 
 mod comparison;
 pub(crate) mod plain;
@@ -74,6 +77,7 @@ pub(crate) fn interim_text(
     Some(text)
 }
 
+/// Describes the current event if the user has stepped the clock, unless that could give away a hidden column.
 fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
     if input.is_stepped && input.lesson.staging().hide.is_empty() {
         let event = |rows| {
@@ -156,6 +160,7 @@ pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<
 
 /// Draws the narration at the top of an area and returns the rest.
 pub(crate) fn draw_above(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>) -> Rect {
+    // An exported page has its text in HTML, outside the picture.
     if input.view.medium == Medium::Page {
         return area;
     }

@@ -13,8 +13,9 @@ use crate::theme::StyleRole;
 use crate::widgets::geometry::split;
 use crate::widgets::lines::{skip_rows, write};
 
-/// The rows of a run that can spare one for its title, and another below.
+/// A run with at least this many rows gives one to its title.
 const TITLED_FROM: u16 = 7;
+/// A run with at least this many rows leaves a blank one below it.
 const SPACED_FROM: u16 = 10;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, other: &Trace) {

@@ -1,4 +1,8 @@
 //! The interface between a lesson and the phone voting server.
+//!
+//! A question has two *rounds* of voting: 0 before a discussion, and 1 after it. The server knows each round by a
+//! number, made from the question's *beat*, the index of its entry in the lesson file. Beat 3 has the numbers 6 and 7.
+//! A workshop's quizzes add an offset each, so that their numbers differ from the lesson's.
 
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -96,6 +100,7 @@ pub trait Ballot: Debug {
     /// The largest number of votes from a single IP address.
     fn most_of_one_address(&self, number: u32) -> usize;
 
+    /// Discards the votes.
     fn forget(&mut self);
 
     fn joined(&self) -> usize;
@@ -172,6 +177,7 @@ impl Phones {
         self.most_of_one_address = self.ballot.most_of_one_address(round_number(quiz, page.beat, count));
     }
 
+    /// Tells the server whether it may offer the lesson as a file yet, and tells the lesson whether that file is ready.
     fn sync_handout(&self, lesson: &mut LessonState) {
         lesson.has_reached_ending |= lesson.is_on_ending();
         self.has_reached_summary.store(lesson.has_reached_ending, Ordering::Relaxed);

@@ -63,7 +63,7 @@ impl Checkpoint {
         self.lesson.has_reached_exactly(questions)
     }
 
-    /// Finds the page in a lesson that has been edited. Its questions were at the beats `saved`.
+    /// Finds the page in a lesson that has been edited. `saved` has the positions of its questions before the edit.
     pub fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
         self.lesson.follow_moved_pages(saved, lesson);
     }
@@ -134,6 +134,7 @@ pub struct Still {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Moment {
     Start,
+    /// The point at which the page's run waits for the speaker.
     Stop,
     End,
 }
@@ -149,6 +150,7 @@ impl fmt::Display for Still {
     }
 }
 
+/// The index of the right option in the voting round with this number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RightVote {
     pub round: u32,

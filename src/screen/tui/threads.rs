@@ -1,4 +1,6 @@
 //! The released constructors and methods that supply the threads for background tasks.
+//!
+//! Their signatures were published without a parameter for starting threads, so each passes on `threads()` itself.
 
 use ratatui::layout::Size;
 use retryscope_core::internal::spec::RunSpec;

@@ -12,6 +12,7 @@ pub(crate) enum Initiator {
     Sdk,
     /// The agent lost its progress in a crash.
     Restart,
+    /// A later step failed, so the agent ran the operation again.
     RepeatedTurn,
     /// A person chose "failed".
     Person,

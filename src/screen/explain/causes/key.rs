@@ -15,7 +15,7 @@ impl History<'_> {
             (None, None) if trace.observed().is_some() => {
                 "no key was seen that would have marked the repeat".to_owned()
             }
-            // Neither of the two causes is needed, so mending only one of them would not help.
+            // Name both causes: a key alone would not have helped, and nor would a service that honours keys.
             (None, None) if is_keyless_service => {
                 "the requests had no key, and this service would not have honoured one".to_owned()
             }
@@ -81,6 +81,7 @@ impl History<'_> {
         let between = self.events_after(first).take_while(|event| event.what != EventKind::Sent(*second));
         let mut losses =
             between.filter(|event| matches!(event.what, EventKind::HarnessResumed { key_kept: false, .. }));
+        // An agent that repeats its turn, because a later step failed, has the same event without a crash.
         losses.any(|loss| !steps::repeats_turn(self.trace, loss.agent, loss.at))
     }
 }

@@ -62,6 +62,8 @@ impl<'a> History<'a> {
         if kind == OutcomeKind::Right && shortcut.is_some() {
             causes.extend(self.resent_record(agent));
         }
+        // If a replay or a lookup gave the agent a false success, it would be unfair to add that it reported
+        // "completed" without a successful response.
         let is_misled = kind == OutcomeKind::FalseSuccess && (shortcut.is_some() || self.trace.has_more_tasks());
         // A person's decision settles the run, so it takes the shortcut's place.
         causes.extend(decision.or(shortcut));

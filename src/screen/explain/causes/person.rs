@@ -1,4 +1,6 @@
 //! What a person's decision contributed to a run.
+//!
+//! After a report of "unknown", a person looks in the ledger. If they choose "failed", the operation can run again.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
@@ -11,7 +13,8 @@ impl<'a> History<'a> {
     /// The decision of "failed" that made an agent send `next`, if one came after `previous`.
     pub(super) fn decision_between(self, previous: &Message, next: &Message) -> Option<&'a HarnessStep> {
         let decision = steps::decision(self.trace, previous.agent, next.sent_at)?;
-        // A request of the decision's own instant can come before it or after it.
+        // If `previous` was sent at the same time as the decision, only the order of events tells which came first.
+        // `after_events` is the number of events before the decision.
         let since_decision = (decision.after_events as usize..).map_while(|index| self.trace.event(index));
         let mut same_instant = since_decision.take_while(|event| event.at == decision.at);
         let is_before =

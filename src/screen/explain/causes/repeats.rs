@@ -13,6 +13,7 @@ const EFFECTS_COMPARED: usize = 16;
 impl History<'_> {
     /// Why the tasks reached the service more than once. `None` if there is only the reason for `latest`.
     pub(super) fn headline_of_repeats(self, latest: &Charge) -> Option<String> {
+        // An effect with `nth == 0` was in the ledger before the run started.
         let of_run = self.world.ledger.iter().filter(|charge| charge.nth > 0);
         let mut effects: Vec<&Charge> = of_run.take(EFFECTS_COMPARED).collect();
         let is_partial = effects.last().map(|charge| charge.id) != self.world.ledger.last().map(|charge| charge.id);
@@ -44,7 +45,7 @@ fn joined(reasons: &[Reason]) -> String {
     let first = &reasons[0];
     let mut others = reasons.iter().filter(|reason| !is_alike(reason, first));
     let Some(second) = others.next() else {
-        // The copies of one request share a reason, which counts them all.
+        // A clause such as `the network delivered request 1 three times` already covers every duplicate.
         let is_said = reasons.iter().all(|reason| reason.clause == first.clause);
         return if is_said { first.clause.clone() } else { format!("{}, and the same happened again", first.clause) };
     };

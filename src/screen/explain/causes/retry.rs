@@ -39,7 +39,7 @@ pub(super) struct Reason {
     pub(super) clause: String,
 }
 
-/// What a reason's clause says, apart from its agent and the number of its message.
+/// A reason in a form that can be compared: the retries after losing response 1 and response 2 have the same trigger.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Trigger {
     Unknown,
@@ -74,6 +74,7 @@ impl<'a> History<'a> {
     }
 
     fn redelivery(self, request: &Message, copy: MessageId) -> Repeat {
+        // Only a request that goes through a queue has a lease: the time after which the queue delivers it again.
         let lease = self.trace.lease_of(request);
         // The network makes all its copies at once. A queue can make another at any later time.
         let last = if lease.is_some() { self.world.at } else { self.trace.message(copy).sent_at };
@@ -97,7 +98,8 @@ impl<'a> History<'a> {
         let Some(next) = intervals.next() else { return Repeat::unexplained() };
         let mut repeat = self.explain_interval(first, effect, &next, trusts_key);
 
-        // The requests in between had no effect, and someone else may have caused the one that had.
+        // `second` may not be the next request. For example, the agent's retry is lost, and a restart then sends the
+        // request that takes effect. Both reasons are given.
         if let Some(later) = intervals.last().filter(|later| later.initiator != next.initiator) {
             let mut last = self.explain_interval(first, effect, &later, trusts_key);
             repeat.causes.extend(last.causes.pop());
@@ -123,6 +125,7 @@ impl<'a> History<'a> {
             (Trigger::Person, clause)
         } else if let Some(restart) = interval.restart {
             if self.end_of_wait(previous).is_some_and(|end| matches!(end.what, EventKind::HarnessCrashed { .. })) {
+                // The restart's clause stands for the crash, which needs no cause of its own.
                 causes.clear();
             }
             let clause = self.restart_clause(restart, &name, trusts_key);

@@ -21,7 +21,7 @@ pub(super) struct Obstacle {
     timed_out: Option<String>,
 }
 
-/// What an obstacle's clause says, apart from the number of its message.
+/// An obstacle in a form that can be compared: `response 1 was lost` and `response 2 was lost` are the same problem.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Problem {
     AgentCrashed,
@@ -93,7 +93,8 @@ impl<'a> History<'a> {
 
     fn bad_response(self, response: &Message, at: Time) -> Option<Obstacle> {
         let Payload::Response { answer, to, .. } = response.payload else { return None };
-        // The response can be the one to a copy, while the request itself succeeds.
+        // Name the message that this response answers. If the network delivered the request twice, the copy may have
+        // been refused while the original succeeded.
         let name = message_name(self.trace, self.trace.message(to));
         let events = self.trace.events_at(response.sent_at).iter().map(|event| event.what);
         let mut of_request = events.filter(|what| what.message() == Some(to));
@@ -119,9 +120,9 @@ impl<'a> History<'a> {
         };
 
         // A recording may show only the response, and not what the service did.
-        let is_in_ledger = of_request.any(|what| matches!(what, EventKind::Failed { .. } | EventKind::Refused { .. }));
+        let was_observed = of_request.any(|what| matches!(what, EventKind::Failed { .. } | EventKind::Refused { .. }));
         let (at, place) =
-            if is_in_ledger { (response.sent_at, Place::Service(to)) } else { (at, Place::Arrow(response.id)) };
+            if was_observed { (response.sent_at, Place::Service(to)) } else { (at, Place::Arrow(response.id)) };
         Some(Obstacle::new(at, place, problem, clause))
     }
 

@@ -14,6 +14,7 @@ use crate::explain::causes::History;
 
 pub(super) struct Flaw<Step> {
     pub(super) step: Step,
+    /// The note beside the line, such as `new every time` beside `key = new_key()`.
     pub(super) words: &'static str,
 }
 
@@ -74,6 +75,7 @@ pub(super) fn of_service(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<ser
     let contract = &trace.scenario().contract;
 
     let Some(repeat) = Repeat::first_in(world) else {
+        // The service saved the key first, and crashed before the effect.
         let is_lost = contract.recorded == KeyRecording::Before && world.report.is_some() && world.charged() == 0;
         if is_lost && trace.service_actions(world.at).iter().any(|action| service_crashed_at(trace, action.at)) {
             return Some(Flaw { step: SaveFirst, words: "its own commit" });
@@ -87,6 +89,7 @@ pub(super) fn of_service(trace: &Trace, world: &Snapshot<'_>) -> Option<Flaw<ser
     if contract.keys == Keys::Ignored {
         return Some(Flaw { step: Effect, words: "ignores the key" });
     }
+    // The repeat arrived while the first request was still running, so without a lock both passed the key check.
     let overlapped = repeat.duplicate.at.since(repeat.original.at) < contract.processing;
     if overlapped && !contract.locks_keys() {
         return Some(Flaw { step: FindKey, words: "only checks" });

@@ -31,10 +31,13 @@ use super::Statement;
 /// The role of a line. A listing has at most one line per step, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
+    /// The SDK's own retries: `sdk.max_retries = 2`.
     Transport,
     KeyBeforeLoop,
     Loop,
+    /// The model changes the arguments of a retry: `if attempt >= 2: args = new_args()`.
     Drift,
+    /// An earlier success is reused: `if args in succeeded: return "completed"`.
     Cache,
     KeyInLoop,
     /// The record refuses a call with another material argument.
@@ -53,9 +56,11 @@ pub(super) enum Step {
     Verify,
     /// The record allows "failed" after a failed lookup.
     UnverifiedWithoutEffect,
+    /// `if lookup failed: return ...`
     Unverified,
     /// The record allows "failed" after the last attempt.
     ExhaustedWithoutEffect,
+    /// The `return` after the loop.
     Exhausted,
 }
 
@@ -66,7 +71,8 @@ const LOOKUP_FAILED: Names = Names { explained: &[], long: "lookup failed", shor
 /// The most columns of an operation ID in the code.
 const ID_COLUMNS: usize = 24;
 
-/// The code of a run's first agent, for a task that may be another run's.
+/// The code of a run's first agent. `task` supplies the operation ID, so that both sides of a diff can show the same
+/// one.
 pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<Step>> {
     let strategy = &run.settings().strategy;
     let mut lines = Vec::new();
@@ -142,7 +148,8 @@ const fn after_last_attempt(strategy: &Strategy) -> Reaction {
     }
 }
 
-/// The first attempt for which the model writes other arguments. A record hides a rewording from the code.
+/// The first attempt for which the model writes other arguments. A rewording does not count if the key is pinned,
+/// because the harness then sends the saved words.
 fn first_changed_attempt(run: &RunSpec) -> Option<u32> {
     let drift = run.settings().strategy.drift.as_ref().filter(|drift| !drift.args.is_empty());
     let sends_new_words = run.rewording().is_some() && run.key().pin().is_none();

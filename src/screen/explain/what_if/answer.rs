@@ -1,4 +1,4 @@
-//! How the run of a question ends, in words that a speaker can read aloud.
+//! The answers of the What if screen: how each changed run ends, in words that a speaker can read aloud.
 //!
 //! Each answer has a *phrase* for its row of the list, and a *headline* for when it is selected:
 //!
@@ -126,11 +126,11 @@ impl Ending {
         }
 
         let there_are = if self.total() > 1 { "there are" } else { "there is" };
-        let plain = format!("{there_are} {count}");
+        let count_only = format!("{there_are} {count}");
         let whole = match (&before.counts[..], operations) {
             (_, 1) if is_same && self.total() > 0 => format!("{there_are} still {count}"),
-            ([earlier], 1) if *earlier != self.total() => format!("{plain} instead of {earlier}"),
-            (_, 1) => format!("the agent reports \"completed\", and {plain}"),
+            ([earlier], 1) if *earlier != self.total() => format!("{count_only} instead of {earlier}"),
+            (_, 1) => format!("the agent reports \"completed\", and {count_only}"),
             // A total would hide an operation without an effect.
             _ if self.missing() > 0 => {
                 let verb = if self.missing() == 1 { "has" } else { "have" };
@@ -138,7 +138,7 @@ impl Ending {
             }
             _ => format!("{operations} operations end with {count}"),
         };
-        vec![whole, plain]
+        vec![whole, count_only]
     }
 }
 
@@ -146,7 +146,8 @@ impl Ending {
 pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> Vec<String> {
     let phrases = match answer {
         Ok(ending) => {
-            let uneven = wording::uneven_counts(effect, &ending.counts, true);
+            let is_final = true;
+            let uneven = wording::uneven_counts(effect, &ending.counts, is_final);
             return uneven.unwrap_or_else(|| ending.phrases(effect).into());
         }
         Err(Obstacle::AlreadySo) => ["already true"; 2],
@@ -176,8 +177,8 @@ pub(crate) fn headlines(question: Question, run: &Trace, answer: Result<&Ending,
     results.iter().flat_map(with_each_clause).chain(alone).collect()
 }
 
-/// Whether a wrong run turns right only because of this fault's details. The room reads the headline, so it must say
-/// so.
+/// Whether a wrong run turns right only because of this fault's details, as when a longer timeout happens to outlast
+/// this delay. The headline must say so, or the audience would take the change for a fix.
 fn is_luck(question: Question, before: &Ending, after: &Ending) -> bool {
     let depends_on_fault = matches!(question, Question::LongerTimeout | Question::LostRequest);
     depends_on_fault && !before.kind.is_honest() && after.kind == OutcomeKind::Right && after.caveat.is_none()

@@ -13,7 +13,7 @@ use retryscope_core::trace::{OutcomeKind, Trace};
 
 use super::facts::Facts;
 
-/// How a run ends once its harness is told the key's true lifetime.
+/// How a run ends once its harness is told how long the service really keeps a key.
 #[derive(Clone, Copy)]
 pub(super) struct TrueLifetime {
     pub(super) sends_once: bool,
@@ -34,6 +34,7 @@ impl Facts<'_> {
     /// Whether the operation would have had fewer effects if all its requests had had one key.
     pub(super) fn lacks_one_key(self) -> bool {
         let with_one_key = |parts: &mut Parts| {
+            // Remove both ways in which a retry's arguments can change, and derive the key from the first arguments.
             parts.circumstances.retain(|one| one.kind() != CircumstanceKind::Rewording);
             parts.plain.strategy.drift = None;
             parts.set_key(KeySource::PerIntent);
@@ -86,6 +87,8 @@ impl Facts<'_> {
         self.changed(change).is_some_and(|run| claim(Facts(&run)))
     }
 
+    /// Simulates the run again with changed inputs. `Parts` holds them: the scenario as its file states it (`plain`),
+    /// and the circumstances that are applied to it.
     fn changed(self, change: impl FnOnce(&mut Parts)) -> Option<Trace> {
         let spec = self.0.spec().with(|parts| {
             parts.plain.expect = None;

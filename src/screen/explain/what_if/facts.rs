@@ -1,4 +1,4 @@
-//! The facts about a finished run on which a sentence of What if can rest.
+//! The facts about a finished run on which the What if screen bases its sentences.
 
 use std::collections::BTreeMap;
 
@@ -85,6 +85,7 @@ impl<'a> Facts<'a> {
         })
     }
 
+    /// The name of an effect, such as `charge`.
     pub(super) fn noun(self) -> &'a str {
         &self.0.scenario().task.effect().noun
     }
@@ -222,6 +223,7 @@ impl<'a> Facts<'a> {
         delays.fold(self.0.scenario().contract.processing, SimDuration::max)
     }
 
+    /// The general explanation of the run, for when no sentence about the question fits.
     pub(super) fn explanation(self) -> String {
         let world = Snapshot::at(self.0, self.0.end());
         let explanation = History { trace: self.0, world: &world }.explain();

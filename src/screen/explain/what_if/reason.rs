@@ -1,8 +1,11 @@
-//! Why the run of a question ends as it does.
+//! The reason for each answer on the What if screen, whose questions each change a run: "What if the agent restarts?"
 //!
 //! Each question has sentences for its usual outcomes. A sentence is used only if the simulated run has the facts that
 //! it states. One that credits or blames a key, a retry or a restart also needs the run without that to end otherwise.
-//! Any other run gets the explanation that Why gives.
+//! Any other run gets the explanation that the Why screen gives.
+//!
+//! Each question has a function, which returns `None` if none of its sentences fits. In those, `before` is the original
+//! run, and `after` or `run` is the changed one. Their field `.0` is the trace.
 
 use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::names;
@@ -43,6 +46,7 @@ pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
     sentence.unwrap_or_else(|| after.explanation())
 }
 
+/// Why an outcome that looks right cannot be trusted, as when a request is still in flight.
 pub(crate) fn of_caveat(caveat: Caveat, changed: &Trace) -> String {
     let [statement, detail] = caveat.sentences(changed);
     match caveat {
@@ -52,6 +56,7 @@ pub(crate) fn of_caveat(caveat: Caveat, changed: &Trace) -> String {
     }
 }
 
+/// Why a question has no changed run to show.
 pub(crate) fn of_obstacle(obstacle: Obstacle) -> String {
     match obstacle {
         Obstacle::AlreadySo => "This run already assumes that.".to_owned(),
@@ -172,7 +177,8 @@ fn rewording(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
     if !run.has_changed_call() {
         return Some("The model writes no retry in this run, so it has nothing to reword.".to_owned());
     }
-    // The usual sentences would blame the words for what another amount does.
+    // The original retry already has other arguments, such as another amount. The sentences below would blame the new
+    // words for the result of that.
     if before.has_changed_call() {
         let is_same = run.ends_like(before);
         return is_same.then(|| "The retry changes its arguments anyway, so new words make no difference.".to_owned());

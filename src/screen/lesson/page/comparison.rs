@@ -27,7 +27,7 @@ pub(super) struct Comparison<'a> {
     topics: Vec<&'a str>,
     /// The scores of each topic, before and after.
     scores: Vec<[QuestionScore; 2]>,
-    /// The file with the first quiz, if that was not taken in this run.
+    /// The file with the first quiz, if that was taken before the program last started.
     file_name: Option<&'a str>,
     is_first_finished: bool,
 }

@@ -42,7 +42,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, screen: Rect, input: &PageInput<'_>) {
     notes_below(frame, body, input, NOTE_ROWS);
 }
 
-/// The last sentence is the situation, and any before it are the premise.
+/// Adds the sentences that set the question up, and then the question. The last sentence is the situation that is asked
+/// about, so it stands out from the background before it.
 fn add_question(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let beat = input.lesson.beat();
     text.add_space();

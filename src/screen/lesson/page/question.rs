@@ -6,6 +6,10 @@
 //! ▸ 2 One      ████████  12  ███·····   4
 //!   3 Two      ████····   6  ████████  14
 //! ```
+//!
+//! The two bars are the rounds of voting, before and after a discussion. `poll.count` is the current round, 0 or 1.
+//! `lesson.room` means that an audience votes, and not a single user. `lesson.beat()` is the page's entry in the lesson
+//! file, and its `say` holds the sentences that set the question up.
 
 use ratatui::text::Line;
 use retryscope_core::lesson::{Choice, ResolvedQuestion};
@@ -102,8 +106,8 @@ pub(super) fn reveal(text: &mut TextBlock, input: &PageInput<'_>, question: &Res
         };
         let mut words = LineBuilder::new(appearance).text(role, label);
         if is_picked {
-            let room = columns.saturating_sub(words.width());
-            words = words.text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", "you"], room));
+            let spare = columns.saturating_sub(words.width());
+            words = words.text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", "you"], spare));
         }
         text.add(Priority::Required, [with_votes(words, lesson, index, columns)]);
 

@@ -108,12 +108,14 @@ fn sentences(score: &Score) -> Vec<String> {
     if score.answered > 0 {
         sentences.push(format!("You got {} of {} right{skipped}.", score.right, score.answered + score.skipped));
     }
-    let percent = |index: usize| (score.hands_right[index] * 100).checked_div(score.hands[index]);
-    if let Some(first) = percent(0) {
+    // The percentage of right votes: in the first round of all questions, and in each round of those that had two.
+    let [first_round, before_discussion, after_discussion] =
+        [0, 1, 2].map(|index: usize| (score.hands_right[index] * 100).checked_div(score.hands[index]));
+    if let Some(first) = first_round {
         let skipped = if score.answered > 0 { "" } else { &skipped };
         sentences.push(format!("The room got {first} % right{skipped}."));
     }
-    if let Some((before, after)) = percent(1).zip(percent(2)) {
+    if let Some((before, after)) = before_discussion.zip(after_discussion) {
         sentences.push(format!("Discussed questions: {before} % right before, {after} % after."));
     }
     sentences

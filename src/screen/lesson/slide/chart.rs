@@ -102,14 +102,15 @@ fn value_columns(bars: &[Bar], font: Size) -> u16 {
     capped_u16(bars.iter().map(|bar| width(&bar.value())).max().unwrap_or(0)) * font.width
 }
 
-/// The length of a bar. Only a value of zero has none.
+/// The length of a bar in half columns, if the `longest` value fills `full_columns`. It is at least 1 unless `value` is
+/// 0.
 fn half_columns(value: u32, longest: u32, full_columns: u16) -> u16 {
     let longest = u64::from(longest.max(1));
     let halves = (2 * u64::from(full_columns) * u64::from(value) + longest / 2) / longest;
     u16::try_from(halves).unwrap_or(u16::MAX).max(u16::from(value > 0))
 }
 
-/// Draws a bar that is as tall as its value, which stands at its end.
+/// Draws a bar of `halves` half columns, and its number to the right. Both are as tall as `font`.
 fn draw_bar(frame: &mut Frame<'_>, band: Rect, appearance: Appearance, bar: &Bar, font: Size, halves: u16) {
     let whole = Rect { width: halves / 2, ..band };
     let half = Rect { x: whole.right(), width: halves % 2, ..band };

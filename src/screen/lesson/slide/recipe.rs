@@ -168,7 +168,7 @@ const fn mark(step: NextStep) -> (StyleRole, Glyph) {
     (style.role, style.glyph)
 }
 
-/// The rows beyond those that the text needs.
+/// The use of the rows that the text does not need. Each number counts the extra rows at that position.
 #[derive(Clone, Copy)]
 struct Spacing {
     has_box: bool,

@@ -2,6 +2,9 @@
 //!
 //! The *advanced chapters* follow the main lesson, and open only on request. One that was picked from their list is a
 //! *detour*: paging out of it returns to the summary.
+//!
+//! A page's *beat* is its entry in the lesson file, which knows its chapter and its run. A *summary* is a page with the
+//! table of all runs.
 
 use std::ops::Range;
 

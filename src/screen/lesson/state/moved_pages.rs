@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 use super::{LessonCheckpoint, LessonState};
 use crate::lesson::voting::{beat_of_round, round_number};
 
-/// The index of the beat of each question in a lesson.
+/// The index of each question among the *beats*, the entries of a lesson file. A beat with a question has two pages,
+/// and any other has one. So the questions at beats 2 and 5 are at the page indices 2 and 6.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuestionBeats(pub Vec<usize>);
 
@@ -57,6 +58,8 @@ impl LessonCheckpoint {
     /// Whether these are all the questions up to the open page, as far as the revealed answers tell.
     pub(crate) fn has_reached_exactly(&self, questions: &QuestionBeats) -> bool {
         let revealed = self.revealed_questions();
+        // The open page may be a question that is not revealed yet. Its index is its beat plus one for each earlier
+        // answer.
         let is_on_last = questions.0.last().is_some_and(|beat| beat + revealed == self.page);
         questions.0.len() == revealed + usize::from(is_on_last)
     }

@@ -1,6 +1,9 @@
 //! Answers to a lesson's questions: one person's picks, raised hands and phone votes, and the resulting score.
 //!
 //! A room may vote in two *rounds*, before and after a discussion. So hands and votes are pairs of counts.
+//!
+//! A *room* is an audience, as opposed to a single user. There is one poll for each *beat*, an entry of the lesson
+//! file.
 
 use retryscope_core::lesson::{Choice, Pane, ResolvedQuestion};
 
@@ -37,6 +40,7 @@ pub struct Score {
     pub all: usize,
     /// Vote totals: the first round of all questions, then the first and second rounds of those that had both.
     pub hands: [u32; 3],
+    /// The right votes among each of those three totals.
     pub hands_right: [u32; 3],
 }
 
@@ -179,10 +183,10 @@ impl LessonState {
             score.answered += usize::from(poll.picked.is_some());
             score.skipped += usize::from(poll.is_unanswered());
             score.right += usize::from(poll.picked == Some(question.right));
-            let is_twice = [0, 1].iter().all(|count: &usize| poll.counted().any(|hands| hands[*count] > 0));
+            let has_both_rounds = [0, 1].iter().all(|count: &usize| poll.counted().any(|hands| hands[*count] > 0));
             for (option, hands) in question.options.iter().zip(poll.counted()) {
                 let [first, second] = hands.map(u32::from);
-                let compared = if is_twice { [first, second] } else { [0; 2] };
+                let compared = if has_both_rounds { [first, second] } else { [0; 2] };
                 for (n, hands) in std::iter::once(first).chain(compared).enumerate() {
                     score.hands[n] += hands;
                     score.hands_right[n] += if option.right { hands } else { 0 };

@@ -45,7 +45,8 @@ impl LessonState {
         self.saved.as_ref().is_some_and(|saved| !saved.is_partial)
     }
 
-    /// Whether there are answers that count, and that no file holds. A finished quiz needs a finished file.
+    /// Whether there are answers that count, and that no file holds. A file that was saved during the quiz is marked as
+    /// partial, so the finished quiz is unsaved even if its scores are the same.
     pub(crate) fn has_unsaved_results(&self) -> bool {
         let results = self.results_to_save();
         results.scores.iter().any(|score| score.of > 0) && self.saved.as_ref() != Some(&results)

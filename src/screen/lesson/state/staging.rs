@@ -17,7 +17,7 @@ use crate::explain::code::CodeView;
 use crate::frame::input::Medium;
 
 /// The presentation of a page that has none of its own.
-static PLAIN: LazyLock<Staging> = LazyLock::new(Staging::default);
+static DEFAULT_STAGING: LazyLock<Staging> = LazyLock::new(Staging::default);
 
 impl LessonState {
     /// The moment that the page shows of its run, which is `trace`.
@@ -49,7 +49,7 @@ impl LessonState {
         match (self.staging.get(page.beat), page.kind) {
             (Some(staging), PageKind::Text | PageKind::Question) => &staging.page,
             (Some(staging), PageKind::Answer) => &staging.answer,
-            (None, _) | (_, PageKind::Results) => &PLAIN,
+            (None, _) | (_, PageKind::Results) => &DEFAULT_STAGING,
         }
     }
 
@@ -133,7 +133,8 @@ impl LessonState {
             }
             None => CodeView::harness(trace, world, None),
         };
-        // Every flaw is about keys.
+        // A flaw is a note beside a harmful line, such as `no key`. It would give keys away before the lesson gets to
+        // them.
         Some(if self.has_introduced_keys() { code } else { code.without_flaws() })
     }
 
@@ -153,7 +154,8 @@ impl LessonState {
         self.run_of_beat(self.page().beat)
     }
 
-    /// The public `Lesson` has no staging, and so only scenarios.
+    /// The inputs of a beat's run. A lesson that was opened from a bare `Lesson` has no staging, so its scenario is
+    /// used.
     pub(super) fn run_of_beat(&self, beat: usize) -> RunSpec {
         let spec = self.staging.get(beat).and_then(lesson::run);
         spec.cloned().unwrap_or_else(|| RunSpec::of(self.lesson.beats[beat].scenario.clone()))
@@ -191,12 +193,14 @@ impl LessonState {
         (0..=self.page().beat).rev().map(|beat| self.run_of_beat(beat))
     }
 
-    /// The latest run with another policy.
+    /// The latest run with another policy, which is a strategy with its kind of key.
     fn previous_run(&self, current: &Policy) -> Option<RunSpec> {
         self.earlier_runs().find(|run| run.policy() != *current)
     }
 
-    /// A lesson that never talks about code shows each strategy as a diff while it is new. A quiz's runs are unrelated.
+    /// Whether to show the code as a diff from the previous strategy, in a lesson in which no page asks for code. If
+    /// its pages use the strategies A, B, B and A, both pages of B get a diff, and the return to A does not. The
+    /// answers of a quiz get none, because their runs are unrelated.
     fn shows_changes_of(&self, current: &Policy) -> bool {
         let talks_about_code = self.staging.iter().any(|beat| beat.page.code.is_some());
         let mut before = self.earlier_runs().map(|run| run.policy()).skip_while(|policy| policy == current);

@@ -1,4 +1,7 @@
 //! The released [`Action`] enum and the methods that take it, as adapters to `keys::Action`.
+//!
+//! *Released* means published in an earlier version, so other crates may use it and it cannot change. The program
+//! itself uses the *current* enum, `keys::Action`.
 
 use retryscope_core::trace::Trace;
 
@@ -63,6 +66,7 @@ pub enum Action {
     Across(StepDirection),
     /// Changes the map's y-axis parameter.
     Upward(StepDirection),
+    /// Switches the map between coarse and fine cells.
     Grain,
     /// Opened the Odds tab, and now names the command that replaces it.
     Odds,
@@ -139,7 +143,8 @@ impl Action {
 impl App {
     /// Applies an action, or `None` for an unbound key, and tells the event loop how to continue.
     pub fn update(&mut self, action: Option<Action>) -> ControlFlow {
-        // Programs rely on these to skip a page's animation, and to turn the page in one call.
+        // Callers expect `None` to skip a page's animation, and `PageForward` to turn the page even while it plays. So
+        // finish the animation first, unless an overlay hides the page.
         if self.is_page_unfinished() && !self.is_covered() && matches!(action, None | Some(Action::PageForward)) {
             self.finish_playback();
         }
@@ -155,7 +160,8 @@ impl App {
             _ => action.current(),
         };
         let flow = self.apply(current);
-        // The released action opens the changes to a message, which now follow the list of questions.
+        // Callers expect `WhatIf` to show the faults of one message. The screen opens on its list of questions, so go
+        // on to the next tab.
         if action == Action::WhatIf && !self.is_covered() && self.screen == Screen::WhatIf {
             self.apply(Some(keys::Action::Tab(StepDirection::Forward)));
         }

@@ -1,9 +1,11 @@
 //! The released [`KeyContext`] enum, as an adapter to `keys::Context`.
+//!
+//! *Released* means published in an earlier version, so it cannot change. The program itself uses the *current* enum.
 
 use crate::app::App;
 use crate::keys::Context;
 
-/// The context of a key press.
+/// The screen or mode in which a key is pressed, which decides what the key does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(const_into_str)]
 pub enum KeyContext {

@@ -9,8 +9,10 @@ use retryscope_core::trace::{ActionSubject, EventKind, Refusal, Report, Response
 
 use super::{Step, after_last_attempt, record};
 
-/// The line that the first agent is executing, or returned from. `None` while it is not running. If it has completed,
-/// and the cache has swallowed another agent's operation since, it is that line.
+/// The line that the first agent is executing, or returned from. `None` while it is not running.
+///
+/// There is one exception. Suppose that it has completed, and a second agent then skips its own operation because the
+/// cache holds a success with equal arguments. The current line is then the check of the cache.
 pub(in crate::explain::code) fn current_step(trace: &Trace, world: &Snapshot<'_>) -> Option<Step> {
     match world.doing_of(AgentId::default()) {
         Activity::Nothing | Activity::Down { .. } => None,
@@ -33,7 +35,7 @@ pub(in crate::explain::code) fn has_skipped_an_operation(trace: &Trace, world: &
         let Some((at, _)) = world.report_of(agent) else { return false };
         let is_remembered =
             trace.events_at(at).iter().any(|event| event.agent == agent && event.what == EventKind::Remembered);
-        // The same event stands for the answer of a record.
+        // `Remembered` also occurs if a pinned key's record answers the call. Only that case has an `unsent_call`.
         world.charged_for(agent) == 0 && is_remembered && steps::unsent_call(trace, agent, at).is_none()
     };
     trace.agents().any(|agent| is_skipped(agent) && *trace.strategy_of(agent) == trace.scenario().strategy)

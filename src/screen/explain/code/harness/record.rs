@@ -33,7 +33,8 @@ pub(super) fn is_detail(step: Step, pin: &Pin) -> bool {
     }
 }
 
-/// The line that returns if the check at `check` stops the call.
+/// The line that returns if the check at `check` stops the call. After a `break`, that is the last line. If the two
+/// checks share a line, as in `if amount changed or key too old`, it has the step `Expired`.
 pub(super) fn stop_step(run: &RunSpec, check: Step) -> Step {
     if stops_with_break(run) {
         Step::Exhausted
@@ -63,7 +64,8 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(Step, String)> {
 
     let mut lines = Vec::new();
     if can_find_success(run) {
-        // A success does not answer a changed call, but it does outlast the key.
+        // The order of the checks matters. A call with another amount is stopped even if the operation has succeeded.
+        // An unchanged call gets that success even if its key is too old to resend.
         lines.extend(changed.map(|changed| (Step::Changed, format!("if {changed}: {stop}"))));
         if run.circumstances().iter().any(|one| one.kind() == CircumstanceKind::SecondWorker) {
             let longest = patience(run.settings().strategy.timeout);
@@ -127,6 +129,7 @@ fn in_doubt(reaction: Reaction) -> Reaction {
 /// none.
 fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
     let Some(material) = &pin.material else { return Some("args".to_owned()) };
+    // A retry's arguments can change in two ways: by the strategy's `drift` setting, or by the model's rewording.
     let drift = run.settings().strategy.drift.as_ref().map(|drift| &drift.args);
     let patches = [drift, run.rewording().map(Rewording::retry)];
     let changed = material.iter().find(|name| patches.iter().flatten().any(|args| args.contains_key(*name)));

@@ -1,4 +1,7 @@
 //! The time axis. It is to scale, except for long gaps between events, which are folded.
+//!
+//! A *fold* is such a gap, drawn narrower than the scale would make it, so that a wait of an hour leaves room for
+//! messages that take a second. Its `saved` is the width that it gives up, by which everything after it moves left.
 
 use std::ops::Range;
 

@@ -1,4 +1,7 @@
-//! Rasterises messages as Braille lines. The timeline uses `arrows` instead; this module remains for API compatibility.
+//! Rasterises messages as Braille lines. No screen uses this module, which remains for API compatibility.
+//!
+//! Time runs to the right, so a request slopes down and a response up. Each cell is 2 *dots* wide and 4 high. A line is
+//! *strong* if it is a request that the agent sent, and not a copy.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{Message, MessageId, Payload, Trace};
@@ -77,7 +80,7 @@ impl Band {
         let upright = BRAILLE[usize::from(x % 2 == 1)];
         let bit = upright[usize::try_from(y % 4).unwrap_or(0)];
         let bits = if all { upright[0] | upright[1] | upright[2] | upright[3] } else { bit };
-        // The first line of each weight sets the time.
+        // The line is the first in this cell if no other dot is set. A strong line counts only strong dots.
         let before = if line.is_strong() { cell.strong } else { cell.dots };
         let is_first = (before | bit).is_power_of_two();
         cell.dots |= bits;
@@ -124,7 +127,9 @@ struct Line {
     across: Time,
     /// The starting position, in dots.
     dot: u64,
+    /// The horizontal distance from `start` to `across`, in dots.
     wide: u64,
+    /// The lowest row of dots, at the service.
     last_dot: u64,
     steep: bool,
     role: StyleRole,

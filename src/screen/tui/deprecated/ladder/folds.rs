@@ -2,6 +2,9 @@
 //!
 //! Scales are tried from the largest down. At each, the folds start as narrow as their labels allow and are widened
 //! until the intervals are in order. The first scale at which they fit wins. An axis without folds is always in order.
+//!
+//! A *fold* is a compressed gap between two events. For example, a folded wait of 90 s that is narrower than an attempt
+//! of 30 s is *out of order*.
 
 use retryscope_core::model::{SimDuration, Time};
 
@@ -107,7 +110,8 @@ fn widen_out_of_order(shortest_first: &[Interval], scale: Scale, folds: &mut [Fo
     has_widened
 }
 
-/// Moves every fold the same part of the way to full scale. Both ends of that way are in order, so all of it is.
+/// Shares `spare` among the folds, so that each regains the same fraction of the width that it saved. The intervals are
+/// in order now and at full scale, and their widths change linearly in between, so they stay in order.
 fn spread(spare: u64, folds: &mut [Fold]) {
     let saved: u64 = folds.iter().map(|fold| fold.saved).sum();
     for fold in folds {

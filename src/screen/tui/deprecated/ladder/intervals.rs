@@ -1,4 +1,7 @@
 //! The intervals of a run that the timeline draws, and whose order by length the axis must keep.
+//!
+//! The axis may *fold* a long gap between events, which draws it narrower than its scale. Even so, a wait of 90 s must
+//! not look shorter than an attempt of 30 s.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{EventKind, IdlePeriods, Snapshot, Trace};

@@ -1,4 +1,6 @@
 //! The contents of the timeline's lanes: intervals and marks for the agent and the service.
+//!
+//! A *lane* is one row of a horizontal timeline. In a long run, `Axis::thinned` picks a few items for each column.
 
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::event::{agent_event, attempt_event, ledger_event, service_event, wire_event};
@@ -10,6 +12,7 @@ use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::capped_u16;
 use crate::widgets::outcome::{believed, reported};
 
+/// A period that is filled with one glyph, such as an attempt or an outage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stretch {
     pub from: Time,
@@ -232,6 +235,7 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
     lane
 }
 
+/// What an agent believes about its operation over time, such as that it is done.
 pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     let beliefs = trace.beliefs(agent, until);
     let effect = trace.task_of(agent).effect();

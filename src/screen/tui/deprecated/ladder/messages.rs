@@ -1,4 +1,4 @@
-//! The messages that a band shows, and their styles.
+//! The messages of the band, the strip between the agent and the service on a horizontal timeline, and their styles.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::{Message, MessageId, Notice, Payload, Response, Trace};

@@ -1,4 +1,4 @@
-//! The scale of the time axis: how wide a duration is outside the folds.
+//! The scale of the time axis: how wide a duration is outside the folds, the long gaps that are drawn compressed.
 
 use retryscope_core::model::{SimDuration, Time};
 
