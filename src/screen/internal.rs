@@ -1,4 +1,8 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
+//!
+//! Most functions only forward to a crate-private method, which would become API if it were `pub`. A *room* is an
+//! audience that joins by phone. A *plain* scenario is one that `Scenario` can hold. A `RunSpec` can also hold
+//! circumstances, and a hashed or pinned key.
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -158,7 +162,7 @@ pub fn game_buttons(app: &App) -> Vec<Button> {
     app.game().map(crate::screens::game::buttons::of).unwrap_or_default()
 }
 
-/// The game on screen, at its current stop.
+/// The game on screen, as far as it has been played.
 pub fn game(app: &App) -> Option<&Game> {
     Some(app.game()?.game())
 }
@@ -181,7 +185,7 @@ pub fn summary_sentences(app: &App) -> Vec<String> {
     app.with_page_input(summary::sentences)
 }
 
-/// A plain description of one of the summary's four faults.
+/// A description in everyday words of one of the summary's four faults.
 pub fn fault_description(fault: &Fault) -> Option<&'static str> {
     crate::explain::wording::main_fault(fault).map(|[long, _]| long)
 }

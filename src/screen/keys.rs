@@ -26,7 +26,7 @@ pub(crate) const DIGITS: &str = "1-9";
 /// A row of the key table.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Binding {
-    /// The contexts in which it applies. Hints name the first.
+    /// The screens or modes in which it applies. If the key is pressed elsewhere, the hint names the first of them.
     pub(crate) contexts: &'static [Context],
     /// Space-separated key names on a Latin layout: the main key, then its aliases.
     pub(crate) keys: &'static str,
@@ -65,7 +65,7 @@ impl Binding {
     }
 }
 
-/// The key that replaces this one on a keyboard that lacks it.
+/// The key that replaces this one on a keyboard that lacks it, such as Ctrl-A for Home.
 fn alternative(key: &str) -> Option<&'static str> {
     ALTERNATIVES.iter().find(|(replaced, _)| *replaced == key).map(|(_, alternative)| *alternative)
 }

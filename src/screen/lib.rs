@@ -15,7 +15,7 @@
 //! | `screens` | One folder for each screen, with its state, actions and view |
 //! | `app` | Routing, history and Esc |
 //! | `terminal` | All I/O, threads and clocks |
-//! | [`tui`] | The released paths, and deprecated code |
+//! | [`tui`] | The public API under its published paths, and deprecated code |
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests simulate plain scenarios, and read files"))]
 

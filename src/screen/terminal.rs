@@ -40,7 +40,7 @@ pub(crate) fn threads() -> Spawner {
     Spawner::new(|job| _ = thread::Builder::new().name("search".to_owned()).spawn(|| job.run()))
 }
 
-/// Further methods of a program. [`Program`] is released, and cannot gain them.
+/// Further methods of a program. [`Program`] is published API, and cannot gain them.
 pub(crate) struct Extensions<P> {
     /// The lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
     page: fn(&P) -> Option<Page>,

@@ -50,6 +50,7 @@ impl App {
     /// Opens a cell of the summary, or switches to an option of a selector.
     pub(super) fn open_clicked_run(&mut self, cell: Cell) {
         if self.picture() != View::Summary {
+            // Picking a run shows that the Esc from the lesson was no accident, so PgDn stops leading back.
             if self.page_keys_resume() {
                 self.place.origin = Origin::Ordinary;
             }
@@ -57,6 +58,7 @@ impl App {
         }
 
         self.finish_playback();
+        // Only the lesson's last summary lets the user select a run. From an earlier one, go to a summary that does.
         if self.lesson().is_some() && !self.is_on_final_pane() {
             self.act(Action::Summary);
         }

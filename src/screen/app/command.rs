@@ -4,6 +4,10 @@
 //! All of that is settled here, before the gate decides, so that the gate's rules apply to every way of doing a thing.
 //!
 //! A *cover* is an overlay or a list that hides the top place, such as the help or the menu.
+//!
+//! A *place* is an open screen. Places form a stack, in which the first screen has *depth* 0. The *gate* is the next
+//! step, which refuses a command or asks for confirmation. A *prepared answer* is an advanced chapter that the speaker
+//! opens if the audience asks its question.
 
 use retryscope_core::model::Time;
 
@@ -80,8 +84,9 @@ impl App {
         if action == Action::FirstPage && self.home_restarts() { Command::Restart } else { Command::Act(action) }
     }
 
-    /// Home restarts at its second press. It skips the jump of its first press if that would close or reopen a room's
-    /// vote.
+    /// Whether Home means "restart". Usually the first press jumps to the first page, and only the second means that.
+    /// If an audience votes, that jump would close the vote on a question, or reopen it from a quiz's results. There
+    /// the first press means "restart" too, and the gate asks.
     fn home_restarts(&self) -> bool {
         let Some(lesson) = self.lesson() else { return false };
         let guarded_page = if lesson.is_quiz() { PageKind::Results } else { PageKind::Question };
@@ -114,7 +119,8 @@ impl App {
         }
     }
 
-    /// The depth of the highest place that stays open after the command. The gate protects what is above it.
+    /// The depth of the highest place that stays open after the command. With the stack `Page, Run, Why`, it is 1 for
+    /// Esc, and 0 for "back to the lesson". The gate asks first if a place above it holds edits or answers.
     pub(super) fn depth_after(&self, command: Command) -> usize {
         let top = self.depth();
         let below_quiz = self.depth_below(|origin| matches!(origin, Origin::Quiz { .. }));

@@ -20,7 +20,7 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
     draw_in_normal_size(frame, app, &app.view_input(frame.area()));
 }
 
-/// Draws off the screen, and also returns the frame's targets and announcements.
+/// Draws into a buffer, and also returns the frame's clickable areas and its text for a screen reader.
 pub(super) fn annotated(app: &App, size: (u16, u16)) -> (Picture, Annotations) {
     let area = Rect::new(0, 0, size.0, size.1);
     let view = ViewInput { annotations: Some(RefCell::default()), ..app.view_input(area) };

@@ -76,7 +76,7 @@ impl App {
             (View::Advice, _) if self.shows_advice() => Some(Escape::PreviousAdvicePage),
             (_, Some(below)) => Some(Escape::Back(below.view())),
             (View::Page, None) => Some(Escape::ExplorePage),
-            // A program has written `App::screen`. That screen counts as opened over the root.
+            // A caller of the library has written `App::screen`. That counts as opened over the first screen.
             (view, None) if view != self.place.view() => Some(Escape::Back(self.place.view())),
             (_, None) => (self.opener == Opener::Findings).then_some(Escape::BackToFindings),
         }
@@ -173,7 +173,8 @@ impl App {
         }
     }
 
-    /// Whether the screen was opened from a page without a run in between, and leaves the page keys to the lesson.
+    /// Whether the page keys lead back to a lesson page below this screen. They do if Why was opened from the page.
+    /// They do not if a run was opened in between, because a run uses those keys itself.
     pub(super) fn covers_page(&self) -> bool {
         use View::{Advice, Incidents, Levels, Page, Search, WhatIf, Why};
 

@@ -34,6 +34,7 @@ impl App {
         let at = self.place.at;
         let by = self.analysis.compare.as_ref().map(|compare| compare.by);
         self.told = None;
+        // If the editor holds the run on screen, the reload becomes one more edit, which `u` can undo.
         let edited = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.place.grid.open_spec());
         if let Some(edit) = edited {
             edit.replace_spec(spec.clone());

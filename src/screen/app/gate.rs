@@ -13,6 +13,9 @@
 //!
 //! For example, Esc at a room's question asks, and a second Esc leaves the question. A clicker's start button sends F5
 //! and Esc in turn, so it never gives the same command twice.
+//!
+//! A *room* is an audience that votes. A *clicker* is a presenter's remote control. A speaker *locks* the lesson with
+//! Ctrl-L, so that only the keys for presenting work.
 
 use std::time::Duration;
 
@@ -104,6 +107,7 @@ impl App {
 
         let risk = self.risk(command);
         let leaves_rooms_quiz = self.is_on_workshop_quiz() && command.action() == Some(Action::Lesson);
+        // F5 and `l` both mean "back to the lesson", but F5 may be a stray press of a clicker's start button.
         if source.is_f5() && (risk.is_some() || leaves_rooms_quiz) {
             return Verdict::Refuse(StatusMessage::Elsewhere("Press l to go back to the lesson.".to_owned()));
         }

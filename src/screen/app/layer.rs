@@ -2,6 +2,8 @@
 //!
 //! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the top
 //! place. For example, the help can cover the menu, which covers a lesson page.
+//!
+//! The *top place* is the screen that was opened last. A *context* names a set of key bindings, such as "in the menu".
 
 use super::{App, Modal, Overlay, View};
 use crate::keys::Context;

@@ -1,4 +1,8 @@
 //! Lesson actions: turning pages, answering and quitting.
+//!
+//! A *beat* is an entry of the lesson file. It gives one page, or a question and its answer. A page plays a run, and is
+//! *unfinished* until that has ended. Meanwhile, an *interim sentence* may replace its text, and the run may wait for
+//! the speaker at a *stop*. `lesson.room` means that an audience votes, instead of a single user.
 
 mod final_pane;
 mod opening;
@@ -39,6 +43,7 @@ impl App {
         self.lesson()?.staging().slide.as_ref()
     }
 
+    /// Whether the page has only text: a question without a picture, or the results of a quiz.
     pub(super) fn is_on_plain_page(&self) -> bool {
         self.lesson().is_some_and(|lesson| lesson.is_on_plain_page(self.medium))
     }
@@ -47,6 +52,7 @@ impl App {
         self.lesson().is_some_and(LessonState::is_on_recipe)
     }
 
+    /// Whether the lesson is in loop mode (autoplay), in which the pages turn by themselves.
     pub const fn is_kiosk(&self) -> bool {
         self.talk.kiosk.is_some()
     }
@@ -71,10 +77,10 @@ impl App {
 
     pub fn presenter_notes(&self) -> PresenterNotes {
         let beat = self.talk.lesson.beat();
-        let count = self.talk.lesson.poll().count;
+        let round = self.talk.lesson.poll().count;
         let answers =
             beat.question.iter().flat_map(|question| question.options.iter().zip(self.talk.lesson.poll().counted()));
-        let answers = answers.map(|(option, counted)| (option.right, option.text.clone(), counted[count]));
+        let answers = answers.map(|(option, counted)| (option.right, option.text.clone(), counted[round]));
         let now = match self.overlay {
             Some(Overlay::Blank) => Some("The screen is blank. Press any key to restore it."),
             Some(_) => Some("An overlay covers the page. Esc closes it."),
@@ -99,15 +105,15 @@ impl App {
     /// The words that the room sees, and those that it sees next. A page's own words may wait for the end of its run.
     fn words_now_and_next(&self) -> (Vec<Text>, Vec<Text>) {
         let lesson = &self.talk.lesson;
-        let own = lesson.text_with_question(lesson.page());
+        let page_text = lesson.text_with_question(lesson.page());
         let is_playing_summary = self.is_page_unfinished() && self.picture() == View::Summary;
 
         if let Some(sentence) = self.interim_sentence() {
-            (vec![sentence.clone()], own)
+            (vec![sentence.clone()], page_text)
         } else if self.is_playing_answer() || is_playing_summary {
-            (Vec::new(), own)
+            (Vec::new(), page_text)
         } else {
-            (own, lesson.next_page_text())
+            (page_text, lesson.next_page_text())
         }
     }
 

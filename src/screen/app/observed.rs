@@ -47,6 +47,8 @@ impl App {
         self.trace().end().max(self.live.as_ref().map_or(Time::ZERO, |live| live.now))
     }
 
+    /// Copies the lab's new events into the observed run, `grid.seen`. The clock moves to the present, unless the user
+    /// has frozen the view of this run.
     pub(super) fn follow(&mut self) {
         let (Some(live), Some(observed)) = (&mut self.live, &mut self.place.grid.seen) else { return };
 
@@ -81,6 +83,7 @@ impl App {
 
     /// Applies an action to an observed run. Returns whether it was handled.
     pub(super) fn act_on_observed(&mut self, action: Action) -> bool {
+        // The key that resets the contract also leads from a simulated run back to the observed one.
         if self.picture() == View::Run && action == Action::ResetContract && self.place.grid.seen.is_some() {
             self.back_to_observed();
             return true;

@@ -1,6 +1,9 @@
 //! Opens each place, with its runs and the state that it needs.
 //!
 //! The *subject* is the run that the user is looking at. Why, What if, Compare and Advice open on that run.
+//!
+//! A *place* is an entry in the stack of open screens: a `View`, which names the screen, a clock, and a *grid* of runs,
+//! with every strategy under every fault. In a grid, `chosen` is the current run, and `choice` is the summary's cursor.
 
 use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};

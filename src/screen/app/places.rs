@@ -5,6 +5,9 @@
 //! question of What if on a page, and then opens Why, has the stack `Page, Run, Why`.
 //!
 //! Only [`App::push`], [`App::pop`], [`App::replace`] and [`App::unwind_to`] change the stack.
+//!
+//! A `View` names a kind of screen. `Screen` is its coarser twin in the library's API. A *released* field is a `pub`
+//! field of `App`, which a program that uses the library may read and write.
 
 use std::mem;
 
@@ -172,6 +175,7 @@ impl App {
         });
 
         if self.depth() > DEPTH_MAX {
+            // Pages and challenges stay, and so does the root.
             let oldest = (1..=self.depth()).find(|depth| {
                 !matches!(self.place_at(*depth).view, View::Page | View::Levels | View::Game | View::Fix)
             });
@@ -200,7 +204,7 @@ impl App {
     /// Closes the top place, and opens another at the same depth.
     pub(super) fn replace(&mut self, place: Place) {
         let closed = mem::replace(&mut self.place, place);
-        // A live run has grown meanwhile.
+        // `seen` is the run recorded from a real client. Only the top place gets its new events, so hand it on.
         self.place.grid.seen = closed.grid.seen;
         match closed.origin {
             Origin::Answer { page } => self.talk.lesson.open_page(page),

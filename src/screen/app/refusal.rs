@@ -1,4 +1,14 @@
 //! Reasons why a bound key is currently unavailable. The footer and the help omit such keys.
+//!
+//! The rules ask where the user is in three ways. On a lesson page that asks a question about a run:
+//!
+//! | Method | Says | There |
+//! |---|---|---|
+//! | `view()` | Which screen is open | `View::Page` |
+//! | `picture()` | As which screen it is drawn | `View::Run` |
+//! | `context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
+//!
+//! `lesson()` is `Some` only while a page is the open screen. `talk.lesson` is the same lesson, wherever the user is.
 
 use super::command::Command;
 use super::{Analysis, App, View};
@@ -15,10 +25,11 @@ use crate::screens::challenges::actions as challenges;
 use crate::screens::why::actions as why;
 
 impl App {
-    /// The message with which the gate refuses a command, if it is unavailable.
+    /// The message to show instead of running a command, if it is unavailable.
     pub(super) fn reason_to_refuse(&self, command: Command) -> Option<StatusMessage> {
         let in_footer = |reason: &str| StatusMessage::Elsewhere(reason.to_owned());
         let action = match command {
+            // The action stays inside the help, the details or a list, so the screen below has no say.
             Command::InCover(action) => return self.refusal_of_seat(action).map(in_footer),
             Command::Restart | Command::Act(Action::FirstPage) if self.is_on_unsaved_quiz() => {
                 // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
@@ -32,10 +43,12 @@ impl App {
             return Some(in_footer(reason));
         }
         if let Some(reason) = self.refusal(action) {
+            // `News` replaces the caption of a run. A lesson page, the help or a list keeps its own text.
             let has_own_caption = self.lesson().is_some() || self.is_covered();
             return Some(if has_own_caption { in_footer(reason) } else { StatusMessage::News(reason.to_owned()) });
         }
 
+        // A digit must name an item: `5` is refused if there are four strategies.
         let Nth(index) = action else { return None };
         let count = self.selectable_count();
         if count == 0 {
@@ -149,6 +162,7 @@ impl App {
             Chapter(_) | Action::FirstPage | Kiosk | Action::Lock => {
                 Some("That key works in the lesson. Press l to open it.")
             }
+            // The editor shares its keys with the challenges, but those are `View::Game` and `View::Fix`.
             Hint | Check if self.view() == View::Editor => Some("No challenge is open. Press j to pick one."),
             Move(_) | Finer(_) if self.is_on_uniform_map() => {
                 Some("This map has only one outcome. X and Y vary other settings.")
@@ -230,11 +244,11 @@ impl App {
         if self.lesson().is_some() {
             return lesson.has_open_question() || lesson.is_quiz();
         }
-        let is_its_run = self.picture() != View::Summary && *self.spec() == lesson.beat_run();
-        self.depth_of(View::Page).is_some()
-            && lesson.has_open_question()
-            && is_its_run
-            && self.place.at < self.end_of_run()
+        // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays
+        // hidden until they reach the end of that run.
+        let shows_run_of_question = self.picture() != View::Summary && *self.spec() == lesson.beat_run();
+        let is_over_page = self.depth_of(View::Page).is_some();
+        is_over_page && lesson.has_open_question() && shows_run_of_question && self.place.at < self.end_of_run()
     }
 
     fn is_on_uniform_map(&self) -> bool {

@@ -1,4 +1,7 @@
 //! What a command could give away or discard. The gate asks before it runs such a command.
+//!
+//! For example, Esc on an edited run shows "Press Esc again to leave and discard your edits." A *place* is an entry in
+//! the stack of open screens. `lesson.room` means that an audience votes, instead of a single user.
 
 use super::command::Command;
 use super::gate::Confirmation;
@@ -16,7 +19,7 @@ pub(super) enum Risk {
     LeavesQuiz,
     /// It leads from a quiz's results back to its questions.
     ReopensVote,
-    /// It closes a quiz that only its place holds.
+    /// It closes a quiz outside a workshop, whose answers are kept nowhere else.
     DiscardsQuiz,
     DiscardsEdits,
     DiscardsWorkshop,

@@ -1,6 +1,9 @@
 //! Connects each screen to the app: how it opens, which keys it takes, who gets its actions, and who draws it.
 //!
 //! A new screen is a variant of [`View`], with an arm in each function here. The compiler lists most of them.
+//!
+//! A `View` names a screen, and a *place* is an open one. A `Layer` is a place, or something over it such as the menu.
+//! A `Context` names a set of key bindings: `View::Run` has one each for a simulated, a recorded and a live run.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -151,7 +154,7 @@ impl App {
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
             Context::Cases => Some(self.analysis.cases.listed().count()),
             Context::Challenges => Some(self.challenges().each().len()),
-            // A move keeps its digit, so the buttons of one stop can have any.
+            // A move always has the same digit, so the digits on offer may have gaps, and cannot be counted.
             Context::Game => Some(9),
             Context::Advice => self.advising().map(|advising| advising.questions.len()),
             _ => None,

@@ -22,6 +22,7 @@ use crate::screens::why::state::Why;
 /// The state of the secondary screens, computed when they open rather than for each frame.
 #[derive(Debug, Default)]
 pub struct Analysis {
+    /// The Incidents screen.
     pub cases: LazyCell<Cases>,
     pub why: Option<Why>,
     pub what_if: Option<WhatIf>,
@@ -57,7 +58,7 @@ impl App {
         self.picture() == View::Advice && self.advising().is_some_and(|advising| advising.page() != Page::Questions)
     }
 
-    /// The list of questions, unless a message has taken its place.
+    /// The questions of What if, unless the user has switched that screen to the faults of a single message.
     pub(crate) fn question_list(&self) -> Option<&QuestionList> {
         if self.analysis.what_if.is_some() { None } else { self.place.questions.as_ref() }
     }
@@ -67,7 +68,7 @@ impl App {
         matches!(self.modal, Some(Modal::Menu { selected }) if selected >= self.menu_contents().screens())
     }
 
-    /// The run selected on the current tab. `None` if there is none or it exceeds the event limit.
+    /// The run selected on Search or Map. `None` if there is none or it exceeds the event limit.
     pub fn evidence_run(&self) -> Option<Trace> {
         self.evidence.selected_trace(self.spec())
     }

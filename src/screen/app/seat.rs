@@ -87,7 +87,7 @@ pub struct SeatFrame {
 #[derive(Debug)]
 pub struct Seat {
     app: App,
-    /// Those of the latest frame, to which a tap refers.
+    /// The clickable areas of the latest frame, in which a tap is looked up.
     annotations: Annotations,
 }
 
@@ -166,8 +166,8 @@ impl Seat {
     /// Stops the searches that the user has started, because they have had their time.
     pub fn stop_searches(&mut self) {
         let grading = &mut self.app.analysis.challenges.grading;
-        // That search depends only on the host's file, and all seats share its result. The user's searches wait behind
-        // it.
+        // The search for a level's par is never stopped: it depends only on the host's file, and all seats share its
+        // result. The user's searches wait behind it, so they have not had their time yet.
         if grading.is_searching_for_par() {
             return;
         }

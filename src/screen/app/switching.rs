@@ -1,4 +1,7 @@
 //! Switches the runs on screen: to another cell, contract or grid, or to the edited run.
+//!
+//! A *grid* holds every strategy under every fault, and a *cell* is one of those runs. Each *place*, an entry in the
+//! stack of open screens, has its own grid. `grid.seen` is a run that was recorded from a real client, if there is one.
 
 use retryscope_core::model::{Contract, Time};
 use retryscope_core::sim::TooManyEvents;
@@ -112,8 +115,9 @@ impl App {
         }
     }
 
-    /// Makes Esc lead to the current run, which has been edited or reloaded. The places above `depth` close, and a run
-    /// at that depth is its earlier version.
+    /// Makes Esc lead to the current run, which has been edited or reloaded. The places between `depth` and the top
+    /// close. With `depth` 0, the stack `Run, Why, Editor` becomes `edited Run, Editor`, and `Summary, Editor` becomes
+    /// `Summary, edited Run, Editor`.
     pub(super) fn keep_current_run(&mut self, depth: usize, origin: Origin) {
         if self.depth() == 0 {
             return;

@@ -1,4 +1,7 @@
 //! Starts and stops the background tasks of the screens.
+//!
+//! Three parts have tasks: Search and Map (`evidence`), Advice (`advising.told`), and the grading of a challenge. To
+//! *leave* a task is to cancel it until its screen is shown again.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::search::safety::Failure;

@@ -29,7 +29,7 @@ impl App {
         match self.big {
             Some(true) if fits(screen, HUGE_FROM) => TypeSize::Huge,
             Some(true) => TypeSize::Large,
-            // A recorded run needs its rows, and ASCII has no quadrants.
+            // A recorded run has no rows to spare, and ASCII lacks the block characters that form large letters.
             None if fits(screen, LARGE_FROM) && !self.is_observed() && !self.appearance().ascii => TypeSize::Large,
             None | Some(false) => TypeSize::Normal,
         }
@@ -62,8 +62,10 @@ impl App {
 
         let area = Rect::from((Position::ORIGIN, screen));
         let view = self.view_input(area);
+        // A verdict in a bar, rather than a banner, is in normal type whatever the terminal's size.
         let shows_bar = self.picture() == View::Run && run::view::shows_bar(&self.run_input(&self.page_input(&view)));
         let before = if shows_bar { TypeSize::Normal } else { self.type_size(screen) };
+        // Try the largest type, and keep it only if it differs from the size that was on screen.
         self.big = Some(true);
         self.big = Some(self.type_size(screen) != before);
     }

@@ -109,7 +109,8 @@ impl App {
         let (Some(workshop), Some(which)) = (&mut self.workshop, quiz.workshop_quiz) else { return };
         if let Some(phones) = &mut self.analysis.phones {
             // This closes its question, and counts the last votes.
-            phones.sync(&mut quiz, false);
+            let is_shown = false;
+            phones.sync(&mut quiz, is_shown);
         }
         workshop.closed_quizzes[which as usize] = Some(quiz);
     }
@@ -204,6 +205,8 @@ impl App {
         }
     }
 
+    /// What the phones should show. A `Still` names a picture of a lesson page. Phones keep the `previous` one while
+    /// the host is on another screen, and get none during a quiz.
     fn broadcast(&self, previous: Option<Still>) -> Broadcast {
         let lesson = &self.talk.lesson;
         let still = match lesson.workshop_quiz {
@@ -241,7 +244,7 @@ impl App {
         }
     }
 
-    /// The latest moment of the open page that has been reached.
+    /// The picture of the open page for the phones: at its start, at its pause for the speaker, or at its end.
     pub(crate) fn still(&self) -> Still {
         let moment = if !self.is_page_unfinished() {
             Moment::End

@@ -1,4 +1,7 @@
 //! The contexts in which keys are bound.
+//!
+//! A *context* is a screen or a mode, such as `Run` or `Typing`, or a group of keys that several of them share. For
+//! example, the run screen has the keys of `Clock`, `Run` and `Anywhere`.
 
 /// The context of a key press. Its name is a heading above its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
@@ -73,7 +76,7 @@ impl Context {
             Self::Search | Self::Map => (None, Some(Self::Explore)),
             _ => (None, None),
         };
-        // At a question, the keys for the speed also count hands.
+        // `Playback` binds `+` and `-` to the speed. `Question` is left out, because it binds them to counting hands.
         let plays = matches!(self, Self::Lesson | Self::Opening | Self::Summary);
         let global = (self != Self::Anywhere).then_some(Self::Anywhere);
         [before, Some(self), after, plays.then_some(Self::Playback), global].into_iter().flatten()

@@ -3,6 +3,10 @@
 //! Strategies are the columns, and faults are the rows. The standard grid has four of each, which gives the 16 runs. If
 //! the user's *own* scenario has another strategy or fault, that adds a column or a row. Every cell's outcome is
 //! computed at once, and its full trace only when it is shown.
+//!
+//! A `RunSpec` is the complete input of a run. Its *plain* part is the `Scenario`, without the circumstances and
+//! without a hashed or pinned key, which that type cannot hold. The public fields have only plain parts, so private
+//! fields beside them keep the rest.
 
 mod circumstances;
 mod columns;
@@ -61,22 +65,24 @@ pub struct Grid {
     pub chosen: Cell,
     /// The cursor of the summary.
     pub choice: Cell,
+    /// A run that was recorded from a real client. It belongs to no cell.
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
     pub shows_seen: bool,
-    /// The key of each of `strategies`, as in [`Column::key`].
+    /// How each of `strategies` makes its key. `None` is the pinned key, which is set up for each run.
     keys: Vec<Option<KeySource>>,
     /// The run from which the grid was made, for the keys of its other agents.
     origin: RunSpec,
-    /// The runs behind `own`.
+    /// The complete inputs of the two scenarios in `own`.
     own_runs: [RunSpec; 2],
     circumstances: Circumstances,
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
-    /// See [`Self::reworded_retry`]. It is simulated on first use.
+    /// The outcomes of a hashed and of a pinned key after a reworded retry, simulated on first use.
     reworded_retry: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
     /// Full traces, simulated on first use.
     runs: Vec<OnceLock<Option<Arc<Trace>>>>,
-    /// The requested time and the actual one. They differ in a shorter run, so that switching back restores the clock.
+    /// The requested time and the actual one. Switching at 90 s to a run that ends at 34 s gives 90 s and 34 s, so that
+    /// switching back restores the clock.
     pub clock: [Time; 2],
 }
 
@@ -151,7 +157,7 @@ impl Grid {
         let mut grid = Self {
             base: base.plain().clone(),
             keys,
-            // A `drift` may be large, and each cell would copy it.
+            // `drift`, the arguments that a retry changes, may be large, and each cell would copy it.
             origin: base.with(|parts| parts.plain.strategy.drift = None),
             own_runs,
             sets,
@@ -218,6 +224,7 @@ impl Grid {
         self.runs[self.index(cell)].get_or_init(simulated).as_ref()
     }
 
+    /// The current run.
     pub fn open(&self) -> &Arc<Trace> {
         match &self.seen {
             Some(recorded) if self.shows_seen => recorded,
@@ -245,7 +252,7 @@ impl Grid {
         Cell { strategy: strategy.unwrap_or(other.chosen.strategy), fault: fault.unwrap_or(other.chosen.fault) }
     }
 
-    /// The column with this strategy, or else with the recipe under its other name.
+    /// The column with this strategy. Failing that, `pinned-key` and `pinned-intent-key` match each other.
     fn column_of(&self, strategy: &Strategy) -> Option<usize> {
         let exact = self.strategies.iter().position(|other| other == strategy);
         exact.or_else(|| self.strategies.iter().position(|other| Policy::is_same_column(other, strategy)))

@@ -1,4 +1,7 @@
 //! The state of the What if screen: the audience's questions, and the faults that could affect one message.
+//!
+//! An *alternative* is one way to deliver the selected message, such as losing or delaying it. The *present*
+//! alternative is the one that the run already has.
 
 use std::sync::Arc;
 
@@ -76,12 +79,13 @@ impl WhatIf {
         what_if
     }
 
-    /// Selects the message's actual delivery, or else the first different one.
+    /// Selects the message's actual delivery if `is_present`, and otherwise the first different one.
     pub fn choose_first(&mut self, is_present: bool) {
         let found = self.alternatives.iter().flatten().position(|one| one.is_present() == is_present);
         self.alternative = found.unwrap_or(0);
     }
 
+    /// The selected message.
     pub fn in_flight(&self) -> Option<&Message> {
         self.messages.get(self.message)
     }

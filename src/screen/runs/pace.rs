@@ -19,7 +19,8 @@ pub struct Pace {
     pub(super) duplicate: Duration,
     /// The hold for reading the caption of a turning point. Zero if the screen has no captions.
     pub(super) caption: Duration,
-    /// The hold after a stop, just before a request with a key arrives, so that people can compare that key.
+    /// The hold just before a request with a key arrives, so that people can compare that key. It applies only directly
+    /// after a lesson page has waited for the speaker.
     pub(super) comparison: Duration,
     /// The hold at the end.
     pub(super) lead_out: Duration,

@@ -50,7 +50,8 @@ impl Span {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stop {
     pub at: Time,
-    /// The number of events that have happened, if the stop is in the middle of its instant.
+    /// The number of events that have happened, if the stop is between two events with the same time, such as a timeout
+    /// and its retry.
     pub event_limit: Option<usize>,
 }
 
@@ -61,6 +62,7 @@ pub struct Position {
     pub at: Time,
     /// The exact simulated time, which moves arrows and the playhead.
     pub motion: Time,
+    /// Whether a long wait is being fast-forwarded.
     pub is_hurried: bool,
     /// The instant whose caption is shown. With `None`, the caption describes the time on the clock.
     pub caption: Option<Time>,

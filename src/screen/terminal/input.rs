@@ -83,6 +83,7 @@ fn terminate(sender: &Sender<Message>, signal: i32) -> ! {
     if sender.send(Message::Signal(Signal::Terminate(signal))).is_ok() {
         thread::sleep(GRACE);
     }
+    // This harmless message only tests whether the receiver still exists.
     if sender.send(Message::Signal(Signal::Resize)).is_err() {
         // The event loop has ended, and its caller is cleaning up.
         thread::sleep(SHUTDOWN_TIMEOUT);

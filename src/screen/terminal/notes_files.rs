@@ -42,7 +42,7 @@ impl NotesFolder {
         files::runtime_dir().map(Self)
     }
 
-    /// The path of a presenter's notes (`json`) or lock file (`lock`).
+    /// The path of a presenter's notes (`json`), of their next version while it is written (`new`), or of the `lock`.
     fn file(&self, number: u32, kind: &str) -> PathBuf {
         self.0.join(format!("{number}.{kind}"))
     }

@@ -1,4 +1,6 @@
 //! The summary as the lesson's last page. It is the same pane that `s` opens, and also turns pages.
+//!
+//! `grid.choice` is the selected cell. Strategies are the columns, so strategy 0 is the left edge.
 
 use super::Progress;
 use crate::app::{App, Layer, Origin, Place, View};
@@ -15,8 +17,9 @@ impl App {
         self.lesson().is_some_and(LessonState::offers_next_steps)
     }
 
-    /// Whether `←` leaves the summary instead of selecting a run. Some clickers send arrows, so it leads back to a
-    /// talk, or to the run that an arrow has come from, until the selection has moved and at the left edge.
+    /// Whether `←` leaves the summary instead of selecting a run. Some clickers send only arrows, so a speaker who came
+    /// from a page, or with `→` from the end of a run, needs `←` to go back. Once the user has moved the selection, `←`
+    /// leaves only from the first column.
     pub(in crate::app) fn left_leaves_summary(&self) -> bool {
         let is_over_page =
             self.place_below().is_some_and(|below| below.view() == View::Page) && !self.is_over_summary();
@@ -44,7 +47,7 @@ impl App {
         match action {
             // Some clickers send arrows, so those turn the page until the speaker starts to select, and at the edges.
             Action::Move(Direction::Left) if self.left_leaves_summary() => {
-                // One press leaves the summary, without returning to its stop.
+                // On a page that has played, "back" would first rewind to its pause for the speaker. Skip that.
                 self.place.progress = Progress::Skipped;
                 self.act(Action::PageBack);
             }
@@ -59,7 +62,7 @@ impl App {
                 let hint = "This is the summary. Enter opens the selected run.";
                 self.told = Some(StatusMessage::Elsewhere(hint.to_owned()));
             }
-            // The page's words are about its own runs, so they make way until Esc.
+            // These change the runs, so the page's text would be wrong. They open a separate summary over the page.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
                 self.push(Place::new(View::Summary, self.grid().clone(), self.at()));
                 return self.act_in(Layer::Place(View::Summary), action);

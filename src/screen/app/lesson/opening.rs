@@ -1,6 +1,8 @@
 //! Opens the three kinds of page: the lesson, a prepared answer, and a quiz from the menu.
 //!
 //! A *prepared answer* is an advanced chapter that the speaker opens if the audience asks its question.
+//!
+//! A *place* is an open screen. Places form a stack, and `place_at(0)` is the screen on which the program started.
 
 use retryscope_core::internal::lesson::quiz_about;
 use retryscope_core::lesson::Talk;
@@ -23,7 +25,8 @@ impl App {
         self.place_at(0).view() == View::Page
     }
 
-    /// Until it has begun, the lesson takes on the task of the user's own scenario.
+    /// Until it has begun, the lesson takes on the task of the user's scenario: after opening a file about emails, it
+    /// talks about emails. A recorded run (`seen`) leaves the lesson as it is.
     pub(in crate::app) fn adapt_lesson(&mut self) {
         if !self.talk.lesson.begun && self.grid().seen.is_none() {
             let task = self.place_at(0).grid.base.task.clone();
@@ -84,7 +87,8 @@ impl App {
             return;
         }
         let page = self.talk.lesson.index();
-        // Paging out of an answer leads to the summary's page, which stands for the place below.
+        // Paging out of an answer puts the lesson on its summary page. That only means "done", so the speaker returns
+        // to the screen from which they opened the answer. Any other page is the target of a jump, as by Home.
         let has_jumped = !self.talk.lesson.is_on_summary_page();
         self.pop();
 

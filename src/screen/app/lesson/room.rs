@@ -1,4 +1,6 @@
 //! Keeps the phones of a room in step with the lesson.
+//!
+//! A *room* is an audience that votes. The *join screen* shows the address that its phones open.
 
 use crate::app::{App, Overlay};
 use crate::lesson::state::PageKind;
@@ -46,8 +48,10 @@ impl App {
     /// Publishes the current question to the room and collects its votes.
     pub(in crate::app) fn collect_votes(&mut self) {
         let in_lesson = self.lesson().is_some();
-        // A vote that a restart has interrupted goes on at once, because phones are still sending their answers.
+        // The join screen hides the question, so it delays the vote. But if the program was restarted in the middle of
+        // a vote, that goes on at once, because phones are still sending their answers.
         let is_covered = self.overlay == Some(Overlay::Join) && !self.has_just_resumed();
+        // While the page's run first plays, another sentence may stand in the question's place.
         let has_appeared = self.has_page_ended() || self.interim_sentence().is_none();
         if let Some(phones) = &mut self.analysis.phones {
             // Voting opens once the question has been on screen. A later overlay does not close it.

@@ -1,6 +1,6 @@
 //! Saving the results of a quiz, and the warning about answers that quitting would lose.
 //!
-//! Each quiz knows which of its results are in a file: see `lesson/state/saved.rs`.
+//! Setting `App::save` only requests a save. The runtime writes the file, and reports back to `record_quiz_save`.
 
 use crate::app::App;
 use crate::app::command::Command;

@@ -58,7 +58,7 @@ pub(super) fn of(app: &App) -> Vec<SeatButton> {
     buttons.extend(groups.main.iter().map(|button| of_key(app, context, button)).filter(|button| button.is_enabled));
     buttons.extend(groups.other.iter().map(|button| SeatButton { is_main: false, ..of_key(app, context, button) }));
     if app.overlay.is_none() && app.next_escape() == Some(Escape::Back(View::Levels)) {
-        // Esc leads there too.
+        // The button for Esc already says "levels", so drop the other one that does.
         buttons.retain(|button| Some(button.caption.as_str()) != keys::key_of(Action::Challenges));
     }
     buttons

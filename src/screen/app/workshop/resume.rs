@@ -52,6 +52,7 @@ impl App {
         for quiz in quizzes {
             self.keep_quiz(quiz);
         }
+        // Seats open when the levels are first shown, so visit the levels even if the host was elsewhere.
         if checkpoint.has_seats {
             self.open(View::Levels);
             self.sync_phones();
@@ -99,7 +100,8 @@ impl App {
         self.show_page();
         if let Some(phones) = &mut self.analysis.phones {
             // The open question closes first, so that no vote arrives after the others have been cleared.
-            phones.sync(&mut self.talk.lesson, false);
+            let is_shown = false;
+            phones.sync(&mut self.talk.lesson, is_shown);
         }
 
         let Some(workshop) = &mut self.workshop else { return };

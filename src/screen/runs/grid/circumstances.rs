@@ -1,7 +1,10 @@
 //! The circumstances of a grid, which every one of its runs meets.
 //!
-//! A grid keeps its strategies, faults and contract *plain*, and adds the circumstances to each run. So "naive retry"
-//! is still the first column after "the agent restarts", and the pinned key restarts too.
+//! A grid keeps its strategies, faults and contract *plain* (without circumstances), and adds the circumstances to
+//! each run. So "naive retry" is still the first column after "the agent restarts", and the pinned key
+//! restarts too.
+//!
+//! A *question* is a change that the user has picked on the What if screen.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{HasSpec as _, Parts, RunSpec, found_in};
@@ -14,7 +17,8 @@ use super::{Cell, Grid, Sets};
 pub(super) struct Circumstances {
     /// Those of the run from which the grid was made, and then those of the questions that were asked about it.
     listed: Vec<Circumstance>,
-    /// Those that a plain scenario states inside its strategy. Only the other strategies need them added.
+    /// Those that a scenario writes as settings of its strategy: a `crash`, or a reworded retry. That strategy has them
+    /// already, so only the other strategies need them added.
     stated: Vec<Circumstance>,
     /// Whether a question was asked.
     has_question: bool,
@@ -56,6 +60,7 @@ impl Circumstances {
         self.all().any(|circumstance| matches!(circumstance, Circumstance::Rewording(_)))
     }
 
+    /// Gives a run these circumstances, except those that its strategy already has as a setting.
     pub(super) fn add_to(&self, parts: &mut Parts) {
         let own = if self.stated.is_empty() { Vec::new() } else { found_in(&parts.plain) };
         let is_own = |one: &&Circumstance| !self.listed.contains(one) && own.iter().any(|own| is_same_event(own, one));
@@ -137,7 +142,8 @@ impl Grid {
         let (plain, circumstances) = self.changed(change);
         let mut own = self.own_specs();
         if let RunChange::Fault(fault) = change {
-            own[1] = own[1].under(fault.clone());
+            let [_, edited] = &mut own;
+            *edited = edited.under(fault.clone());
         }
         Self::of(&plain, self.sets.clone(), own, circumstances)
     }

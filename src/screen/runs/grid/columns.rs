@@ -1,6 +1,6 @@
 //! The columns of a grid: each a strategy with the source of its key.
 //!
-//! The *recipe* is the pinned key. It has two preset names, which share one column.
+//! The *recipe* is the pinned key. Its two preset names, `pinned-key` and `pinned-intent-key`, share one column.
 
 use retryscope_core::internal::spec::{KeySource, Parts, Policy, RunSpec};
 use retryscope_core::model::by_name::Preset as _;

@@ -1,4 +1,7 @@
 //! Chooses which caption is shown when. In a run that had to be shortened, some captions come late or are skipped.
+//!
+//! A *turning point* is an event that gets a caption, such as a timeout. A caption's `instant` is the simulated time
+//! that it describes, and its `start` is how far into the playback it appears.
 
 use std::time::Duration;
 

@@ -1,4 +1,7 @@
 //! The instants at which something happens in any of the runs.
+//!
+//! An *instant* merges all events with the same simulated time. A *hold* is how long playback pauses there. The *span*
+//! is the part of the runs that plays, and its *stop* is where a lesson page waits for the speaker.
 
 use std::time::Duration;
 

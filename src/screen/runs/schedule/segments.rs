@@ -1,4 +1,11 @@
 //! Divides a span into holds and movements, and fits them into the playing time that the pace allows.
+//!
+//! The *span* is the part of the runs that plays, and an *instant* is a time in it at which something happens. The
+//! simulated clock stands still in a *hold*, and advances in a *movement*. At the *stop*, a lesson page waits for the
+//! speaker.
+//!
+//! A segment's `from` and `to` are simulated time. Its `start` and `length` are *playing time*, which passes for the
+//! viewer. For example, a *hurried* wait from 00:04 to 00:30 plays in 2.4 s.
 
 use std::time::Duration;
 
