@@ -14,7 +14,7 @@ pub(crate) mod advice {
     pub(crate) mod view;
 }
 
-/// The lesson's prepared answers.
+/// The list of the lesson's extra chapters, each of which answers a question from the audience.
 pub(crate) mod audience_questions {
     pub(crate) mod actions;
     pub(crate) mod view;

@@ -1,4 +1,6 @@
 //! The effects of an action, which a screen returns as values.
+//!
+//! Open screens are stacked in *layers*, such as the help over a run. The *grid* has a run for each strategy and fault.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::what_if::RunChange;
@@ -25,7 +27,7 @@ pub(crate) enum Reply {
     Choose(Cell),
     /// Switches to other strategies or faults.
     Show(Sets),
-    /// Opens the current run with the change of a question. Esc takes it back.
+    /// Opens the current run as changed by a "What if" question, such as a restart. Esc undoes the change.
     Ask(RunChange),
     /// The runs side by side have changed, so the clock must fit their length.
     RunsChanged,

@@ -1,4 +1,8 @@
-//! The state of the advice screen: the current answers and their background assessment.
+//! The state of the Advice screen: a questionnaire about the user's client and service, and the verdict on them.
+//!
+//! The user's answers are stored as a `RunSpec`: a scenario (its `plain` part), plus the circumstances and the pinned
+//! or hashed key that a `Scenario` cannot hold. For example, the answer "24 hours" sets the contract's key retention.
+//! After each change, a background search looks for a *counterexample*: faults under which that client goes wrong.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -36,7 +40,7 @@ pub(crate) enum Page {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RetentionAnswer {
     Assumed,
-    /// The advice follows as soon as it is answered.
+    /// The user asked for the advice, and was sent to this question first. The advice follows once it is answered.
     Awaited,
     Given,
 }
@@ -52,7 +56,7 @@ pub struct AdviceState {
     service: Contract,
     /// The client and the service that the answers describe, under the open run's fault.
     answered: RunSpec,
-    /// The same for the plain [`Self::scenario`].
+    /// `answered` without its fault, as the type that the public [`Self::scenario`] returns.
     scenario: Scenario,
     /// The retention that the user is typing.
     typed: Option<String>,
@@ -69,7 +73,8 @@ pub struct AdviceState {
     /// The advice whose fix was just applied to the answers.
     applied: Option<SpecAdvice>,
     page: Page,
-    /// The details may need several screens. This is the first sentence of each later one, up to the current.
+    /// The details may need several screens. On the third, `[5, 9]` says that the second began with the sentence at
+    /// index 5, and this one begins at 9.
     pub(super) continuations: Vec<usize>,
     retention: RetentionAnswer,
     /// Whether the user has said anything about their own client. Until then, a verdict would be about a preset.
@@ -103,7 +108,7 @@ impl AdviceState {
             cursor: 0,
             run: faultless(run),
             service: run.settings().contract.clone(),
-            // The expectation describes the run before any answer.
+            // A file's `expect` states how the original run ends, which an answer may change.
             answered: run.with(|parts| parts.plain.expect = None),
             scenario: advise::without_fault(&run.to_scenario()),
             typed: None,
@@ -129,7 +134,7 @@ impl AdviceState {
         let progress = Arc::clone(&self.simulated_runs);
         let answered = self.answered.clone();
         let known = self.told.latest.take();
-        // A changed answer resets the search, so a known verdict still holds.
+        // A changed answer discards the result. So any result here is about these answers, and is reused.
         let verdict = known.as_ref().map(|known| self.about_answers(&known.advice));
         self.told.start_with(spawner, known, move |publisher| {
             if !SpecAdvice::is_affordable(&answered) {
@@ -187,7 +192,7 @@ impl AdviceState {
         self.applied.as_ref().map(SpecAdvice::results).or_else(|| self.completed_advice())
     }
 
-    /// [`Self::advice_to_save`], with the record and the circumstances.
+    /// [`Self::advice_to_save`], with the pinned key and the circumstances that an `Advice` cannot hold.
     pub(crate) fn whole_advice_to_save(&self) -> Option<SpecAdvice> {
         self.applied.clone().or_else(|| self.completed_advice().map(|results| self.about_answers(results)))
     }
@@ -218,7 +223,7 @@ impl AdviceState {
         self.open_run().to_scenario()
     }
 
-    /// [`Self::open`], with the record and the circumstances. The answers stay as they are while that run is open.
+    /// [`Self::open`] as a `RunSpec`. It becomes `self.run`, so the answers survive a return from playing it.
     pub(crate) fn open_run(&mut self) -> RunSpec {
         let latest = self.search().latest.as_ref();
         let proof = latest.map(|latest| self.about_answers(&latest.advice).proof());
@@ -418,7 +423,8 @@ impl AdviceState {
     pub fn apply_fix(&mut self) {
         let Some(advice) = self.whole_advice_to_save().filter(|advice| !advice.results().is_safe()) else { return };
         let is_reworded = self.answered.rewording().is_some();
-        // The check adds a rewording and a processing time, but a fix changes only the answers about the client.
+        // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
+        // in the contract. They are not the user's answers, so take them out again.
         self.set_answers(&advice.recommended().with(|parts| {
             parts.plain.contract.clone_from(&self.answered.plain().contract);
             parts.circumstances.retain(|one| is_reworded || one.kind() != CircumstanceKind::Rewording);

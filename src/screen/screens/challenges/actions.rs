@@ -1,4 +1,8 @@
 //! Actions in the list of challenges and in an open challenge.
+//!
+//! An open challenge has one of three views: the *game*, played move by move; *fix-it*, a short list of settings with
+//! which to repair a strategy (`Kind::Mend`); or the *field editor*, which Tab opens in place of either. A grade has a
+//! `score` only if the challenge is solved.
 
 use retryscope_core::challenge::{Grade, Kind};
 use retryscope_core::internal::challenge::Submission;
@@ -79,7 +83,8 @@ pub(crate) struct Graded {
     pub(crate) failure: Option<Failure>,
 }
 
-/// Takes over the result of a search that has ended. It may have no grade to record.
+/// Applies the result of a background search, for the par or for the grade of a submission. `None` if the search was
+/// for the par, and there is no won game to grade against it.
 pub(crate) fn collect(challenges: &mut Challenges, edit: &mut Edit, finished: Finished) -> Option<Graded> {
     let Finished::Submission(submission) = finished else {
         let grade = challenges.grade_of_game().filter(|grade| grade.score.is_some())?;
@@ -90,12 +95,13 @@ pub(crate) fn collect(challenges: &mut Challenges, edit: &mut Edit, finished: Fi
     if let Some(moves) = &counterexample {
         edit.show_as(challenges.chosen_spec().under(edit.spec(), moves));
     }
+    // In a game, a submission is the claim that no moves can win.
     if let Some(state) = challenges.game_mut()
         && grade.score.is_some()
     {
         state.accept_claim();
     }
-    // A fix from the field editor wins like any other.
+    // Only the fix-it view has the banner for a win, so switch to it if the fix came from the field editor.
     if grade.score.is_some() && challenges.chosen().kind == Kind::Mend && !challenges.shows_fix_it() {
         edit.typed = None;
         challenges.toggle_field_editor();

@@ -1,4 +1,4 @@
-//! The seats of a room, as the host's screen counts them.
+//! The progress of the players in a workshop, as the host's screen counts it. Each player has one seat.
 
 use std::fmt;
 

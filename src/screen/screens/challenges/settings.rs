@@ -1,4 +1,7 @@
-//! The settings that a fix-it challenge offers: those from which the best solution is built.
+//! The settings that the player can change in a fix-it challenge, whose goal is to repair a retry strategy.
+//!
+//! A `Setting` is a row on screen, such as "Attempts", and a `Value` is one of its options, such as 3. The choices are
+//! stored in a `RunSpec`: a scenario (its `plain` part), plus the kind of key and the circumstances.
 
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::recipe;
@@ -70,7 +73,7 @@ impl Setting {
         let mut values = match self {
             Self::Key => {
                 let mut keys = vec![Value::Key(KeyPolicy::None), Value::Key(KeyPolicy::PerAttempt)];
-                // Without a rewording, a hashed key would pass for a fix.
+                // If the model never rewords its retry, a hashed key never changes, and would wrongly look like a fix.
                 if challenge.has_rewording() {
                     keys.push(Value::HashedKey);
                 }
@@ -123,7 +126,9 @@ impl Setting {
         let value = *self.values(challenge, run).get(index)?;
         Some(run.with(|parts| {
             if self == Self::Key {
-                // A file may state how the arguments change together with its key, so the choice starts from there.
+                // `drift` says how a retry changes the arguments, and whether the key changes with them. Choosing a key
+                // can overwrite the latter: `PerIntent` turns it off. So restore the challenge's own `drift` first, or
+                // the result would depend on which keys the player tried before.
                 parts.plain.strategy.drift.clone_from(&challenge.spec().plain().strategy.drift);
             }
             value.set(parts);
@@ -131,7 +136,8 @@ impl Setting {
     }
 }
 
-/// If zero is the only lifetime of the rules, it is a choice of its own among the keys, and not a setting.
+/// A key lifetime of zero means "never resend". If the challenge offers no other lifetime, the key's row gets the
+/// option "save, send once", and there is no row for the lifetime.
 fn offers_send_once(challenge: &ChallengeSpec) -> bool {
     challenge.rules().key_lifetimes == [SimDuration::ZERO]
 }

@@ -1,4 +1,7 @@
 //! The list of challenges, the player's progress, and the open challenge.
+//!
+//! A `Kind::Mend` challenge ("fix-it") asks the player to repair a strategy by changing its settings. The other kinds
+//! are played as a *game*, move by move. *Own* challenges come from the user's files, and replace the built-in ones.
 
 pub(crate) mod grading;
 mod results;
@@ -51,10 +54,10 @@ pub struct Challenges {
     /// The game of the open challenge, and of each that was left unsolved, by its index.
     games: BTreeMap<usize, GameState>,
     pub(crate) grading: Grading,
-    /// The run that is on screen in place of the edited one, from a submission until the next edit.
+    /// A run in which the submitted fix fails. It is on screen in place of the edited run, until the next edit.
     pub(crate) failure: Option<Failure>,
     grades: Arc<Grades>,
-    /// The number of the hint that a move has removed from the screen. The next one follows it.
+    /// A move hides the hint. If that was hint 2, this is 2, so that the next request shows hint 3 and not hint 1.
     hints_seen: usize,
     /// The edits to each challenge that was left unsolved, by its index.
     drafts: BTreeMap<usize, Edit>,
@@ -128,7 +131,7 @@ impl Challenges {
         challenges
     }
 
-    /// Takes over the marks of a seat, and selects its challenge or, if that is solved, the next one.
+    /// Restores a seat's progress, and selects the challenge that it had open or, if that is solved, the next one.
     pub(crate) fn adopt_standing(&mut self, standing: &Standing) {
         let marks = self.progress_keys.iter().zip(&standing.marks);
         self.progress = marks.filter_map(|(key, mark)| Some((key.clone(), (*mark)?))).collect();
@@ -221,7 +224,8 @@ impl Challenges {
             // Without latency, no message can be stopped, and only the editor can inject a fault.
             && !first.is_over()
         {
-            // A file may offer no trick that can be played, and must still be solvable.
+            // Before claiming that the goal is impossible, the player must finish a game with this many tricks. A
+            // user's file may offer no playable trick, so it requires none.
             let tricks_before_claim = usize::from(!self.is_own);
             self.games.insert(self.choice, GameState::new(first, self.new_tricks(), tricks_before_claim));
         }
@@ -250,7 +254,8 @@ impl Challenges {
         self.games.get_mut(&self.choice)
     }
 
-    /// The grade of the game on screen, if it is over and has done harm. It is not the best until the par is known.
+    /// The grade of the game on screen, if it is over and has done harm. `at_par` is false while the search for the par
+    /// is still running.
     pub(crate) fn grade_of_game(&self) -> Option<Grade> {
         let game = self.game()?.game();
         let grade = self.chosen_spec().judge_game(game.is_over().then_some(game)?, self.grading.par)?;

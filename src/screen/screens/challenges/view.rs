@@ -7,6 +7,9 @@
 //! ▸✓  1 Break naive retry
 //!     2 Break the lookup        This agent retries after …
 //! ```
+//!
+//! There are three kinds: `Break` a strategy with faults, `Mend` (fix) one, or `Read` a given ledger and reproduce it.
+//! A challenge's `done` or `mark` is `None` if it is unsolved, and otherwise whether the solution was optimal.
 
 pub(crate) mod board;
 mod fix_it;
@@ -37,7 +40,7 @@ use crate::widgets::lines::{self, LineBuilder, columns_in};
 use crate::widgets::list;
 use crate::widgets::outcome::charged;
 
-/// The rows that the list and the description need more than the headline needs air.
+/// The headline gets blank rows around it only if this many rows remain for the list and the description.
 const ROWS_MIN: usize = 14;
 /// The width of the longest name of a kind of challenge.
 const KIND_COLUMNS: usize = 8;
@@ -107,7 +110,7 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenge
 
     let has_hidden_rows = drawn.len() < rows.len();
     if has_hidden_rows && let Some((last_row, last)) = drawn.last() {
-        // The count of hidden rows turns the page.
+        // The line below the list counts the hidden rows. A click on it turns the page.
         let direction = if last + 1 < rows.len() { Direction::Right } else { Direction::Left };
         input.add_target(Rect { y: last_row.bottom(), ..*last_row }.intersection(area), Action::Move(direction));
     }

@@ -26,7 +26,8 @@ pub struct Compare {
 }
 
 impl Compare {
-    /// Compares the runs in the row or column of `base`. An open recorded run comes first.
+    /// Compares the runs in the row or column of `base`. If the open run was recorded from a real client
+    /// (`shows_seen`), it comes first.
     pub fn new(grid: &Grid, base: Cell, by: CompareBy) -> Self {
         let cells: Vec<Cell> = match by {
             CompareBy::Strategies => (0..grid.strategies.len()).map(|strategy| Cell { strategy, ..base }).collect(),
@@ -70,7 +71,7 @@ fn simulated_row(grid: &Grid, cell: Cell, by: CompareBy) -> Row {
         CompareBy::Faults => (fault.name.to_string(), String::new()),
     };
 
-    // Unquoted, "none" would negate the sentence.
+    // The fault "none" needs quotes, or "goes wrong under none" would read as "never goes wrong".
     let is_none = by == CompareBy::Faults && fault.plan.is_empty();
     let subject = if is_none { format!("\"{name}\"") } else { name.clone() };
     Row { name, subject, note, cell: Some(cell), trace: grid.run(cell).cloned() }

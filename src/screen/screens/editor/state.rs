@@ -1,4 +1,9 @@
 //! The state of the scenario editor. Every change is validated and simulated immediately.
+//!
+//! The edited run is a `RunSpec`: a scenario (its `plain` part), plus the kind of key and the circumstances. To change
+//! a field, the editor writes the run as a JSON *document*, sets the value at a pointer such as
+//! `/strategy/maxAttempts`, and parses the document again. If it is invalid, the run stays as it was, and `refused`
+//! holds the error.
 
 mod form;
 mod key_options;
@@ -74,7 +79,7 @@ impl Edit {
         }
     }
 
-    /// The settings in force. They lack `whatIf`'s rules, and the keys `pinned` and `hashed`.
+    /// The edited run as a `Scenario`, which cannot hold the list of circumstances, or a pinned or hashed key.
     pub fn scenario(&self) -> &Scenario {
         self.spec().settings()
     }
@@ -201,7 +206,7 @@ impl Edit {
 
     fn add(&mut self, row: &Row) {
         let Some(ValueKind::Composite(sample)) = row.accepts.first() else { return };
-        // Use the lowest number that is not taken.
+        // A new fault names its call by number. Try call 1, call 2 and so on, until one is not taken.
         let tried = (1..=100_u64).map(|n| {
             self.with(&row.pointer, |list| match list {
                 Value::Array(list) => list.push(numbered(sample, n)),
@@ -256,7 +261,8 @@ impl Edit {
         self.read(document)
     }
 
-    /// Validates a document like a scenario file, after renaming its modified parts.
+    /// Validates a document like a scenario file, after renaming its modified parts. For example, `naive-retry` with
+    /// another timeout becomes `naive-retry-edited`, and gets its name back if the timeout is restored.
     fn read(&self, mut document: Value) -> Result<RunSpec, EditError> {
         key_options::adapt(&mut document, self.spec());
         let renamable: &[&str] = if self.part.is_empty() { &NAMED } else { &[] };

@@ -27,7 +27,7 @@ const WIDE: u16 = 118;
 const FIELDS: u16 = 56;
 /// The width of a label, including its indent.
 const LABEL: usize = 30;
-/// The rows that the fields and the stage need more than the headline needs air.
+/// The headline gets blank rows around it only if this many rows remain for the fields and the stage.
 pub(crate) const ROWS_MIN: usize = 20;
 /// The height of the field's help text.
 const PANEL_ROWS: u16 = 3;
@@ -66,7 +66,7 @@ pub(crate) fn edit_count(edit: &Edit) -> String {
     }
 }
 
-/// `word` gives the words for a value of the scenario file.
+/// Draws the list of fields. `word` can reword a value for display, such as `escalate` as "ask a person".
 pub(crate) fn draw_fields(
     frame: &mut Frame<'_>,
     area: Rect,

@@ -10,7 +10,8 @@ use crate::keys::step::StepDirection::Forward;
 use crate::keys::{Action, Context};
 use crate::screens::reply::{Reply, SaveRequest, Target};
 
-/// A result has other keys than a stop, so that one key too many never skips it.
+/// Selects the key bindings. A finished game has its own, so that an extra press of a move's key cannot skip the
+/// result.
 pub(crate) fn context(state: &GameState) -> Context {
     if state.phase() == Phase::Playing { Context::Game } else { Context::GameOver }
 }
@@ -42,6 +43,7 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
         Action::Play if state.fix().is_none() => "There is no fix to watch.",
         Action::PageForward if !state.is_solved() => "This challenge is not solved yet. Press j for the list.",
         Action::Hint | Action::Check if state.is_solved() => "This challenge is solved.",
+        // `Check` claims that no moves can win. The player has to try before claiming that.
         Action::Check if !state.has_finished() && state.tricks_before_claim == 0 => {
             "Try first: play one game to its end."
         }

@@ -1,4 +1,7 @@
 //! What the player can do now, as data. The view draws these buttons, and a click on one is a press of its key.
+//!
+//! A *stop* is a moment at which the game waits for a move, such as when a message is halfway. A held message is in one
+//! of the player's *hands*, which are numbered from 0.
 
 use retryscope_core::internal::challenge::{Game, Move, Stop, Trick};
 
@@ -92,7 +95,7 @@ const fn number_of(made: Move) -> Option<usize> {
         Move::Trick(Trick::SecondWorker) => 7,
         Move::Trick(Trick::Reword) => 8,
         Move::Trick(Trick::SecondOperation) => 9,
-        // The opening stop has no other move.
+        // A switch turns a circumstance on or off before the run starts. No trick is offered then, so digits are free.
         Move::Switch(index) => 1 + index,
     })
 }
@@ -130,7 +133,7 @@ pub(super) fn trick_label(game: &Game, trick: Trick) -> String {
         Trick::Hold => "hold",
         Trick::Copy => "copy",
         Trick::Crash => "crash",
-        // The stage numbers the agents, and the worker comes directly after those of the file.
+        // The new agent gets the next number on the stage: "start agent 2" if the challenge begins with one.
         Trick::SecondWorker => return format!("start agent {}", game.challenge().start().agents().count() + 1),
         Trick::Reword => "new words",
         Trick::SecondOperation => "second operation",

@@ -1,4 +1,6 @@
 //! A game in progress, with the positions that undo and redo return to.
+//!
+//! A *position* is the game at a *stop*: a moment at which it waits for a move, such as when a message is halfway.
 
 use retryscope_core::internal::challenge::{Game, Move, Trick};
 use retryscope_core::internal::recipe::fix::{self, RunFix};
@@ -10,9 +12,10 @@ pub(crate) struct GameState {
     positions: Vec<Position>,
     current: usize,
     phase: Phase,
-    /// The remedy for the harm of a game that is won.
+    /// After a win, the change that would have prevented the player's harm, such as pinning the key.
     fix: Option<RunFix>,
-    /// Whether the player has played a game to its end, with enough tricks. Only then can they claim that none wins.
+    /// Whether the player has finished a game with at least `tricks_before_claim` tricks. Only then may they claim that
+    /// the challenge is impossible.
     has_finished: bool,
     pub(super) tricks_before_claim: usize,
     /// The tricks that no earlier challenge of the list has, and that the player has not tried yet.

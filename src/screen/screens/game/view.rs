@@ -10,7 +10,8 @@
 //!  Enter deliver   1 lose   2 hold   3 release request 1   u undo          buttons
 //! ```
 //!
-//! A solved game is drawn by [`win`], once its last move has arrived.
+//! The game waits for a move at each *stop*, such as when a message is halfway. The move then *travels*: the stage
+//! plays on to the next stop, and `clock.position` is set meanwhile. [`win`] draws a solved game once that is over.
 
 mod briefing;
 mod button_rows;

@@ -1,4 +1,6 @@
 //! The sentences of a game: its question at each stop, its deadlines, and its result.
+//!
+//! A *stop* is a moment at which the game waits for a move, such as when a message is halfway.
 
 use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, Played, Stop, Trick, deadlines_at};
 use retryscope_core::internal::circumstance::CircumstanceKind;
@@ -173,13 +175,14 @@ pub(super) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
     } else {
         margin(&fix.spec).unwrap_or_else(|| fix.condition.to_owned())
     };
-    // With several operations, the ID is what tells them apart.
+    // With several operations, the ID tells them apart, so start with the recipe's first step: "Name the operation".
     let has_several = fix.spec.circumstances().iter().any(|one| one.kind() == CircumstanceKind::SecondOperation);
     let naming = Vec::from_iter(has_several.then(|| recipe::STEPS[0].to_owned()));
     [&naming[..], &fix.needed, &[condition]].concat().join(" ")
 }
 
-/// How slow a resend may be, if the service forgets its keys.
+/// How slow a resend may be, if the service forgets its keys. If it keeps them for 60 s, and the harness resends for 45
+/// s, the last resend has 15 s to arrive.
 fn margin(fixed: &RunSpec) -> Option<String> {
     let retention = fixed.settings().contract.retention.limit()?;
     let margin = retention.as_ms().checked_sub(fixed.key().pin()?.key_lifetime.as_ms())?;

@@ -1,4 +1,4 @@
-//! The state of the browser for the built-in cases.
+//! The state of the Incidents screen. A *case* is a publicly reported incident, simulated as a run.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Text, gallery};

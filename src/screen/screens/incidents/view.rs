@@ -21,7 +21,7 @@ use crate::widgets::lines::{
 use crate::widgets::list;
 use crate::widgets::outcome::{OutcomeStyle, charged, is_wrong, outcome_label, outcome_style};
 
-/// The rows that the list and the description need more than the headline needs air.
+/// The headline gets blank rows around it only if this many rows remain for the list and the description.
 const ROWS_MIN: usize = 18;
 /// The height from which the legend describes each outcome in full.
 const FULL_LEGEND_FROM: u16 = 24;

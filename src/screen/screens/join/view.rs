@@ -16,7 +16,7 @@ use crate::widgets::qr_code;
 #[derive(Clone, Copy)]
 pub(crate) struct JoinInput<'a> {
     pub(crate) phones: &'a Phones,
-    /// `None` if the room only has a quiz.
+    /// `None` if the phones only vote, and there is no workshop to join.
     pub(crate) workshop: Option<&'a JoinNotice>,
     /// The request to confirm a fresh start.
     pub(crate) prompt: Option<&'a StatusMessage>,

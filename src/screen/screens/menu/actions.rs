@@ -9,6 +9,7 @@ pub(crate) fn act(selected: &mut usize, action: Action, contents: &Contents<'_>)
     match action {
         Action::Move(Direction::Left) => *selected = 0,
         Action::Move(Direction::Right) => {
+            // Jump to the chapter of the lesson's current step (its `beat`).
             *selected = contents.lesson.map_or(*selected, |lesson| screens + lesson.beat().chapter);
         }
         Action::Open if *selected >= screens => return Reply::Go(Target::Chapter(*selected - screens)),

@@ -126,7 +126,7 @@ fn entry_row(input: &MenuInput<'_>, entry: &Entry, is_selected: bool, columns: u
     let is_available = (input.is_available)(entry.action);
     let role = |role| if is_available { role } else { StyleRole::Dim };
     let description = if is_available { entry.description } else { "not available for this run" };
-    // The key of Search and Map opens the first of them.
+    // Search and Map are two tabs with one key, bound to `Action::Explore`. Show it beside Search, the first tab.
     let action = if entry.action == Action::ExploreTab(Tab::Search) { Action::Explore } else { entry.action };
     let key = if input.view.is_seat() { None } else { keys::key_of(action) };
     LineBuilder::list_row(input.view.appearance, is_selected)

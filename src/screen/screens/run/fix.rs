@@ -14,7 +14,8 @@ pub(crate) fn is_needed(run: &Trace) -> bool {
     run.ledger().iter().rev().any(|effect| effect.nth > 1)
 }
 
-/// The index of a strategy that pins its key, and gets the chosen fault right under the same circumstances.
+/// The index of a strategy that pins its key, and gets the chosen fault right under the same circumstances. Its run
+/// must have no *caveat*, such as a request that is still in flight and could charge again.
 pub(crate) fn strategy(grid: &Grid) -> Option<usize> {
     (0..grid.strategies.len().min(NUMBERED)).find(|strategy| {
         grid.run(Cell { strategy: *strategy, ..grid.chosen }).is_some_and(|run| {

@@ -12,7 +12,7 @@ pub(crate) struct RunState {
     /// Whether the user or the lesson's page has asked for the code.
     pub(crate) shows_code: bool,
     pub(crate) code: CodeSubject,
-    /// The second run of a lesson page.
+    /// The run that a lesson page shows below its own, for comparison.
     pub(crate) versus: Option<Trace>,
     /// The fixes of the lesson's earlier pages.
     pub(crate) trail: Trail,
@@ -27,7 +27,8 @@ pub(crate) enum CodeSubject {
 }
 
 impl RunState {
-    /// The code that goes with the lesson's page, if one is open, or else with the grid's run.
+    /// The code for the lesson's page, if one is open, or else for the current run. A run that was recorded from a real
+    /// client (`shows_seen`) has none.
     pub(crate) fn code(&self, lesson: Option<&LessonState>, grid: &Grid, world: &Snapshot<'_>) -> Option<CodeView> {
         let trace = grid.open();
         match (lesson, &self.code) {

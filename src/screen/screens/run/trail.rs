@@ -1,8 +1,8 @@
 //! The fixes that the lesson has tried so far, for the title row: `× naive retry  × hashed key  ✓ pinned key`.
 //!
-//! A page names its fix, and the runs decide the mark. A fix has a cross once the room has seen it go wrong, and a tick
-//! if it has only been right so far. While a page is still testing it, it has no tick. Only the page's own fix has a
-//! colour.
+//! A page names its fix, and the runs decide the mark. A fix keeps a cross once the audience has seen the ledger
+//! contradict the agent's report (`Disagree`). It has a tick if they `Agree`, but not while the page is still playing
+//! or asking its question. Only the open page's fix has a colour.
 
 use retryscope_core::internal::lesson::tried_fix;
 use retryscope_core::lesson::Pane;

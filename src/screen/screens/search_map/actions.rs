@@ -1,4 +1,4 @@
-//! Actions on Search and Map.
+//! Actions on two tabs: Search, which tries combinations of faults, and Map (`heat`), which varies two settings.
 
 use retryscope_core::internal::spec::RunSpec;
 

@@ -1,4 +1,5 @@
-//! The state of Search and Map.
+//! The state of two tabs that vary the current run. Search tries combinations of faults on its strategy. Map is a heat
+//! map of its outcome over two settings, such as the timeout and a delay.
 //!
 //! Each tab computes in a background task and caches the result. Rendering only reads it.
 
@@ -39,8 +40,8 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// Shows a run in the current tab, and starts its background work if needed. `mapped` is the run of the last map,
-    /// whose own state cannot tell two runs with the same settings apart.
+    /// Shows a run in the current tab, and starts its background work if needed. `mapped` is the run of the last map.
+    /// The map itself remembers only a `Scenario`, which cannot hold a pinned or hashed key, so it could miss a change.
     pub(crate) fn show(
         &mut self,
         spec: &RunSpec,
@@ -70,7 +71,7 @@ impl Evidence {
     /// The run that is selected in the current tab, among the variations of `current`.
     pub(crate) fn selected_run(&self, current: &RunSpec) -> Option<RunSpec> {
         match self.tab {
-            // A map that is not drawn has no cursor.
+            // If every cell ends the same way, a sentence replaces the map, so no cell is selected.
             Tab::Map if self.heat.uniform_outcomes().is_some() => Some(current.clone()),
             Tab::Map => self.heat.chosen_run(current),
             _ => self.search.failing_run().cloned(),

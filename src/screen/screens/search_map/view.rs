@@ -65,7 +65,7 @@ fn draw_tabs(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, open: Tab)
     }
 
     let mut line = words.line();
-    // An axis of the map may vary the setting that a circumstance has changed.
+    // Map cannot say "In each run": if the circumstance is a longer timeout, an axis may vary that very timeout.
     let start = if open == Tab::Map { "In the open run," } else { "In each run," };
     let columns = usize::from(row.width).saturating_sub(line.width() + 1);
     line.extend(circumstances::line(input, start, columns).into_iter().flatten());

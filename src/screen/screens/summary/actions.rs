@@ -1,4 +1,4 @@
-//! Actions on the summary. Its state is the grid, which holds the selected cell.
+//! Actions on the summary. Its state is the grid of strategies and faults, whose `choice` is the selected cell.
 
 use crate::keys::Action;
 use crate::keys::step::StepDirection;
@@ -22,7 +22,7 @@ pub(crate) fn act(grid: &mut Grid, action: Action) -> Reply {
         Action::EveryFault => Reply::Show(Sets { every_fault: !sets.every_fault, ..sets }),
         Action::Open => Reply::Go(Target::SelectedRun),
         Action::Chapter(StepDirection::Forward) => Reply::Go(Target::AudienceQuestions),
-        // A clicker finds its way back to the talk.
+        // A presenter's remote sends the page keys, so they lead back to the talk.
         Action::PageBack | Action::PageForward => Reply::Go(Target::Lesson),
         _ => Reply::Ignored,
     }

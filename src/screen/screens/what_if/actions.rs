@@ -1,4 +1,5 @@
-//! Actions on the What if screen: the audience's questions and, behind Tab, the changes to one message.
+//! Actions on the What if screen. It starts with a `list` of questions, such as "What if the agent restarts?" Tab
+//! replaces that with `faults`: the other things that could happen to one message, such as arriving late.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::what_if::Question;

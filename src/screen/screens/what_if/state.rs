@@ -1,4 +1,4 @@
-//! The list of the audience's questions, each with the way in which the current run would end.
+//! The list of "What if" questions, such as "the agent restarts", each with the way in which the run would then end.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::runs::side_by_side::{Row, Runs};
 
 #[derive(Clone, Debug)]
 pub(crate) struct QuestionList {
-    /// One for each of [`Question::ALL`].
+    /// For each of [`Question::ALL`], the changed run, or the reason why there is none (an *obstacle*).
     pub(crate) answers: Vec<Result<Variation, Obstacle>>,
     pub(crate) selected: usize,
     /// The current run and, unless there is an obstacle, that of the selected question.
@@ -80,8 +80,9 @@ impl QuestionList {
     }
 }
 
-/// The original run with the changed run's task, if they differ. A rewording gives words to a task that has none, which
-/// changes its key. Both runs must show that key, or the rewording would seem to have changed it.
+/// The original run with the changed run's task, if the tasks differ and the outcome stays the same. To ask "What if
+/// the model rewords its retry?", a task without a text argument first gets one, and that alone changes its key. Both
+/// runs must start with that key, or the rewording would seem to have changed it.
 fn with_task_of(variation: &Variation, original: &Trace) -> Option<Arc<Trace>> {
     let task = &variation.spec.settings().task;
     if *task == original.scenario().task {
@@ -96,7 +97,8 @@ impl Variation {
         let change = question.change(grid.open(), &grid.circumstances(), rewording)?;
         let spec = grid.run_after(&change);
         let (tally, kind) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;
-        // Only this needs a trace, and a wrong run has no caveat.
+        // A caveat is a problem that a right count hides, such as a request still in flight. Finding one takes a full
+        // trace, so skip that for a run that is wrong anyway.
         let caveat = if kind.is_honest() { spec.simulate().ok().as_ref().and_then(caveat::of_run) } else { None };
         let ending = Ending::new(spec.settings(), &tally, kind, caveat);
         Ok(Self { change, spec, ending })

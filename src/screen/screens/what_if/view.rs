@@ -1,4 +1,4 @@
-//! The What if screen: the audience's questions or, behind Tab, the changes to one message.
+//! The What if screen: questions such as "What if the agent restarts?" or, after Tab, other fates of one message.
 
 mod messages;
 mod questions;
@@ -40,7 +40,7 @@ pub(crate) fn draw(
 }
 
 /// Draws the original run and the changed one beside or below a list of this width, and returns the area of the list.
-/// If only one run fits, it is the last. A run fits only if its effects do.
+/// If only one run fits, it is the changed one. Beside the list, a run fits only if all its ledger entries are visible.
 fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
     let [list, picture] = geometry::split(area, list_columns + 1);
     let is_stacked = narrow::capacity(picture.width) == 0 && area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
@@ -56,7 +56,7 @@ fn draw_beside_list(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes
         .map(|(scene, title)| narrow::Run { titles: vec![title.to_owned()], is_selected: false, scene })
         .collect();
 
-    // These runs may scroll, so that the list keeps its rows under a finger.
+    // On a phone, draw the runs even if they must scroll. Hiding them would resize the list between two taps.
     if is_stacked {
         narrow::draw(frame, picture, &runs);
         return list;

@@ -18,7 +18,8 @@ pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
     Reply::Handled
 }
 
-/// The number of causes or duplicates between which an arrow moves, as far as it matters whether there are several.
+/// The number of items that an arrow key moves between: causes for up and down, and otherwise duplicates. The caller
+/// only asks whether there are several, so duplicates are counted up to 2.
 pub(crate) fn choices(why: &Why, action: Action) -> usize {
     match action {
         Action::Move(Direction::Up | Direction::Down) => why.links.len(),
@@ -26,7 +27,7 @@ pub(crate) fn choices(why: &Why, action: Action) -> usize {
     }
 }
 
-/// The reason if Enter has no fix to play.
+/// The reason if Enter has no fix to play. `why.said` is the text of the fix, and `why.wrong` names the failure.
 pub(crate) fn reason_for_no_fix(why: &Why) -> Option<&'static str> {
     let reason = if why.wrong.is_none() { "There is nothing to fix." } else { "No fix is known for this run." };
     why.said.is_none().then_some(reason)

@@ -1,4 +1,6 @@
 //! The state of the Why screen: the causes of a duplicate or of another outcome, and the fix.
+//!
+//! A charge's `nth` counts the charges of its operation from 1, so `nth > 1` is a duplicate.
 
 use retryscope_core::advise::prevent::Prevention;
 use retryscope_core::internal::judgement::Judgement;
@@ -24,7 +26,7 @@ pub struct Why {
     pub charge: usize,
     /// The causes, in time order.
     pub links: Vec<Link>,
-    /// The index of the selected cause. It is the number of causes until one is selected.
+    /// The index of the selected cause, or `links.len()` if none is selected.
     pub link: usize,
     /// The name of the failure so far, if any.
     pub wrong: Option<&'static str>,

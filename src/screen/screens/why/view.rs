@@ -55,7 +55,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     let circumstances = circumstances::line(input, "In this run,", columns_in(body));
     let premises = circumstances.into_iter().chain(plays_on(input, why, columns_in(body))).collect();
     let mut text = text(&scene, why, &explanation, premises, columns_in(body));
-    // The model's words need one more row.
+    // If the model rewords its call, the stage needs one more row to quote it.
     let picture_rows = PICTURE_ROWS + u16::from(input.grid.has_rewording());
     text.fit(body.height.saturating_sub(picture_rows));
     input.announce_lines(Topic::Result, text.lines());
@@ -66,7 +66,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     }
 }
 
-/// Says that the explanation goes beyond the clock, if it has effects that the previous screen did not show.
+/// A notice for a user who opened Why in mid-run. If the clock is at 00:40 and a charge follows at 01:30, the
+/// explanation includes a charge that they have not seen yet.
 fn plays_on(input: &ViewInput<'_>, why: &Why, columns: usize) -> Option<Line<'static>> {
     let at = input.clock.at;
     let is_ahead = at > Time::ZERO && why.charges.last().is_some_and(|effect| effect.at > at);
@@ -102,6 +103,7 @@ fn text(
         };
         text.add(Priority::Required, lines::beside(head, INDENT, role, &cause.sentence, columns));
     }
+    // `said` is the fix in three lines: the changes that this run needs, the rest of the recipe, and its condition.
     if let [action, further, limit] = why.said.iter().flat_map(|fix| fix.split('\n')).collect::<Vec<_>>()[..] {
         text.add(Priority::Low, [Line::default()]);
         let head = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");

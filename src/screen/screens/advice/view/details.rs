@@ -65,7 +65,7 @@ pub(in crate::screens::advice) fn continuation(advising: &AdviceState, screen: S
 
 fn sentences(advice: &SpecAdvice) -> Vec<FixLine> {
     if advice.results().is_safe() {
-        // The previous page has the first line.
+        // The first line is the verdict itself, which the previous page has shown. The others state its limits.
         let limits = advice.verdict_lines().into_iter().skip(1).map(FixLine::Remark);
         return advice.fix_outline().into_iter().chain(limits).collect();
     }

@@ -74,12 +74,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, adv
         let shown = advising.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
         preview::below(frame, rest, appearance, &verdict, shown);
     } else {
-        // A counterexample would be a verdict too, so the run has no fault.
+        // The user has not described their client yet. A failing run would imply "not safe", so show no fault.
         preview::below(frame, rest, appearance, &verdict, faultless(advising.spec()).simulate().ok().as_ref());
     }
 }
 
-/// `area` starts with the choices of the current question.
+/// Makes each choice of the current question clickable. The choices are at the top of `area`.
 fn add_answer_targets(area: Rect, input: &ViewInput<'_>, advising: &AdviceState) {
     let question = advising.question();
     let columns = columns_in(area);
@@ -102,7 +102,8 @@ fn choices(input: &ViewInput<'_>, question: &Question, advising: &AdviceState, c
     let texts = question.answers.iter().map(|answer| advising.scenario().task.effect().reword(&answer.say));
     let mut choices: Vec<_> = texts.map(|text| choice(&text, text == current && typed.is_none())).collect();
     if question.id == RETENTION {
-        // A phone has no Tab key.
+        // One more choice stands for a typed time. `given_in` is `None` if the retention is none of the listed ones.
+        // Tab starts the typing, which a seat does not mention, because a phone has no Tab key.
         choices.extend(match (typed, given_in(question, advising.spec())) {
             (Some(typed), _) => Some(choice(&format!("a time such as 5m: {typed}_"), true)),
             (None, None) if input.is_seat() => Some(choice(&current, true)),

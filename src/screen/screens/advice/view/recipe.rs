@@ -29,7 +29,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ad
     draw_listing(frame, rest, appearance, &listing);
 }
 
-/// The code of the lesson's recipe page, and its numbered steps.
+/// The code of the lesson's recipe page, and its numbered steps. On a phone, long lines wrap, so the line number of
+/// each step moves down by the rows that were added above it.
 fn outline(columns: u16) -> (CodeView, Vec<Step>) {
     let listing = recipe::outline();
     let mut code = CodeView::own(listing);

@@ -91,7 +91,7 @@ fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<FixLine>) {
 
     let named = advice.assumptions().named;
     let example = FixLine::Remark("In this run, the first response is lost.".to_owned());
-    // A phone's headline has no room for an assumption.
+    // A single assumption goes into the headline, except on a phone. Otherwise they are listed below it.
     if named.len() <= usize::from(!is_phone) {
         return (format!("Safe{}.", proviso(&named)), vec![example]);
     }

@@ -1,4 +1,6 @@
 //! The searches of the open challenge, which run in the background: for its par, and for the grade of a submission.
+//!
+//! A *submission* is a player's fix, or their claim that no faults can break the strategy.
 
 use std::sync::Arc;
 
@@ -9,7 +11,7 @@ use retryscope_core::internal::spec::RunSpec;
 use super::results::{Results, Slot};
 use crate::runs::task::{AnyTask as _, Spawner, Task};
 
-/// The results of the searches so far.
+/// A cache of the searches' results, so that an equal challenge or submission is not searched again.
 #[derive(Debug, Default)]
 pub(crate) struct Grades {
     pars: Results<ChallengeSpec, Option<usize>>,
@@ -31,7 +33,7 @@ pub(crate) enum Finished {
 }
 
 impl Grading {
-    /// Starts the search for the par, unless the file states it.
+    /// Starts the search for the par, unless the challenge's file states it, or asks for a fix (`Kind::Mend`).
     pub(super) fn of(challenge: &ChallengeSpec, grades: &Grades, spawner: &Spawner) -> Self {
         let par = challenge.rules().par;
         let needs_search = par.is_none() && challenge.challenge().kind != Kind::Mend;
@@ -114,6 +116,7 @@ impl<T: Clone + Send + 'static> Search<T> {
         let watched = challenge.watched_by(Arc::clone(&monitor));
         let own_monitor = Arc::clone(&monitor);
         let mut task = Task::default();
+        // Equal searches share a slot, so its address tells the spawner which jobs have the same result.
         task.start_with(&spawner.about(Arc::as_ptr(&slot).addr()), None, move |publisher| {
             let mut known = slot.lock();
             let result = known.clone().unwrap_or_else(|| search(&watched));

@@ -1,4 +1,4 @@
-//! The results of earlier searches, so that equal ones run only once. All seats of a room share them.
+//! The results of earlier searches, so that equal ones run only once. All players in a workshop share them.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

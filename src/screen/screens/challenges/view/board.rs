@@ -1,4 +1,4 @@
-//! The list of challenges on the projector of a room: how to join, and how far the seats have come.
+//! The list of challenges on a workshop's projector: how to join, and how far the players have come.
 //!
 //! ```text
 //! ─ Challenges ──────────────────────────────────────────── 24 seats ─

@@ -38,12 +38,13 @@ use crate::widgets::lines::{capped_u16, columns_in, indented, paragraph, skip_ro
 const WIDE: u16 = 116;
 /// The code keeps this height whatever its length, so that the stage stays in place.
 const CODE_ROWS: u16 = 11;
-/// The rows of the run and its heading that the code must leave.
+/// The code is shown only if this many rows remain for the stage and its heading.
 const RUN_ROWS: u16 = 17;
-/// The rows of the run and its heading that the settings must leave. A seat has the settings as buttons too.
+/// The list of settings shrinks to leave this many rows for the stage and its heading. In a seat it shrinks sooner,
+/// because the browser also shows the settings as buttons.
 const RUN_ROWS_MIN: u16 = 8;
 const SEAT_RUN_ROWS_MIN: u16 = RUN_ROWS;
-/// The same for the meaning of a value, which matters less than the run's status.
+/// The sentence that explains a value is dropped if it would leave fewer rows than this for the run and its status.
 const RUN_ROWS_WITH_STATUS: u16 = 10;
 const MESSAGE_ROWS_MAX: usize = 4;
 
@@ -75,7 +76,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         skip_rows(rest, if has_code { CODE_ROWS.into() } else { 0 })
     };
 
-    // The heading gives way to the first effect if a verdict describes the run too, or a phone would cut it anyway.
+    // `point` is the height that the stage needs to show the outcome, such as both charges. If the heading would take
+    // one of those rows, drop it, provided that a verdict describes the run too, or a phone would cut it anyway.
     let is_heading_optional = open.judged.is_some() || area.width < PHONE_BELOW;
     if is_heading_optional && run.height <= preview::heights(&Scene::whole(view.appearance, scene.trace)).point {
         return preview::draw_current(frame, run, &scene);
@@ -85,7 +87,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     preview::draw_current(frame, stage, &scene);
 }
 
-/// The run up to the clock, in the rows that it has at its end.
+/// The run as far as it has played. It is spaced like the finished run, so that its rows do not move meanwhile.
 fn scene<'a>(view: &ViewInput<'a>) -> Scene<'a> {
     let trace = view.trace();
     if view.clock.at >= trace.end() {

@@ -22,7 +22,7 @@ use crate::widgets::lines::{capped_u16, columns_in, styled, wrap, wrap_to_rows};
 
 /// The height of the status and the instructions.
 const PANEL_ROWS: u16 = 5;
-/// The most rows of a target's facts.
+/// The most rows for the *target*: the ledger and reports that a diagnosis challenge asks the player to reproduce.
 const TARGET_ROWS: usize = 3;
 
 pub(crate) struct ChallengeInput<'a> {
@@ -73,7 +73,8 @@ fn progress(input: &ChallengeInput<'_>) -> String {
     format!("{} of {}  ", rules.moves_in(input.edit.spec()), challenge.counted_moves(rules.moves as usize))
 }
 
-/// A challenge's player knows the lesson, but not the values of a scenario file.
+/// Translates a value of a scenario file into the words that the player knows from the lesson, such as `escalate` into
+/// "ask a person". A strategy has a `drift` if its retry changes the arguments.
 fn in_lesson_words(value: String, edit: &Edit) -> String {
     let strategy = &edit.spec().plain().strategy;
     match value.as_str() {

@@ -9,6 +9,8 @@ use crate::explain::causes::History;
 use crate::screens::game::buttons;
 use crate::screens::game::view::win::{Note, Weight, Win};
 
+/// The banner and notes for an accepted fix. `grade.told` is the grader's feedback, and a note's `Weight` decides which
+/// notes are dropped first on a small screen.
 pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
     let challenge = input.challenges.chosen_spec();
     let note = |heading, weight, text| Note { heading, text, weight };

@@ -60,7 +60,8 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
         (false, _) => format!("Under {}", name_of(fault)),
     };
 
-    // A false failure and an honest unknown can end with one effect too.
+    // "Only run 4 ends with exactly one charge" would be false if another run charged once, but reported "failed" or
+    // "unknown". So that wording needs every run to be right or *unsafe*: a duplicate, or a false "completed".
     let is_count_enough = |run: &Judged<'_>| run.kind == OutcomeKind::Right || is_unsafe(run.kind);
     if judged.len() == runs.rows.len() && judged.iter().all(is_count_enough) {
         format!("{condition}, {}.", which_are_right(&judged, &all, &once))
@@ -122,7 +123,7 @@ fn which_go_wrong(runs: &[Judged<'_>], all: &str, once: &str) -> String {
     match wrong[..] {
         [] if runs.is_empty() => "no run can be judged".to_owned(),
         [] if honest.is_empty() => format!("all {all} end with {once}"),
-        // An honest failure is not wrong, but its label says that something is missing.
+        // A true report of "failed" is not judged wrong. But the task is not done, so avoid "none goes wrong".
         [] if failures == runs.len() => format!("all {all} fail to do the task, and report that"),
         [] if failures > 0 => format!("no run has a duplicate, but {}", listed(&honest)),
         [] => format!("none of the {all} goes wrong, but {}", listed(&honest)),

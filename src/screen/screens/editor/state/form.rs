@@ -27,6 +27,7 @@ pub enum ValueKind {
     Constant(Value),
     /// An integer in this inclusive range.
     Number(u64, u64),
+    /// A duration, such as `30s`.
     Span,
     Text,
     /// An object or a list, with its initial value.
@@ -42,6 +43,7 @@ pub enum RowKind {
     Item,
     /// A possible member of a set, shown as yes or no.
     Member(String),
+    /// The "add" button at the end of a list.
     Addition,
 }
 
@@ -106,6 +108,8 @@ fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: 
     rows
 }
 
+/// The rows of a list. A *set*, whose items are words from the schema, gets a yes/no row for each word. Items that are
+/// objects get rows for their fields. Any list but a set ends with an "add" button for each kind of object.
 fn items_of(schema: &'static Value, items: &[Value], pointer: &str, depth: usize) -> Vec<Row> {
     let forms = forms(schema);
     let words = forms.iter().filter_map(|form| form["enum"].as_array()).flatten().filter_map(Value::as_str);
@@ -146,7 +150,7 @@ pub(super) fn yes_or_no() -> Vec<ValueKind> {
     [false, true].map(|value| ValueKind::Constant(value.into())).into()
 }
 
-/// A schema's alternatives, with references resolved.
+/// A schema's *forms*: its alternatives, with references resolved. For example, a strategy is a name or an object.
 fn forms(schema: &'static Value) -> Vec<&'static Value> {
     let schema = resolved(schema);
     let forms: Vec<&Value> = choices(schema).flat_map(forms).collect();

@@ -7,7 +7,8 @@ use super::form::{Row, RowKind, yes_or_no};
 
 const OPTIONS: [&str; 2] = ["keyLifetime", "material"];
 
-/// After a change of the key, removes the options or gives them the recipe's values. `before` is the run until now.
+/// Keeps these two fields valid after an edit. A key that has just become pinned gets the recipe's material arguments,
+/// and a key that is not pinned loses both fields. `before` is the run before the edit.
 pub(super) fn adapt(document: &mut Value, before: &RunSpec) {
     let strategy = &mut document["strategy"];
     if strategy["key"] == "pinned" && before.key().pin().is_none() {
@@ -27,7 +28,7 @@ fn remove_unless_pinned(strategy: &mut Value) {
     }
 }
 
-/// Leaves out the options of any other key, and lists the task's arguments below `material`.
+/// Drops the rows of both fields unless the key is pinned. Below `material`, adds a yes/no row for each argument.
 pub(super) fn with_their_rows(rows: Vec<Row>, document: &Value) -> Vec<Row> {
     let mut shown = Vec::new();
     for row in rows {

@@ -19,7 +19,8 @@ const FIRST_SPAN: &str = "30s";
 /// How many candidates are tried in one direction.
 const CANDIDATES_MAX: usize = 12;
 
-/// Remembers the row's custom value, and offers the remembered values instead of the schema's initial one.
+/// Remembers the row's custom value, and offers the remembered values instead of the schema's initial one. So a user
+/// who steps from an edited strategy to a preset, and back again, finds their edits. `custom` is keyed by JSON pointer.
 pub(super) fn keep(custom: &mut Vec<(String, Value)>, row: &mut Row) {
     let kind_of = |value: &Value| row.accepts.iter().position(|kind| is_of_kind(kind, value));
     if let Some(now) = row.value.clone().filter(|now| now.is_object() || now.is_array()) {

@@ -84,7 +84,7 @@ fn addition(row: &Row) -> &'static str {
         ("down", "an outage"),
     ];
     let [ValueKind::Composite(Value::Object(item))] = &row.accepts[..] else { return "an entry" };
-    // Only an agent needs no field.
+    // A new item has only its required fields, and an agent is the only item that requires none.
     if item.is_empty() {
         return "an agent";
     }

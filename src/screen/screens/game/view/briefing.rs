@@ -61,7 +61,7 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     paragraph(frame, rest, &wrapped(appearance, StyleRole::Title, target, columns_in(area)))
 }
 
-/// Shortens long code for a small screen, from the top.
+/// Shortens long code for a small screen, by dropping the lines that are marked as details, topmost first.
 fn without_details(mut code: CodeView) -> CodeView {
     const ROWS: usize = 7;
     while code.lines.len() > ROWS
@@ -99,12 +99,12 @@ impl Briefing<'_> {
 
     /// Returns the remaining area.
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) -> Rect {
-        /// A narrow prompt wraps, so this is more than beside the code.
+        /// More than in the side-by-side layout, because the prompt wraps on a narrow screen.
         const STAGE_AND_PROMPT_ROWS: u16 = 14;
         const STAGE_AND_PROMPT_ROWS_MIN: u16 = 12;
         let columns = columns_in(area);
         let rows = usize::from(area.height.saturating_sub(STAGE_AND_PROMPT_ROWS));
-        // These are set aside even if fewer deadlines are running, so that the code stays the same from stop to stop.
+        // These rows are reserved even if fewer deadlines are running, so that the code keeps its height between moves.
         let deadline_rows = match rows {
             0..=2 => 1,
             3..=7 => 2,

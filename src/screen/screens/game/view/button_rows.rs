@@ -16,13 +16,13 @@ const ROOMY_FROM: u16 = 100;
 pub(super) struct ButtonRows(Vec<(Rect, Button)>);
 
 impl ButtonRows {
-    /// A seat has none in its picture, because its page shows them.
+    /// Empty for a seat, because the browser's page has buttons of its own.
     pub(super) fn new(buttons: Vec<Button>, view: &ViewInput<'_>, columns: u16) -> Self {
         if view.is_seat() {
             return Self(Vec::new());
         }
 
-        // The chip of a key has a margin of its own.
+        // A key is drawn with a space on each side, so a small gap is enough.
         let gap = if columns < ROOMY_FROM { 1 } else { 2 };
         let mut next = Position::new(1, 0);
         let mut placed = Vec::new();

@@ -32,7 +32,8 @@ fn notes(input: &GameInput<'_>) -> Vec<Note> {
     if let Some(grade) = input.grade.filter(|grade| !grade.at_par && input.par.is_some()) {
         notes.push(note("Par", Weight::Shortfall, grade.told.clone()));
     }
-    // A moral is the cause in short.
+    // The *moral* is the level's one-sentence lesson, in the banner. It sums up the cause, so with a moral, the full
+    // cause gets a lower weight, and is dropped sooner on a small screen.
     let weight = if game.challenge().moral().is_some() { Weight::Explanation } else { Weight::Main };
     notes.push(note("Cause", weight, words::cause(game.trace())));
     if let Some(fix) = input.state.fix() {

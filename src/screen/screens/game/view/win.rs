@@ -38,6 +38,7 @@ pub(crate) struct Win<'a> {
     pub(crate) verdict: String,
     /// Whether the stage shows a run in which the player's fix fails. The banner is then not green.
     pub(crate) is_flawed: bool,
+    /// The level's one-sentence lesson, which follows the verdict in the banner.
     pub(crate) moral: Option<&'a Text>,
     pub(crate) notes: Vec<Note>,
     pub(crate) buttons: Vec<Button>,
@@ -56,7 +57,7 @@ pub(crate) enum Weight {
     Shortfall,
     /// What a search has tried, which no single run can show. It is always shown.
     Evidence,
-    /// It is shown if the stage still makes its point.
+    /// It is shown if the stage still has the rows to show the outcome, such as both charges of a duplicate.
     Main,
     /// It is shown if the whole run and the gaps still fit.
     Explanation,

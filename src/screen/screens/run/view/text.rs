@@ -1,4 +1,4 @@
-//! The band above the stage: the caption or a lesson page's text, with any code beside it or below it.
+//! The rows (the *band*) above the stage: a caption or a lesson page's text, with any code beside it or below it.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
@@ -28,6 +28,7 @@ pub(super) struct Text {
     is_code_beside: bool,
     /// The line about voting, which stands above the headline.
     voting: Option<Line<'static>>,
+    /// Whether that line gets a row even in a small window, because an audience votes and not a single user.
     is_voting_required: bool,
 }
 
@@ -36,7 +37,10 @@ impl Text {
     pub(super) fn new(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>, usual_rows: u16) -> Self {
         let is_page = input.view.is_lesson_page();
         let code = code_to_show(screen, input, scene);
-        let code_size = code.as_ref().map_or(Size::ZERO, |code| code::size(code, !is_page));
+        // Outside a lesson, code is generated from the settings. It gets a minimum width, so that the text beside it
+        // stays in place when the strategy changes.
+        let is_generated = !is_page;
+        let code_size = code.as_ref().map_or(Size::ZERO, |code| code::size(code, is_generated));
 
         // A page's short listing goes below the text, even if it would fit beside it.
         let short_rows_max = if is_page { FOLDED_LINES_MAX } else { 0 };
@@ -49,11 +53,13 @@ impl Text {
         let block = narration::text(input, scene, narration::Room { columns, rows, screen });
 
         let voting = if input.page.open_lesson().is_some() { page::voting_line(input.page, columns) } else { None };
-        let is_voting_required = voting.is_some() && input.page.lesson.room;
+        let has_audience = input.page.lesson.room;
+        let is_voting_required = voting.is_some() && has_audience;
         Self { block, columns, code, code_size, is_code_beside, voting, is_voting_required }
     }
 
-    /// Adds the rows that the finished page needs, so that nothing moves when its run ends.
+    /// Adds the text's minimum heights to those of the other bands. They are for the text that a page shows after its
+    /// run has played, so that the stage does not move then.
     pub(super) fn added_to(&self, others: Minimums) -> Minimums {
         let text = capped_u16(self.block.required_rows());
         let code = self.code_size.height;
@@ -63,7 +69,7 @@ impl Text {
 
     pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &Bands, input: &RunInput<'_>, scene: &Scene<'_>) {
         let band = bands.area(Band::Text);
-        // The page's own words and its code appear when its run has ended.
+        // While a page's run plays, a stand-in text is shown. The page's own words and code appear at the end.
         if let Some(interim) = page::interim_text(self.block.is_tall, input.page, scene, self.columns) {
             self.block = interim;
             self.code = None;
@@ -83,7 +89,8 @@ impl Text {
 
         if let Some(code) = &self.code {
             let area = if self.is_code_beside { beside } else { skip_rows(text_area, self.block.rows().into()) };
-            // The title goes into a spare row, or stays near the lines in a wide window.
+            // `code::draw` shows the listing's title only if it gets a row more than the code needs. Without that row,
+            // it may put a count of hidden lines at the right edge, so limit the width to keep that near the code.
             let height = area.height.min(self.code_size.height + 1);
             let width = area.width.min(self.code_size.width.max(CODE_COLUMNS_USUAL));
             code::draw(frame, Rect { height, width, ..area }, scene.appearance, code);

@@ -1,4 +1,5 @@
-//! The runs that share their scale, and where the progress bar ends. Both stay the same while a run plays.
+//! The time at which the progress bar ends, and the *peers*: other runs that are drawn to the same time scale. Both
+//! stay the same while a run plays.
 
 use retryscope_core::lesson::Pane;
 use retryscope_core::model::Time;
@@ -18,7 +19,7 @@ pub(super) fn end(input: &RunInput<'_>, scene: &Scene<'_>) -> Time {
     if input.view.is_lesson_page() {
         of_page(input.page.page_time(), scene)
     } else if input.live.is_some() && !scene.trace.has_ended() {
-        // The scale grows in steps, so that the marks stay in place in between.
+        // A live run keeps getting longer. Round its end up, so that the bar's marks do not move in every frame.
         let least = scene.until.as_ms().max(LIVE_MIN_MS);
         ROUND.into_iter().find(|round| *round >= least).map_or(scene.until, Time::from_ms)
     } else {
@@ -26,7 +27,8 @@ pub(super) fn end(input: &RunInput<'_>, scene: &Scene<'_>) -> Time {
     }
 }
 
-/// The page's moment, or the deadline that is running then. The length of the whole run would give away what follows.
+/// The end of the bar on a lesson page, which plays its run up to `moment`. If an attempt is waiting then, the bar
+/// extends to its timeout. The length of the whole run would give away what follows.
 fn of_page(moment: Time, scene: &Scene<'_>) -> Time {
     let attempt = Snapshot::at(scene.trace, moment).attempts().next_back();
     let end = match attempt {

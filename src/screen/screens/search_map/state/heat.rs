@@ -67,7 +67,8 @@ impl HeatMap {
 
     /// Computes a map that fills the screen.
     pub(crate) fn open_spec(&mut self, spec: &RunSpec, screen: Size, appearance: Appearance, spawner: &Spawner) {
-        // A circumstance such as a longer timeout would override the axis of that setting.
+        // A circumstance such as a longer timeout would override the axis of that setting. `flattened` writes such
+        // settings into the scenario itself (`plain`), where an axis can vary them.
         let spec = spec.flattened();
         let scenario = spec.plain();
         // The bar, the tabs and the keys have a row each.
@@ -147,8 +148,8 @@ impl HeatMap {
     }
 }
 
-/// Computes the next cells, and returns whether any remain. A run with a caveat gets no verdict, like one that has too
-/// many events.
+/// Computes the next cells, and returns whether any remain. A cell is `None` if its run has too many events, or a
+/// *caveat*: a problem that a right count hides, such as a request that is still in flight.
 fn advance(spec: &RunSpec, map: &mut Map) -> bool {
     let first = map.cells.len();
     let mut counts = map.counts;

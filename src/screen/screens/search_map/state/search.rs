@@ -1,4 +1,5 @@
-//! The search tab: the safety check of the current run's policy.
+//! The Search tab. It runs the current strategy under every combination of faults within the `bounds`, and looks for a
+//! *forbidden* outcome, such as a duplicate.
 
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
@@ -65,6 +66,7 @@ impl Setting {
 /// The parts of a complete check that [`Findings`] has no room for.
 #[derive(Debug)]
 pub(crate) struct Conclusion {
+    /// The runs that are checked besides the fault combinations, such as one in which every attempt fails.
     pub(crate) extra_runs: ExtraRuns,
     pub(crate) failure: Option<Failure>,
     pub(crate) assumptions: Assumptions,

@@ -1,4 +1,7 @@
 //! Renders the Search tab: its settings, the result, an example, and what was and was not tested.
+//!
+//! The search simulates every combination of faults (a *plan*), and some *extra runs*, such as a crash. It looks for
+//! the `target`, such as "a duplicate". A failure's `Trigger` says which of those runs found it.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -51,7 +54,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
     let SearchStatus { headline, mut lines } = status(appearance, search, &target, columns);
     let mut bars = findings.map_or_else(Vec::new, |findings| bars(appearance, findings, columns));
 
-    // The bars count fault combinations, so they would contradict a failure that is none of them.
+    // The bars count only fault combinations. If those all pass but an extra run fails, the bars would suggest a pass.
     let fails_elsewhere = findings.is_some_and(|found| found.forbidden == 0) && search.counterexample().is_some();
     let headline_rows = wrap(&headline, columns - 2).len();
     if fails_elsewhere || headline_rows + lines.len() + bars.len() + notes.len() > usize::from(area.height) {
@@ -104,7 +107,8 @@ fn notes(search: &Search, input: &ViewInput<'_>, columns: usize) -> Vec<Line<'st
 fn example(failure: &Failure) -> String {
     let result = wording::outcome(failure.counterexample.kind);
     match failure.trigger {
-        // Its result may be an effect with other arguments, which no outcome names.
+        // A witness is a run that breaks an assumption of the policy. It may end in one charge of the wrong amount, for
+        // which `result` has no words.
         Trigger::Witness => format!("Example: {}. It can {}.", failure.describe(), harm_of(failure)),
         Trigger::Faults => {
             format!("Smallest example: {}. Result: {result}.", wording::faults(&failure.counterexample.plan))

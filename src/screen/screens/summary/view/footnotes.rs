@@ -37,7 +37,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     let mut text = TextBlock::default();
     text.add(Priority::Low, [Line::default()]);
 
-    // A page's own headline gives the totals.
+    // The totals ("7 of 16 runs end in a duplicate") go below the table only on a lesson page without a headline.
     if let Some(lesson) = input.open_lesson().filter(|lesson| lesson.staging().headline.is_none()) {
         let priority = if lesson.is_at_end() { Priority::High } else { Priority::Required };
         text.add(priority, wrapped(appearance, StyleRole::Title, &totals(input, columns), columns));
@@ -77,7 +77,7 @@ fn add_fix(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_r
     }
 
     let Some(rewording) = rewording::line(input, columns) else {
-        // Only the standard table ends with the talk's closing words.
+        // This is not the table of the 16 standard runs, so state the recipe in place of the talk's closing words.
         let mut lines = wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns);
         lines.extend(prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
         let priority = if input.view.is_lesson_page() { Priority::Required } else { Priority::High };
@@ -89,7 +89,7 @@ fn add_fix(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_r
     let closing = best_fit(appearance, &CLOSING, columns);
     text.add(Priority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
 
-    // A lesson's recipe has named the command already.
+    // `NEXT_STEP` names the command that writes the code. A lesson with a recipe page has shown it already.
     if !input.open_lesson().is_some_and(LessonState::has_recipe) {
         let yields_to_gaps = screen_rows >= GAPS_FROM && !input.view.is_lesson_page();
         let priority = if yields_to_gaps { Priority::Spacing } else { Priority::Required };

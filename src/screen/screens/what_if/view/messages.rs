@@ -49,7 +49,7 @@ fn selected_name(trace: &Trace, what_if: &WhatIf) -> String {
     what_if.in_flight().map(|message| wording::message_name(trace, message)).unwrap_or_default()
 }
 
-/// What the selected option changes. `is_idle` says that none changes the outcome.
+/// What the selected option changes. `is_idle` says that no option changes the outcome.
 fn headline(trace: &Trace, what_if: &WhatIf, is_idle: bool) -> String {
     let name = selected_name(trace, what_if);
     let option = match (&what_if.alternatives, what_if.chosen()) {

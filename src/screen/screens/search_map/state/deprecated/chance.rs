@@ -11,7 +11,7 @@ use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::{named_contracts, own_first};
 use crate::runs::task::Task;
 
-/// The pruning threshold. The resulting error bound is shown.
+/// Branches that are less probable than this are not explored.
 const CUT: f64 = 1e-9;
 
 #[derive(Clone, Debug, PartialEq)]

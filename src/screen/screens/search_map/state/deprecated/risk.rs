@@ -1,4 +1,6 @@
 //! The share of continuations that end in a duplicate, along a run. No screen shows it; it is a released type.
+//!
+//! A *continuation* is one way in which the run could go on from a given moment, with or without further faults.
 
 use retryscope_core::model::Scenario;
 use retryscope_core::search::Bounds;
