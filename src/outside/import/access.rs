@@ -23,7 +23,7 @@ const READ_VERBS: &str = "get list read search find fetch query grep glob ls cat
     browse think calculate tests lint sleep screenshot navigate summarize analyze pytest compile explore locate";
 /// Verbs that read at either end of a name. Between other words they are nouns, as in `share_view_link`.
 const OUTER_READ_VERBS: &str = "view show count compute translate download";
-/// Those that are never the object of a write, so that `refund_lookup` reads.
+/// Read verbs that are never the object of a write, so that `refund_lookup` reads.
 const TRAILING_READ_VERBS: &str = "get read search fetch lookup describe retrieve";
 /// Words that read only at the start of a name: `check_stock` does, but `cash_check` does not.
 const LEADING_READ_VERBS: &str = "check validate preview wait poll watch diff stat health head estimate";
@@ -43,7 +43,7 @@ const CHANGE_VERBS: &str = "execute exec replace increment incr decrement decr b
     rewrite purge destroy erase truncate prune clear mutate toggle enable disable assign unassign approve reject revoke \
     undo restart rebuild reindex renew redeem consume withdraw acknowledge ack dequeue pop invoke rotate unsubscribe \
     give forward boost launch generate activate deactivate mint settle";
-/// Those that are also nouns, as in `get_credit_score`.
+/// Words like `CHANGE_VERBS` that are also nouns, as `credit` is in `get_credit_score`.
 const CHANGE_NOUNS: &str = "reset sync import move copy archive lock claim mark credit debit grant push drop close fix \
     trigger rollback void share sign vote";
 /// Read verbs that are not the start of a compound noun, as `view` is in `view_count_reset`.

@@ -109,7 +109,7 @@ impl Analysis {
         let source = Text::new(&format!("{} ({}{order_only})", file.name, task.format));
         let task_trace = run::trace(task, proposal.scenario.clone(), source);
         let mut trace = file.record.as_ref().unwrap_or(&task_trace).clone();
-        // A real client has no strategy but the one that explains it.
+        // A saved run of a real client does not say how that client retries, so it gets the inferred strategy.
         if file.record.is_some() && trace.observed().is_some() {
             trace.set_strategy(proposal.scenario.strategy.clone());
         }

@@ -66,7 +66,8 @@ pub(super) fn count_effects(task: &mut Task, coverage: Coverage) -> bool {
     true
 }
 
-/// Makes an ordinary error ambiguous if its task repeats the call. Transcripts decide this with the steps in between.
+/// An error such as "something went wrong" counts as no effect, but becomes ambiguous if the task sends the same call
+/// twice. So does a refusal whose call later succeeds. Transcripts have their own version of this rule.
 pub(super) fn suspect_repeated_errors(calls: &mut [Call]) {
     let request_of = |call: &Call| call.payload_with_any_ids().map(|payload| payload.stable);
     let mut uses: HashMap<Option<Fingerprint>, usize> = HashMap::new();
@@ -137,7 +138,8 @@ fn count_from_client(task: &mut Task) {
     ));
 }
 
-/// A service may write for a replay too, to a log or a key table. Lesser writes are not the task's effect.
+/// A service may write for a replay too, to a log or a key table. So if one delivery inserts a row and another only
+/// overwrites one, the overwrite is no effect. A delivery with fewer writes of the same kind becomes uncertain.
 fn discount_bookkeeping(task: &mut Task) {
     let strongest = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
     for delivery in task.deliveries_mut() {
@@ -285,7 +287,8 @@ fn count_from_service(task: &mut Task, is_observed: bool, coverage: Coverage) {
     }
 }
 
-/// If calls may belong to different tasks, only the effects of one certain part count. The others are uncertain.
+/// A *part* is a group of calls that certainly belong together. Two parts with one effect each may be two tasks and no
+/// duplicate, so only the part with the most effects counts. The effects of the others become uncertain.
 fn discount_other_parts(task: &mut Task) {
     if task.calls.iter().all(|call| call.part == task.calls[0].part) {
         return;

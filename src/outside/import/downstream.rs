@@ -50,6 +50,7 @@ pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
 }
 
 impl Contribution {
+    /// Adds this to the delivery during which the call was made, unless the log shows that delivery's own writes.
     pub(super) fn credit(self, delivery: &mut Delivery) {
         if delivery.write_kind.is_some() || delivery.has_own_effects {
             return;

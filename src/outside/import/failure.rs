@@ -26,7 +26,8 @@ pub(super) const fn to_outcome(reading: Reading) -> Outcome {
     }
 }
 
-/// Whether a request with this status added no effect. If it found another in progress, that one has its own record.
+/// Whether a request with this status added no effect. That includes a request whose key was in use by another: any
+/// effect is counted for that other request.
 pub(super) fn is_rejection(status: u16) -> bool {
     let reading = reader::read(Input::status(status), Call::default());
     reading.kind == Kind::Rejection || reading.rule == Rule::KeyInUse

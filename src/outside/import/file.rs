@@ -161,7 +161,8 @@ impl FileSink<'_> {
         Ok(())
     }
 
-    /// Gives a service's name to the spans from `first_span` on that have its placeholder.
+    /// Fills in the service of the spans from `first_span` on. Their container names it, so until that ends they have a
+    /// placeholder: an empty name in OTLP, or a process id such as `p1` in Jaeger.
     fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
         for span in &mut self.contents.spans[first_span..] {
             if let Some(name) = name_of(&span.service) {

@@ -138,6 +138,7 @@ fn suggests_unintended_repeat(call: &Call) -> bool {
         return true;
     }
     match call.link {
+        // The same arguments were sent again without a failure. "201 Created" says that this made something new.
         Some(Link::Repeat) => call.status() == Some(201),
         Some(_) => true,
         None => false,
@@ -161,6 +162,7 @@ impl KeyBehavior {
 
 impl Finding {
     pub(super) fn new(kind: FindingKind, task: &Task, file: &Text) -> Self {
+        // A call's link is the reason why it belongs to the task, such as a shared key. Weaker reasons sort last.
         let weakest_link = task.calls.iter().filter_map(|call| call.link).max();
         let calls: Vec<FindingCall> =
             task.calls.iter().take(LISTED_MAX).map(|call| FindingCall::new(call, task)).collect();

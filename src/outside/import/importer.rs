@@ -93,7 +93,8 @@ impl Importer {
     /// Judges every task.
     pub fn finish(self) -> Analysis {
         let Self { options, files, contents, .. } = self;
-        // With `--trace`, the conversation that has the original may not be selected.
+        // A resumed session copies earlier calls, and only one conversation, the *owner*, counts each. `--trace` may
+        // exclude that owner, so with it every conversation counts its own copy.
         let compared = if options.given.selection.trace.is_some() { &[] } else { contents.as_slice() };
         let owners = Owners::new(compared.iter().map(|contents| &contents.transcripts));
         let calls = CallIndex::new(contents.iter().map(|contents| &contents.transcripts));

@@ -1,6 +1,6 @@
 //! Recognises the URLs of model APIs.
 
-/// Parts of the URLs of model APIs.
+/// `enerateContent` lacks its first letter, to match Gemini's `generateContent` and `streamGenerateContent`.
 const MODEL_URLS: [&str; 4] = ["/chat/completions", "enerateContent", "api.openai.com", "api.anthropic.com"];
 
 /// Whether a host, path or URL belongs to a model API.

@@ -47,7 +47,8 @@ enum Certainty {
     Default,
 }
 
-/// `recorded` is the scenario of a record, which knows the task and perhaps the service.
+/// If the log is a run that the lab or the simulator saved, `recorded` is its scenario. That names the task, and may
+/// describe the service.
 pub(super) fn propose(task: &Task, recorded: Option<&Scenario>) -> Proposal {
     let call_count = task.calls.len();
     let task = &merge_redeliveries(task.clone());
@@ -99,7 +100,8 @@ fn is_redelivery(call: &Call, next: &Call) -> bool {
     call.succeeded() || next.sent_at < ended_at
 }
 
-/// For a service behind the lab's proxy, a record has only a name.
+/// Whether a saved run has the service's real settings. For a service behind the lab's proxy it has only a name, and
+/// the default settings.
 fn is_fully_recorded(contract: &Contract) -> bool {
     let default = Contract::default();
     let has_default_name = contract.name == default.name;

@@ -10,10 +10,11 @@ use serde_json::{Map, Value};
 pub(super) use self::builder::trace;
 use super::task::{self, Call, Outcome, is_success};
 
-/// Leaves room for the levels of a record around the arguments.
+/// A saved run nests the arguments in further objects, and must still be within the depth limit when it is read back.
 const ARGUMENT_DEPTH_MAX: usize = DEPTH_MAX / 2;
 
-/// A call's arguments, without any that a scenario reserves for another type.
+/// A call's arguments for a scenario. A scenario checks `customer` and `amountCents`, so if either is invalid there,
+/// both are dropped.
 pub(super) fn scenario_args(mut map: Map<String, Value>) -> Args {
     map.values_mut().for_each(|value| make_storable(value, ARGUMENT_DEPTH_MAX));
     Args::new(map.clone()).unwrap_or_else(|_| {
@@ -64,6 +65,6 @@ pub(super) fn received_response(call: &Call) -> Option<ReceivedResponse> {
             |delivery: &task::Delivery| agrees(delivery) && delivery.responded_at.is_none_or(|at| at <= end.at);
         call.deliveries.iter().position(is_in_time).or_else(|| call.deliveries.iter().position(agrees))
     });
-    // The request must be sent and arrive first.
+    // The request arrives at least 1 ns after it was sent, so its response arrives at least 2 ns after.
     Some(ReceivedResponse { at: end.at.max(call.sent_at + 2), outcome: end.outcome, delivery })
 }

@@ -6,5 +6,6 @@ use retryscope_core::trace::Trace;
 #[derive(Debug)]
 pub(super) struct SourceFile {
     pub name: Text,
+    /// The file's contents, if it is a run that the lab or the simulator saved.
     pub record: Option<Trace>,
 }

@@ -41,9 +41,9 @@ const RUNNER_WORDS: &str = "bash shell sh terminal powershell cmd command exec e
 /// What such tools run, and where.
 const RUNNER_OBJECTS: &str = "code script cell file snippet commands in on remote local async sync background safe \
     unsafe tool javascript container pod";
-/// Those that name a shell beyond doubt.
+/// The words of `RUNNER_WORDS` that name a shell beyond doubt.
 const SHELL_WORDS: &str = "bash shell sh terminal powershell cmd exec";
-/// Those that name an interpreter of another language.
+/// The words of `RUNNER_WORDS` that name an interpreter of another language.
 const INTERPRETER_WORDS: &str = "python ipython js repl";
 /// The arguments in which such tools take their source.
 const COMMAND_FIELDS: [&str; 4] = ["command", "cmd", "commands", "input"];
@@ -114,7 +114,8 @@ pub(super) struct ToolUse {
     pub kind: ToolKind,
     pub access: Access,
     pub payload: Payload,
-    /// `None` unless the tool runs a command or code.
+    /// Its place in the command line, which decides whether the line's error is its own. `None` unless the tool runs a
+    /// command or code.
     pub step: Option<Step>,
     /// Whether `--write-tool` or `--read-tool` decided its access.
     pub is_declared: bool,

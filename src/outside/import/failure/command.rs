@@ -106,7 +106,7 @@ impl<'a> Output<'a> {
 
     /// The handle of a command that has not finished.
     pub(in crate::import) fn running_handle(self) -> Option<&'a str> {
-        let header = self.parts().0;
+        let (header, _) = self.parts();
         let notice = if header.is_empty() { first_line(self.text) } else { header };
         let (_, rest) = RUNNING.iter().find_map(|marker| notice.split_once(marker))?;
         rest.split(|letter: char| !letter.is_alphanumeric() && letter != '_' && letter != '-').next()
@@ -195,7 +195,7 @@ impl Step {
     }
 
     fn failure(&self, output: Output<'_>) -> Outcome {
-        let printed = output.parts().1;
+        let printed = output.printed();
         if output.exit_code.is_none() && read_logged(printed, true).rule == Rule::NotRun {
             return Outcome::REJECTED;
         }
@@ -222,7 +222,7 @@ impl Step {
 
     /// With `-s`, curl reports a failure only by its exit code, or by the status that `-w` prints.
     fn curl_failure(&self, output: Output<'_>) -> Option<Outcome> {
-        let printed = output.parts().1;
+        let printed = output.printed();
         let in_message = printed.split_once("curl: (").and_then(|(_, rest)| rest.split(')').next()?.parse().ok());
         // With `-sv`, only the trace shows that no connection was made.
         let never_connected = printed.contains("* Failed to connect to ") && !printed.contains("* Connected to ");
@@ -243,6 +243,7 @@ impl Step {
             // A partial or empty response, or a failure while sending or receiving.
             Some(18 | 52 | 55 | 56 | 92) => Some(Outcome::Reset),
             _ => match printed.split_whitespace().next_back()?.rsplit([':', '=', '}']).next()? {
+                // `-w '%{http_code}'` prints 000 if no response arrived.
                 "000" => Some(Outcome::AmbiguousError),
                 word => word.parse().ok().filter(|status| (400..=599).contains(status)).map(Outcome::Status),
             },

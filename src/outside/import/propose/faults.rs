@@ -43,7 +43,7 @@ pub(super) fn of_calls(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
     faults.collect()
 }
 
-/// A client that carried on after a read, as if nothing had happened, is assumed to have read stale data.
+/// If a read came after the effect, and the client still retried or gave up, that read is assumed to have been stale.
 pub(super) fn of_lookups(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
     let first_effect = task.deliveries().flat_map(|delivery| &delivery.effects).min();
     let latency = baseline.network.latency.as_ms() * MILLISECOND_NS;

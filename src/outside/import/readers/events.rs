@@ -47,6 +47,7 @@ struct Event {
     kind: EventKind,
     /// In nanoseconds. It is final once the whole file has been read.
     at: u64,
+    /// The `at` of the line, whose unit may be in doubt: 1772366400 can be seconds or milliseconds.
     reading: Reading,
     line: usize,
     call: String,

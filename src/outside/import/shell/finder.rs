@@ -75,7 +75,8 @@ impl Finder {
         let waits = commands.iter().any(|command| command.words[0] == "wait");
         let preconditions = preconditions::of_commands(&commands);
         for (mut command, own) in commands.into_iter().zip(preconditions) {
-            // The output of an inner line may go anywhere.
+            // In `echo ready && curl ...`, an output without "ready" shows that curl did not run. Inside a wrapper, the
+            // output may be redirected, so only the preconditions of the outermost line count.
             let preconditions = if scope.depth == 0 { own } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);
@@ -174,7 +175,7 @@ impl Finder {
         let identity = Value::Object(Map::from_iter([(format!("$ {} {subcommand}", scope.target), json!(fields))]));
         let known = self.writes.iter_mut().find(|write| write.program == program && write.identity == identity);
         if let Some(write) = known {
-            // Either of the two may have run.
+            // The line has the same write twice. If the first did not run, the second still may have.
             write.step.preconditions = Preconditions::default();
         } else if self.writes.len() < WRITES_MAX {
             let step =

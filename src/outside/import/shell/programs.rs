@@ -15,7 +15,7 @@ use crate::import::tool_kind::ToolKind;
 const INTERPRETERS: &str = "python py node deno bun tsx ts-node ruby php perl bash sh zsh pwsh go mongosh mongo";
 /// Programs that run a named script or task of a project.
 const TASK_RUNNERS: &str = "npm pnpm yarn make just task rake rails java dotnet mix";
-/// The options of those and of interpreters that take a value.
+/// The options of task runners and interpreters that take a value.
 const RUNNER_OPTIONS: &str = "-d -r -C -F -W -X --filter --prefix --cwd --dir --workspace --require --import --loader";
 const SCRIPT_EXTENSIONS: &str = "sh bash py js mjs cjs ts mts rb php pl ps1";
 const DATABASE_CLIENTS: &str = "psql mysql mariadb sqlite sqlcmd duckdb clickhouse-client cqlsh bq";
@@ -24,7 +24,7 @@ const SENDERS: &str =
     "mail mailx sendmail msmtp mutt swaks sbatch qsub mosquitto_pub kafka-console-producer kafka-console-producer.sh";
 /// Subcommands that reach outside the machine, whatever the program.
 const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund transfer invite publish pub trigger";
-/// Programs whose first operand is any word.
+/// Programs whose operands may be any word, so that `grep send log.txt` is not taken for a write.
 const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
     which type sed awk wc diff poetry uv conda docker podman kind";
 /// Further programs that search or change their standard input, and take any word for that.

@@ -22,7 +22,8 @@ pub(super) enum Separator {
     /// `;`, `&`, a line break or nothing.
     Sequence,
     And,
-    /// `&&` after an assignment that starts a chain. Assignments are not kept as commands.
+    /// `&&` after an assignment that starts a chain, as in `A=1 && curl ...`. Assignments are not kept as commands, so
+    /// this marks `curl` as the start of the chain.
     FirstAnd,
     /// `||`, or anything that is not known.
     #[default]

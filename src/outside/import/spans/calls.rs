@@ -29,6 +29,7 @@ pub(super) struct CallNode {
     /// Its outermost wrapper, or else its own span.
     pub outermost: usize,
     pub call: Call,
+    /// Identifies what was called, such as the method, path and query. A retry has the route of its first attempt.
     pub route: Fingerprint,
     pub access: Access,
     pub task_name: Option<Fingerprint>,
@@ -189,7 +190,8 @@ impl<'a> Builder<'a> {
             return Some(node);
         }
 
-        // The trace context was injected above the span of the request itself. The wrapper's latest call is meant.
+        // The server names the tool or SDK span as its parent, and not the request inside it. Take the last call that
+        // this wrapper sent before the server's span began, or else its first.
         let nodes = self.wrapped.get(&owner)?;
         let sent = nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= self.tree.spans[index].start);
         Some(nodes[sent.saturating_sub(1)])

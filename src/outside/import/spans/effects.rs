@@ -85,7 +85,8 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
     warnings
 }
 
-/// With `--effect`, a request without such a span had no effect. Unless `--match` names it, it is not expected to.
+/// With `--effect`, a request without a matching span had no effect. Without `--match`, such a request is taken for a
+/// read, so that it is not reported as a missing effect.
 fn trust_declared_effects(calls: &mut Calls, options: &TrackedOptions) {
     for node in &mut calls.nodes {
         if options.given.selection.calls.is_empty() && !node.call.deliveries.is_empty() {
@@ -97,7 +98,8 @@ fn trust_declared_effects(calls: &mut Calls, options: &TrackedOptions) {
     }
 }
 
-/// The transaction boundaries of each piece of work and database, in time order.
+/// The statements such as `BEGIN` and `COMMIT` in time order, by piece of work and database. A span's *work* is the
+/// nearest handler at or above it, or else its topmost ancestor.
 type Boundaries = HashMap<(Fingerprint, Fingerprint), Vec<TimedBoundary>>;
 
 struct Attributor<'a> {

@@ -121,7 +121,7 @@ impl<'a> Traffic<'a> {
         traffic
     }
 
-    /// Whether such a call explains the orphan. Each explains only one.
+    /// Whether a successful call without a server span explains the orphan. Each such call explains only one.
     fn take_undelivered_success(&mut self, orphan: &'a Span, request: &'a Request) -> bool {
         let left = self.undelivered_successes.entry((&orphan.trace, endpoint(request))).or_default();
         let has_call = *left > 0;

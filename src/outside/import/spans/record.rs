@@ -188,7 +188,7 @@ impl SpanRecord {
         }
         let message = self.error_message();
         if status.is_some() || self.method().is_some() {
-            // With a status, only the head of the response arrived.
+            // A failed span with a successful status got the headers of the response, but not its whole body.
             let fallback = status.map_or(without_response, Outcome::Status);
             return Some(failure::of_transport_error(&message).unwrap_or(fallback));
         }
@@ -210,6 +210,7 @@ impl SpanRecord {
         match self.grpc_outcome() {
             // The server noticed that its client had left, perhaps after the work was done.
             Some(outcome) => outcome.status(),
+            // nginx logs 499 if the client left before the response, so no status was sent.
             None if self.http_status().is_some() => self.http_status().filter(|status| *status != 499),
             None if self.has_failed => Some(500),
             None => (self.end.is_some() && self.method().is_none()).then_some(200),

@@ -292,13 +292,13 @@ fn access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &Tr
 
 /// Whether an attribute holds an idempotency key, such as `http.request.header.idempotency-key`.
 fn is_key_attribute(name: &str) -> bool {
-    // Most attributes fail the first test, which is much cheaper.
+    // The endings are those of "key", "token" and "id". This cheap test rules out most attributes.
     ["ey", "EY", "en", "EN", "id", "Id", "ID"].iter().any(|ending| name.ends_with(ending))
         && !name.contains("response")
         && (fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last)))
 }
 
-/// Whether an attribute is the one that `--key` names, or else has a usual name for a key.
+/// Whether an attribute is the one that `--key-attribute` names, or else has a usual name for a key.
 fn holds_key(name: &str, options: &TrackedOptions) -> bool {
     match &options.given.selection.key {
         Some(wanted) => {

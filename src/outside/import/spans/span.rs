@@ -225,7 +225,7 @@ fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement>
         // A commit that failed may still have been applied.
         Statement::Transaction(Boundary::Commit) if record.has_failed => None,
         Statement::Write(_) if !options.given.selection.effects.is_empty() => None,
-        // So may a write whose response was lost.
+        // A write that timed out or lost its connection may have been applied. After any other error, it wrote nothing.
         write @ Statement::Write(_) if record.has_failed => {
             let outcome = failure::of_span_error(&record.error_message());
             Some(if matches!(outcome, Some(Outcome::TimedOut | Outcome::Reset)) { write } else { Statement::Read })

@@ -24,7 +24,8 @@ use crate::import::{count, downstream};
 /// How long after a success an equal request in a HAR file is a repeat. The file may span a whole browser session.
 const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
 
-/// The calls at one depth, in sending order. Their `outer` refers to the level above.
+/// The calls at one depth, in sending order. An agent's `POST /orders` is at depth 0, and the `POST /charges` that the
+/// shop makes for it at depth 1. A call's `outer` names the request in the level above for which it was made.
 #[derive(Default)]
 struct Level {
     nodes: Vec<CallNode>,
@@ -73,7 +74,7 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
         let depth = levels.len();
         let members = level.nodes.into_iter().zip(level.roots).collect();
         for members in split_into_tasks(members, &level.memberships, |(node, _)| &mut node.call) {
-            let root = members[0].1;
+            let (_, root) = members[0];
             let nodes = members.into_iter().map(|(node, _)| node).collect();
             let task = builder.task(nodes, levels.last_mut());
             if depth > 0 {
@@ -155,7 +156,8 @@ impl Builder<'_> {
 
         // Agents repeat harmless tools on purpose, and without a service's spans only the name tells which those are.
         let may_repeat = !node.is_from_tool || node.access == Access::Create || node.server.is_some();
-        // After a deletion, an equal call is a new task.
+        // An equal call after a success counts as a repeat only within one *turn*. A deletion starts a new turn,
+        // because ordering, cancelling and ordering again is intended.
         let turn =
             if may_repeat { Some(Fingerprint::of((trace, self.surroundings.deletions_before(node)))) } else { None };
 

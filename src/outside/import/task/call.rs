@@ -17,6 +17,7 @@ use crate::import::write_kind::WriteKind;
 pub(in crate::import) struct Call {
     /// The arrival time if the client's side was not logged.
     pub sent_at: u64,
+    /// Whether the log has the client's side of the call, and not only the service's.
     pub has_client: bool,
     /// How it ended for the client.
     pub end: Option<End>,
@@ -58,9 +59,10 @@ pub(in crate::import) enum Outcome {
     Reset,
     /// No connection was made.
     NotSent,
-    /// An ordinary error that is worded like a refusal. It counts as no effect, unless the same call then succeeds.
+    /// An error message that is worded like a refusal. It counts as no effect, unless the same call then succeeds.
     Declined,
-    /// Any other ordinary error. It counts as no effect, unless the same call is repeated.
+    /// An error message without a known cause, such as "something went wrong". It counts as no effect, unless the same
+    /// call is repeated.
     Failed,
     /// An error without a status that may have followed an effect.
     AmbiguousError,
@@ -220,7 +222,9 @@ impl Call {
         self.outcome().map_or(self.has_client, Outcome::is_ambiguous)
     }
 
-    /// The facts for grouping that the call itself has. All calls share one scope and turn, until the reader says more.
+    /// The facts by which calls are grouped into tasks. `route` identifies what was called. It also fills in for the
+    /// client, the scope (a trace or conversation) and the turn, so that those separate no calls unless they are
+    /// replaced.
     pub(in crate::import) fn logged(&self, route: Fingerprint) -> LoggedCall<'_> {
         let last_delivery = self.deliveries.last();
         let (ended_at, succeeded) = match (self.end, last_delivery) {

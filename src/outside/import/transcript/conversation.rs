@@ -45,7 +45,7 @@ pub(super) struct Conversation {
     pub is_in_session: bool,
     /// How many commands that are not recognised as writes ran again after a timeout.
     pub rerun_commands: usize,
-    /// Those that have timed out, and have not run again yet.
+    /// The commands that are not recognised as writes, have timed out, and have not run again yet.
     timed_out_commands: HashSet<Fingerprint>,
     /// The limits that its calls reached, each with the call's line.
     pub limits: Vec<(Limit, usize)>,
@@ -164,7 +164,8 @@ impl Conversation {
     }
 
     pub(super) fn add(&mut self, entry: Entry, stamp: Stamp, format: Option<Format>, options: &TrackedOptions) {
-        // The run screen needs a few nanoseconds between the events of one call.
+        // Without timestamps, steps serve as nanoseconds. A gap of 10 leaves room for a request to arrive between its
+        // call and its result.
         self.step += 10;
         self.is_in_session |= stamp.is_in_session;
         match entry {
@@ -352,7 +353,8 @@ impl Conversation {
         }
     }
 
-    /// A log may repeat a result under its call's id. But all calls to a tool share its name, so each answers only one.
+    /// A second result for a call's id is only a repeated line. But if the id is empty or a tool's name, many calls
+    /// share it, so a result with no call waiting belongs to a call that the log lacks.
     fn is_orphan(&self, id: &str) -> bool {
         self.open.get(id).is_none_or(|waiting| waiting.is_empty() && self.is_shared_id(id))
     }

@@ -12,7 +12,8 @@ pub(super) struct ConversationId {
     pub position: usize,
 }
 
-/// For each call, the longest conversation that has it. That one counts and judges the call.
+/// For each call, its *owner*: the longest conversation that has it, with that conversation's number of calls. Only the
+/// owner counts and judges the call.
 #[derive(Debug, Default)]
 pub(in crate::import) struct Owners(HashMap<Fingerprint, (usize, ConversationId)>);
 

@@ -52,7 +52,8 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     let part = earlier.calls[0].part;
     for call in &mut earlier.calls {
         call.part = part;
-        // They were inferred from the responses, and are inferred again below.
+        // A transcript's deliveries (arrivals at the service) are only inferred from its responses. `count_effects`
+        // infers them again for the joined task.
         call.deliveries.clear();
     }
     earlier.last_message = later.last_message;

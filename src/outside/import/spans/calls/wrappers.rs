@@ -15,7 +15,8 @@ use crate::import::task::{Call, End, Key, Outcome};
 
 impl Builder<'_> {
     pub(super) fn inherit_from_wrappers(&mut self) {
-        // How many calls each wrapper has completed on each route. Its next call there is another task.
+        // A *route* identifies what was called, such as `POST /charges`. This counts each wrapper's successes on each
+        // route: if one tool run charges twice without a failure, those are two tasks.
         let mut completed: HashMap<(usize, Fingerprint), usize> = HashMap::new();
         // The first route that each tool calls in a trace.
         let mut first_routes: HashMap<Fingerprint, Fingerprint> = HashMap::new();

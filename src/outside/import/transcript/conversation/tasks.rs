@@ -130,7 +130,8 @@ fn group(writes: &[Write]) -> Vec<Membership> {
         if write.call.outcome() == Some(Outcome::Declined) {
             call.arguments.get_or_insert(&empty);
         }
-        // Agents repeat other tools on purpose, and the user may ask for the same thing again.
+        // `turn` lets an equal call after a success count as a repeat. Only tools that create get one, because agents
+        // repeat others on purpose. It changes when the user speaks or the agent undoes something.
         if write.access == Access::Create {
             call.turn = Some(Fingerprint::of((write.turn, write.undo_count)));
         }
