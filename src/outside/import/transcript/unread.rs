@@ -75,6 +75,7 @@ impl UnreadCalls {
         self.resembling += resembling.len();
     }
 
+    /// `found` are the objects in one record that look like calls, and `read` is how many calls a reader took from it.
     fn add_calls(&mut self, found: &[&Value], read: usize) {
         if found.len() > read {
             let ids = found.iter().filter_map(|call| ID_KEYS.iter().find_map(|key| call[key].as_str()));
@@ -97,6 +98,7 @@ pub(in crate::import) fn has_call_keys<'a>(mut keys: impl Iterator<Item = &'a St
 
 /// Whether JSON text may have a tool call in it. This is much cheaper than parsing it.
 pub(in crate::import) fn may_have_call(json: &[u8]) -> bool {
+    // Without their first letters, `ool` and `unction` match both `tool` and `Tool`, `function` and `Function`.
     ["ool", "TOOL", "unction", "action", "arguments"]
         .iter()
         .any(|part| memchr::memmem::find(json, part.as_bytes()).is_some())
@@ -106,7 +108,7 @@ pub(in crate::import) fn may_have_call(json: &[u8]) -> bool {
 pub(super) fn requested_calls(output: &Value) -> Vec<(String, String)> {
     let parsed = output.as_str().and_then(crate::evidence::json_size::parse);
     let output = parsed.as_ref().unwrap_or(output);
-    // LangChain keeps the provider's own form of the calls there.
+    // LangChain keeps the provider's own form of the calls in `additional_kwargs`, which `find_calls` would skip.
     let found =
         [output, &output["additional_kwargs"]].into_iter().flat_map(|part| find_calls(part, Evidence::Declared));
     let describe = |call: &Value| {
