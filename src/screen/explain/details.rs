@@ -30,7 +30,7 @@ pub(crate) enum Disclosure {
 pub(crate) fn headline(trace: &Trace) -> String {
     let task = &trace.scenario().task;
     if trace.observed().is_some() {
-        return format!("The goal: exactly one {} per task.", task.effect().one());
+        return format!("The goal: exactly one {} per task.", task.effect().noun);
     }
     format!("The task: {}, exactly once.", task.effect().asked(&task.args))
 }

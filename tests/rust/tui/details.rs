@@ -1,12 +1,13 @@
 //! The details page.
 
 use insta::assert_snapshot;
-use retryscope::model::{Scenario, json};
-use retryscope::tui::app::Screen;
+use retryscope::model::{Scenario, Text, json};
+use retryscope::trace::Observed;
+use retryscope::tui::app::{App, Screen};
 use retryscope::tui::theme::Appearance;
 
 use crate::tui::lesson::{each_page, is_question, lesson};
-use crate::tui::paint::{at_end, case, open, open_file, opened, press, screen, words};
+use crate::tui::paint::{at_end, built_in_lesson, case, open, open_file, opened, press, screen, words};
 use crate::tui::stage::Stage;
 
 #[test]
@@ -103,4 +104,13 @@ fn each_badge_of_the_stage_stands_beside_its_full_key() {
             assert!(details.contains(&sentence), "{sentence}\n{details}");
         }
     }
+}
+
+#[test]
+fn the_details_of_a_recorded_run_state_its_goal() {
+    let mut trace = opened().trace().clone();
+    trace.observe(Observed::whole(Text::new("a file")));
+    let mut app = App::showing(trace, built_in_lesson(), Appearance::default());
+    press(&mut app, "d");
+    assert!(screen(&app).contains("The goal: exactly one charge per task."), "{}", screen(&app));
 }
