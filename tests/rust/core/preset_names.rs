@@ -108,6 +108,12 @@ fn on_screen_the_pinned_key_is_the_fourth_of_four_strategies() {
 }
 
 #[test]
+fn a_summary_with_the_hashed_key_says_how_it_fails() {
+    let (_, summary) = run("export --format txt --screen summary --strategy hashed-key --size 80x24");
+    assert!(summary.lines().any(|line| line.contains("rewords") && line.contains("2 CHARGES")), "{summary}");
+}
+
+#[test]
 fn the_schema_the_help_and_the_completions_offer_them() {
     for command in ["schema", "fields strategy", "run --help", "summary --help", "completions bash"] {
         let (_, text) = run(command);

@@ -1,6 +1,7 @@
 //! The line that adds a reworded retry to the 16 runs. Without it, a hashed key would seem as good as a pinned one.
 
 use ratatui::text::Line;
+use retryscope_core::internal::spec::Policy;
 use retryscope_core::trace::{OutcomeKind, Tally};
 
 use super::cell::count_label;
@@ -23,13 +24,17 @@ const FORMS: [[&str; 2]; 5] = [
 const FILLED_FROM: usize = 76;
 
 /// The results of the hashed and the pinned key. `None` unless the table shows the standard runs with their usual
-/// result.
+/// result, or shows `hashed-key` under faults alone, which it survives.
 fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> {
-    sole_survivor(input.view.grid)?;
+    let grid = input.view.grid;
+    let flatters_hash = !grid.has_circumstances() && grid.strategies.contains(&Policy::hashed().strategy);
+    if sole_survivor(grid).is_none() && !flatters_hash {
+        return None;
+    }
     if input.view.is_lesson_page() && !input.is_final_pane() {
         return None;
     }
-    input.view.grid.reworded_retry()
+    grid.reworded_retry()
 }
 
 /// The line as plain text, for a page.
