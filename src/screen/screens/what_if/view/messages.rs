@@ -1,7 +1,7 @@
 //! Other deliveries of one message, and the selected one beside the original run.
 //!
 //! ```text
-//!   If request 1 arrives on time, there is 1 charge instead of 2.
+//!   If request 1 arrives on time, the ledger holds 1 charge instead of 2.
 //!  What if request 1…           ╭ This run ──────╮╭ What if ───────╮
 //! ▸arrives on time       00:00  │ ●━┓ no key     ││ ●─╮ no key     │
 //!    ✓ 1 charge          00:02  │   ┃ delayed    ││   ╰─────▶ ch_1 │
