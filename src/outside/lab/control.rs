@@ -20,7 +20,7 @@ use super::config::faults;
 use super::engine::Engine;
 use crate::http::{BODY_BYTES_MAX, Reply, into_reply, read_body};
 
-/// As for `--expect`.
+/// The largest `expect` that a test may state. `--expect` has the same limit.
 const EFFECTS_MAX: u32 = 1_000_000;
 const _: () = assert!(EFFECTS_MAX as usize == CALLS_MAX);
 const PREFIX: &str = "/retryscope/";
@@ -53,6 +53,7 @@ impl Route {
 
 enum Command {
     Reset { fault: Option<Fault>, expect: Option<NonZeroU32> },
+    /// Injects the fault into the next write request.
     Arm(Fault),
     Result,
 }

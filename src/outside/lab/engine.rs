@@ -6,6 +6,7 @@
 //! | call | One write request. The trace numbers calls from 1, and the ledger from 0. |
 //! | delivery | One arrival of a call at the service. A fault can cause none, or several. |
 //! | task | One operation that the client intends. Its retries are further calls. |
+//! | armed fault | A fault that is added while the lab runs, and waits for the next call. |
 //! | upstream | The real service behind the proxy. Without one, a mock responds. |
 
 mod aim;
@@ -209,7 +210,8 @@ impl Engine {
     pub fn cancel(&self, Ticket { run, call }: Ticket) {
         self.update_run(run, |state| {
             state.compare_wait_with_latency(call);
-            state.end_call(call, false);
+            let succeeded = false;
+            state.end_call(call, succeeded);
             state.live.cancel(call);
         });
     }
@@ -283,7 +285,7 @@ impl Engine {
     /// Records that the mock answers a tool call with an event stream. Returns false if it must use JSON instead.
     pub(crate) fn begin_stream(&self) -> bool {
         let mut state = self.lock();
-        // The runs with a reset already break a stream.
+        // `broken-response` should break a JSON body, because the runs with a reset already test a broken stream.
         if state.next_substitute() == Some(Substitute::BrokenResponse) {
             return false;
         }

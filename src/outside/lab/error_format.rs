@@ -9,7 +9,7 @@ use serde_json::json;
 use super::config::options::Options;
 use crate::http::{self, ApiError, BufferedResponse, set_header};
 
-/// The draft asks a service to link to its documentation from the errors about keys.
+/// The IETF draft on idempotency keys asks a service to link to its documentation from the errors about keys.
 const KEY_DOCUMENTATION: &str = "https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

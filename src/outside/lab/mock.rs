@@ -1,4 +1,5 @@
-//! The mock payment service over HTTP. Routes each request to the plain JSON API, the Stripe API or the MCP server.
+//! The mock payment service over HTTP. Routes each request to the lab's own JSON API (`plain`), the Stripe API or the
+//! MCP server.
 
 mod any_path;
 pub(super) mod api;
@@ -32,7 +33,7 @@ pub(super) struct Mock {
     engine: Engine,
     mcp: McpServer,
     stripe: Arc<Stripe>,
-    /// Replaces the other three if it is set.
+    /// Set by `--any-path`. It accepts every request, in place of the JSON API, the Stripe API and the MCP server.
     any_path: Option<AnyPath>,
 }
 

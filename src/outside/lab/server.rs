@@ -32,6 +32,7 @@ use crate::http::connection::Connection;
 pub use crate::http::listener::{DeferredEof, HEAD_TIMEOUT, accept, defer_eof, listen};
 use crate::http::{ApiError, Reply, closing, into_reply, reset};
 
+/// The limit on a request's *head*: its URL and headers.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 const TOO_LONG: &str = "the request head exceeds 64 KiB";
 const NO_BODY: &str = "The response had no body to break off in, so the lab reset the connection instead.";
@@ -140,6 +141,7 @@ impl Router {
                 request.extensions_mut().insert(interim);
             }
             Box::pin(async {
+                // The `broken-response` fault trips the breaker, which then cuts the reply's body short.
                 let breaker = Breaker::default();
                 let reply = breaker.attach(self.route(request, peer)).await;
                 client.end_request();

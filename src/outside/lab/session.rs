@@ -213,7 +213,8 @@ impl Session {
         let closing = self.closing.take().unwrap_or_else(|| self.close());
         let ended = closing.ok().and_then(|closing| closing.join().ok()).unwrap_or_else(|| {
             self.engine.finish(self.engine.run());
-            LabResult::of(&self.engine, self.started.elapsed(), false)
+            let cut_off = false;
+            LabResult::of(&self.engine, self.started.elapsed(), cut_off)
         });
         self.save();
         self.ended.insert(ended).clone()
@@ -252,8 +253,8 @@ fn stop_client(mut child: Child, engine: &Engine, url: &str, hurry: &AtomicBool)
 
 /// Waits until the lab has handled everything that an exited client sent.
 ///
-/// Connections are served in order, but a request with a body takes an extra turn, in which a later one can overtake
-/// it. A second request therefore follows the first one's response.
+/// It sends a request of its own, and waits for the response. Connections are served in order, but a request with a
+/// body takes an extra turn of the event loop, in which this one can overtake it. So it does that twice.
 fn drain_requests(url: &str) {
     let round_trip = || {
         let mut lab = TcpStream::connect(url.trim_start_matches("http://"))?;

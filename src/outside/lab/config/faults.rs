@@ -63,7 +63,8 @@ pub(in crate::lab) const RESET_SUFFIX: &str = " (reset)";
 /// Ends the name of a run in which the reset comes before the headers of an MCP response.
 pub(in crate::lab) const EARLY_RESET_SUFFIX: &str = " (early reset)";
 
-/// The same fault under a name of its own, for a run in which the mock does not stream. `None` as for [`for_reset`].
+/// The same fault named as in `lost-ack (early reset)`, for a run in which the MCP mock responds without an event
+/// stream. `None` if the fault loses no message, or has a `Substitute` for the lost response.
 pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
     let name = Text::new(&format!("{}{EARLY_RESET_SUFFIX}", fault.name));
     for_reset(fault).map(|fault| Fault { name, ..fault })

@@ -41,11 +41,13 @@ pub struct Options {
     pub(crate) error_body: Option<String>,
     /// Whether the user gave no `--match`, so that no message may blame it.
     pub(crate) has_default_match: bool,
-    /// Whether the user gave `--match`, so that no message may advise it. Both are false in the library.
+    /// Whether the user gave `--match`, so that no message may advise it. This and `has_default_match` are both false
+    /// if the lab is used as a library, without a command line.
     pub(crate) states_match: bool,
     /// Whether the user gave no contract. Under `--any-path`, `--at-most-once` then makes the mock ignore keys.
     pub(crate) has_default_contract: bool,
-    /// Whether the user gave `--contract keyed`. The mock of `--any-path` then also deduplicates by a task's name.
+    /// Whether the user gave `--contract keyed`. The mock of `--any-path` then also deduplicates by a field that only
+    /// names a task, as with `--key order_id`.
     pub(crate) states_keyed_contract: bool,
 }
 

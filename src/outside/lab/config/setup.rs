@@ -27,7 +27,7 @@ pub struct Setup {
     pub lost: LossMode,
     pub annotations: Annotations,
     pub errors: Errors,
-    /// The factor for the delays of armed faults. The scenario's delays are already scaled.
+    /// The factor for the delays of faults that are added while the lab runs. The scenario's delays are already scaled.
     pub time_scale: f64,
 }
 

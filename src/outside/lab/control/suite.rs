@@ -1,4 +1,4 @@
-//! The control commands. They block until in-flight requests have landed.
+//! The commands of the control API. They block until in-flight requests have *landed*: the service has handled them.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -26,7 +26,8 @@ pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expect: Option<NonZer
 fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
     let mut setup = Setup::clone(&original_setup(engine));
     if is_unread(engine) {
-        // Waiting also keeps an upstream's late effects out of the next test's count.
+        // No test has read the previous run's result, so judge that run here. `settle` waits for its requests, which
+        // also keeps a real service's late effects out of the next test's count.
         let failure = unread_failure(engine, &engine.settle());
         let mut suite = engine.suite();
         suite.unread_failure = suite.unread_failure.take().or(failure);

@@ -2,6 +2,10 @@
 //!
 //! The fault skips the requests that wrote nothing in the fault-free run. Until the count shows that it has hit a
 //! write, it then moves on to the first request of each further kind.
+//!
+//! Requests are of one *kind* if they have the same operation, such as `POST /login`, and the same field names. The
+//! *count* is the real service's number of effects, as `--count` reads it. For example, the fault hits `POST /login`,
+//! the retry succeeds, and the count is unchanged. The fault then hits the first `POST /orders` too.
 
 use std::collections::HashSet;
 
@@ -36,6 +40,7 @@ pub(super) struct Aim {
 struct Target {
     /// Counted from 0.
     call: usize,
+    /// Whether the user's `--match` names this request as a write.
     is_declared_write: bool,
     /// Whether the client has received a success since. Before that, a new kind of request may be a reworded retry.
     has_recovered: bool,
@@ -91,7 +96,8 @@ impl Target {
     }
 }
 
-/// Whether a run's one fault is meant for its first write. Any other plan numbers the requests itself.
+/// Whether a run's one fault is meant for its first write. Any other plan, such as one for calls 2 and 3, is followed
+/// as written.
 pub(super) fn is_aimed(setup: &Setup) -> bool {
     let plan = &setup.scenario.fault.plan;
     let starts_at_once = plan.call(1).is_some() || plan.outages.iter().any(|outage| outage.from.is_zero());

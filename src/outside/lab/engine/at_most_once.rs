@@ -40,7 +40,7 @@ impl Violation {
 }
 
 impl State {
-    /// `None` if the run keeps the promise, or if its verdict already fails it.
+    /// `None` if the run satisfies `--at-most-once`, or already fails because its verdict is a duplicate or unknown.
     pub(super) fn violation(&self, assessment: &Assessment, options: &Options) -> Option<Violation> {
         let ledger = &self.evidence.as_ref()?.ledger;
         let is_missing = match assessment.verdict? {

@@ -1,7 +1,10 @@
 //! Follows the client's HTTP requests until they succeed, so that each retry can be compared with its first attempt.
 //!
-//! This works on requests and not on the calls of the run, because a retry without its body may never become a call:
-//! the mock refuses it, or it no longer matches `--match`.
+//! A *call* is a request that the engine has accepted as a write. This module follows other requests too, because a
+//! retry without its body may never become a call: the mock refuses it, or it no longer matches `--match`.
+//!
+//! A retry is *complete* if it has everything that the first attempt had. If it lacks something, such as a field, that
+//! is only a *suspicion* at first, because the request may turn out to be another task.
 
 mod suspicions;
 
@@ -60,7 +63,7 @@ struct Entry {
     is_open_write: bool,
     /// `None` while its client waits.
     ending: Option<Ending>,
-    /// The latest requests that have repeated it in full.
+    /// The ids of the latest requests that have repeated it in full.
     retries: Vec<u64>,
     /// Whether it is known to be the retry of some request, and so is no other's.
     is_paired: bool,
@@ -157,7 +160,8 @@ impl Attempts {
         });
     }
 
-    /// A request of which only the head is known. It can show no more than that a retry went to another path.
+    /// A request of which only the method, URL and headers are known. It can show no more than that a retry went to
+    /// another path.
     fn add_unread(&mut self, head: &Parts, hints: &TaskHints<'_>) {
         // Another step of the task may have the same key, but rarely a body of the same length.
         let has_same_length =
@@ -260,7 +264,8 @@ impl Attempts {
     }
 
     fn prune(&mut self) {
-        // A request that has ended well only matters as the retry of one that may still turn out to have failed.
+        // Keep the requests that await a retry. Also keep all from the first one whose client still waits: that one may
+        // yet fail, and any later request may be its retry.
         let mut follows_waiting = false;
         self.entries.retain(|entry| {
             follows_waiting |= entry.ending.is_none();
@@ -346,7 +351,8 @@ impl Drop for Attempt {
     fn drop(&mut self) {
         let response = self.response.map(|status| status.as_u16());
         match &self.stage {
-            // With any other response, the lab has refused the body because of its own limits.
+            // The body stopped early: the client left, or the lab could not read the rest. With any other response,
+            // such as 413, the lab has refused the body because of its own limits.
             Stage::Receiving { request, bytes } if matches!(response, None | Some(400 | 408)) => {
                 self.update(|attempts, _| attempts.add_stopped(request, *bytes));
             }

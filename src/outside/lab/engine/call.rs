@@ -27,12 +27,14 @@ pub(crate) struct Call {
     pub key: Option<String>,
     /// The arguments, as the trace shows them.
     pub args: Args,
+    /// The features by which the request is assigned to a task, such as its route, payload and caller.
     pub identity: Identity,
-    /// Whether `key` only holds the value of `--key`, for the trace.
+    /// Whether no idempotency key counts, so that `key` holds at most a task's name, such as `42` for `--key order_id`.
     pub is_key_a_name: bool,
     /// Whether that value is a credential, as with `--key Authorization`.
     pub is_key_secret: bool,
-    /// The key with its place, even if it does not count there. The mock payment API records this itself.
+    /// The idempotency key and where it was, even if the service does not read it there. `None` for the mock payment
+    /// API, which records this itself.
     pub found_key: Option<FoundKey>,
     /// The operation, in a protocol that puts all operations on one route.
     pub action: Option<Fingerprint>,
@@ -75,7 +77,8 @@ impl Call {
         let task_name = key_name.and_then(|name| sources.task_name(name));
         let action = action(headers, &payload, &query);
 
-        // A misplaced key protects nothing, but it still shows which requests belong together.
+        // A key that the service does not read, as in the wrong header, prevents no duplicate. But it still shows which
+        // requests belong together.
         let sent_key = found_key.as_ref().map(|key| key.value.as_str());
         let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
         let identity = Identity::sent_at(&without_attempt_parameters(route, sent_key.is_some()), &payload, now_unix_s)

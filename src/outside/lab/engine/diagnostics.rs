@@ -144,7 +144,7 @@ impl Engine {
         }
     }
 
-    /// Records that the service rejected a signed request that the lab had readdressed.
+    /// Records that the service rejected a signed request after the lab had replaced its `Host` header.
     pub(crate) fn record_broken_signature(&self) {
         if let Some(ledger) = self.lock().ledger() {
             ledger.record_interference(Doubt::HostRewritten);

@@ -1,4 +1,7 @@
-//! The warning for a doubt. Its usual text names an option, which is no remedy if the user has already passed it.
+//! The warning for a *doubt*: a reason why the evidence allows more than one verdict.
+//!
+//! A doubt's usual text tells the user to pass an option, such as `--settle`. If they have already passed it, the
+//! warning says what to change instead: "Raise --settle".
 
 use crate::evidence::Doubt;
 use crate::lab::config::options::Options;

@@ -2,7 +2,8 @@
 //!
 //! These methods block, so they must not be called on the thread that serves.
 //!
-//! A request has *landed* once the service has handled it. One that is due after the *horizon* never lands.
+//! The *upstream* is the real service behind the proxy. A request has *landed* once the service has handled it. The
+//! *horizon* is the scenario's limit on how long to wait, so a request that is due after it never lands.
 
 use std::sync::mpsc::{TryRecvError, channel};
 use std::time::{Duration, Instant};
@@ -80,7 +81,8 @@ impl Engine {
             } else {
                 self.update_run(run, |state| state.fast_forward(horizon))?;
             }
-            // A lease that expires meanwhile delivers another copy.
+            // A fault can imitate a queue that delivers a request again when its lease expires. That may happen during
+            // the wait for responses, so check for due requests once more.
             if !self.await_responses(run) || !self.update_run(run, |state| state.awaits_request(horizon))? {
                 break;
             }
@@ -141,7 +143,8 @@ impl State {
         self.current.awaited_arrival.is_some()
     }
 
-    /// The mock runs on this clock, so skipping ahead does not change its behaviour. A real service does not.
+    /// Skips the clock ahead to deliver delayed requests now. The mock runs on this clock, so it behaves as after the
+    /// full delay. A real service gets the requests early.
     fn fast_forward(&mut self, horizon: Time) {
         let now = self.live.now();
         if let Some(due) = self.live.last_request_due().filter(|due| *due <= horizon) {

@@ -61,14 +61,15 @@ pub(crate) struct Judgement {
     pub repeated_effect: Option<RepeatedEffect>,
     pub expectation: Option<Expectation>,
     pub is_mcp: bool,
+    /// Why the run tested less than its fault promises, for example because the fault only hit a login.
     pub shortfall: Option<Shortfall>,
-    /// `None` without `--at-most-once`.
+    /// Why `--at-most-once` fails the run. Always `None` without that option.
     pub violation: Option<Violation>,
     /// Whether any request passed through because it did not match `--match`.
     pub has_unmatched_request: bool,
     /// How long the lab's counting held up a request whose client then gave up.
     pub count_delay: Option<Duration>,
-    /// Whether requests of several kinds were all taken for writes.
+    /// Whether requests of several kinds, such as `POST /login` and `POST /orders`, were all taken for writes.
     pub has_several_kinds: bool,
     pub has_resent_task: bool,
     /// Whether the client has received a success for every task.
@@ -93,6 +94,7 @@ pub(crate) struct Judgement {
     pub has_skipped_write: bool,
     /// Whether the client did not report completed, and no run shows that it does so without a fault.
     pub lacks_fault_free_run: bool,
+    /// If this run had no fault, what it shows about the client, such as which requests write.
     pub baseline: Baseline,
     pub key_places: KeyPlaces,
     /// Where a retry without an idempotency key repeated an ID. It is only a guess that one of these is a key.
@@ -101,7 +103,8 @@ pub(crate) struct Judgement {
     pub key_refusal: Option<Refusal>,
     /// `None` if no retry over HTTP was seen.
     pub retry_body: Option<RetryBody>,
-    /// The count, if it seems to be stuck at the size of a page.
+    /// The count, if it seems to be stuck at the size of a page, as when `--count` reads a list that shows 100 rows at
+    /// most.
     pub full_page: Option<u64>,
 }
 
@@ -131,7 +134,7 @@ impl Engine {
         let mut state = self.lock();
         let State { evidence, live, setup, current, .. } = &mut *state;
         let judgement = evidence.as_mut()?.judge(live, &current.attempts, setup, self.options());
-        Some(state.with_circumstances(judgement, self.options()))
+        Some(state.with_lab_facts(judgement, self.options()))
     }
 
     /// Tells the current run what the client did without a fault. Its fault then skips the requests that wrote nothing.
@@ -160,6 +163,7 @@ impl Engine {
 }
 
 impl State {
+    /// Ends the run, and writes the judgement and its warnings into the trace.
     pub(super) fn conclude(&mut self, horizon: Time, options: &Options) {
         if self.live.trace().has_ended() {
             return;
@@ -197,14 +201,14 @@ impl State {
             evidence.conclusion = Some(judgement);
         });
         if let Some(judgement) = evidence.conclusion.clone() {
-            for warning in self.with_circumstances(judgement, options).warnings {
+            for warning in self.with_lab_facts(judgement, options).warnings {
                 self.live.warn(&warning);
             }
         }
     }
 
     /// Adds what the ledger does not know: how the fault and the lab itself behaved.
-    fn with_circumstances(&self, mut judgement: Judgement, options: &Options) -> Judgement {
+    fn with_lab_facts(&self, mut judgement: Judgement, options: &Options) -> Judgement {
         // What the client sent.
         judgement.is_mcp = self.current.has_tool_call;
         judgement.retry_body = self.current.attempts.retry_body(&judgement, &self.live);
@@ -240,12 +244,12 @@ impl State {
         if judgement.has_path_change {
             judgement.drop_untested_warning(&self.setup, options);
         }
-        let warnings = self.circumstance_warnings(&judgement, options);
+        let warnings = self.lab_warnings(&judgement, options);
         judgement.warnings.extend(warnings);
         self.with_requests(judgement, options)
     }
 
-    fn circumstance_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
+    fn lab_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
         let mut warnings = Vec::new();
         warnings.extend(self.unmatched_writes_warning());
         warnings.extend(self.latency_warning());
@@ -374,7 +378,8 @@ impl Evidence {
             full_page: self.ledger.full_page(),
         };
 
-        // Each request has one role. A retry is no task, and untested outranks uncounted, because it fails `--strict`.
+        // List each request at most once. A retry is no task, so it is not listed as untested. A task that is both
+        // untested and uncounted is listed as untested, because that fails `--strict`.
         let defective = attempts.defective_calls(&judgement, live);
         let mut untested = if has_fault { judgement.assessment.untested.clone() } else { Vec::new() };
         untested.retain(|call| !repeats.calls.contains(call) && !defective.contains(call));

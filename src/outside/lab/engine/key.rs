@@ -5,6 +5,8 @@
 //!
 //! [`KeyRule::find`] is the only function that looks for a key. The mocks, the proxy and the comparison of retries all
 //! use it.
+//!
+//! For example, if the vendor reads the `Idempotency-Key` header, a key in the body is misplaced.
 
 mod candidates;
 mod places;
@@ -76,7 +78,8 @@ impl KeyRule {
         name.map_or_else(Self::default, |name| Self::named(name, Matching::AnyDepth))
     }
 
-    /// The mock would pass a client without keys if it deduplicated by `--key order`, so that needs `--contract keyed`.
+    /// The rule for the mock of `--any-path`. With `--key order`, every retry repeats that field, so deduplicating by
+    /// it would pass a client that sends no idempotency key. The mock does so only with `--contract keyed`.
     fn for_any_path(name: &str, states_keyed_contract: bool) -> Self {
         match (names_only_task(name), states_keyed_contract) {
             (false, _) => Self::named(name, Matching::Path),

@@ -30,8 +30,8 @@ impl Secrets {
     /// Masks a call to a real service or to the mock of `--any-path`.
     pub(super) fn mask_call(&mut self, call: &mut Call) {
         let mut args = call.args.to_value();
-        // The mock compares the attempts under a key, so secrets that become known between two must not tell them
-        // apart.
+        // Attempts with one key must be masked alike, even if a value becomes known as a secret between two of them.
+        // Otherwise the mock would take an identical retry for a changed request.
         let subject = call.key.as_ref().map(Fingerprint::of);
         let has_secret = self.masker.mask_next(subject, |pass| {
             match &mut call.key {

@@ -16,6 +16,7 @@ use crate::lab::config::options::Options;
 /// What a run without a fault has shown about the client.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Baseline {
+    /// The requests that a fault should skip because they wrote nothing, such as a login.
     pub prelude: Prelude,
     /// The kinds of request that had an effect.
     pub write_kinds: HashSet<Fingerprint>,
@@ -74,6 +75,7 @@ impl State {
     /// A client that fails by itself may never have reached its write, and a login may have been counted instead.
     fn client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
         let has_sent_request = self.live.calls() > 0 || (self.is_any_path && self.has_unmatched_request());
+        // A run that could pass needs this reason to fail, and under `--any-path` the mock's response may be the cause.
         // Any other run fails by its verdict, which says more.
         let needs_reason = assessment.verdict == Some(Verdict::ExactlyOnce) || self.is_any_path || options.at_most_once;
         if !self.has_client_failed() || !has_sent_request || !needs_reason {
@@ -124,7 +126,8 @@ impl State {
 
         let ledger = &self.evidence.as_ref()?.ledger;
         let has_hit_only_reads = live.faulted_calls().all(|call| ledger.is_empty_success(call as usize - 1));
-        // Any other failure is the fault's doing, and has a verdict of its own.
+        // For example, the fault hit a login, whose retry succeeded, and the client then failed without any effect. Any
+        // other failure is the fault's doing, and has a verdict of its own.
         let stopped_before_write = has_hit_only_reads && assessment.effective == 0 && self.has_client_failed();
         let would_pass = assessment.verdict == Some(Verdict::ExactlyOnce);
         if stopped_before_write || (would_pass && !assessment.has_tested_effect) {

@@ -1,4 +1,7 @@
 //! Decides which requests of a failed run were repeats, so that its cause and its list of tasks agree with its events.
+//!
+//! A *changed retry* differs so much from its first attempt that it was taken for a new task. If `--expect 1` meets two
+//! tasks with one effect each, such a pair explains the duplicate.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +16,8 @@ use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, Names};
 pub(crate) struct RepeatedEffect {
     pub first: Entry,
     pub second: Entry,
-    /// `None` unless both requests have the `--key` field, and no idempotency key.
+    /// Whether the two values of the `--key` field are the same. `None` unless both requests have that field, and no
+    /// idempotency key.
     pub names: Option<Names>,
     pub has_same_caller: bool,
 }

@@ -70,12 +70,13 @@ impl SentRequest {
         let [first_query, later_query] = [self, later].map(|request| Node::of_query(request.query()));
         let query = Differences::between(&first_query, &later_query, NullMeaning::Absent);
         let body = compare_bodies(self, later);
-        // A client may use one key for all steps of a task.
+        // A client may use one key for all steps of a task. So another path with new fields is the next step, and no
+        // retry.
         if pairing == Pairing::KeyOnAnotherPath && body.differences.has_new_field {
             return None;
         }
 
-        // The least of these defects explains the others.
+        // `min` picks the earliest variant, which explains the others: an empty body also lacks the key that was in it.
         let details = [
             body.detail,
             self.dropped_key(later, hints).map(DefectDetail::Key),
@@ -171,7 +172,8 @@ fn whole_body_defect(
         return Some(spent);
     }
 
-    // Decoding the retry has only led back to the first attempt's compressed bytes.
+    // Decoding the retry gives the first attempt's compressed bytes. So the client has compressed them again, or has
+    // resent them without saying that they are compressed.
     if *retry_body == first.body && retry_body != first_body {
         let is_labelled = retry.headers().contains_key(CONTENT_ENCODING) && retry.body != first.body;
         return Some(if is_labelled {

@@ -1,4 +1,7 @@
 //! The engine's mutable state, and the delivery of responses to waiting clients.
+//!
+//! A *call* is one write request. `Live`, the simulator that injects the faults, numbers calls from 1. The `Ledger`,
+//! which decides the verdict, numbers them from 0, hence each `call - 1`.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::num::NonZeroU32;
@@ -48,7 +51,7 @@ pub(super) struct State {
     pub upstream: Option<UpstreamLink>,
     /// Whether the user has asked the program to exit.
     pub is_interrupted: bool,
-    /// The substitute in the fault that was armed last.
+    /// What replaces a lost response, such as a gateway's 502, in the latest fault that was added while the lab ran.
     pub armed_substitute: Option<Substitute>,
     /// `--expect`, with which every run starts.
     stated_effects: Option<NonZeroU32>,
@@ -81,6 +84,7 @@ pub(super) struct RunState {
     pub forwarders: BTreeMap<u32, Box<dyn Fn(Dispatch) + Send>>,
     /// The forwarded requests, indexed by the ledger's delivery id.
     pub deliveries: Vec<Forwarded>,
+    /// Steers the fault past requests that write nothing, such as a login.
     pub aim: Aim,
     /// What the same client did without a fault, if that is known.
     pub baseline: Option<Baseline>,
@@ -121,7 +125,8 @@ struct Waiter {
     sent_at: Time,
     /// What replaces its response, if that is lost.
     substitute: Option<Substitute>,
-    /// `None` unless the response is the body of an HTTP request's own reply.
+    /// Cuts the response's body short, for `broken-response`. `None` unless the response is the body of an HTTP
+    /// request's own reply.
     breaker: Option<Breaker>,
     /// A response that the client gets only in part. The trace has a broken connection in its place.
     partial_answer: Option<Response>,
@@ -161,7 +166,8 @@ impl State {
         self.has_earlier_write |= self.live.calls() > 0;
         self.current = RunState::default();
         if let Some(link) = &mut self.upstream {
-            // The lag is only an upper bound, so one long pause must not slow down every later run.
+            // `lag` is the longest time that an effect took to appear in the count. It is only an upper bound, so one
+            // long pause must not slow down every later run.
             link.lag = link.lag.min(LONG_QUIET);
         }
         self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
@@ -193,7 +199,8 @@ impl State {
         let (Expectation::Stated(tasks) | Expectation::FaultFree(tasks)) = ledger.expectation()? else { return None };
         let is_counted = self.upstream.as_ref().is_none_or(|link| link.counting == Counting::Total);
 
-        // If an earlier retry was shown as a task, the effect that exceeds the number is a real task's first.
+        // With `--expect 2`, suppose that task A's reworded retry took effect, and was shown as a second task. The
+        // third effect is then task B's first, and must not be marked as the duplicate.
         let may_blame_other_task = tasks > 1 && ledger.has_earlier_repeat();
         if is_counted && !may_blame_other_task { Some(tasks) } else { None }
     }
@@ -325,7 +332,8 @@ impl State {
         if self.current.calls.remove(&call).is_some() {
             self.current.abandoned.insert(call);
         }
-        self.end_call(call, false);
+        let succeeded = false;
+        self.end_call(call, succeeded);
         self.live.hang_up(call);
     }
 

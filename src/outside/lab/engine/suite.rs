@@ -26,6 +26,7 @@ pub(in crate::lab) struct Suite {
     pub command_succeeded: Option<bool>,
 }
 
+/// How far the lab has got: the number of the run, and how many write requests that run has had.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::lab) struct Position {
     pub run: u32,

@@ -1,4 +1,7 @@
 //! Passes a real service's responses and counts to the evidence ledger, and its conclusions to the trace.
+//!
+//! The *upstream* is that service, and a *count* is its total number of effects, as `--count` reads it. A *call* is one
+//! write request of the client. A *delivery* is one forwarding of it, and a fault can cause none or several.
 
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
@@ -158,7 +161,8 @@ impl Engine {
                 None if ledger.may_grow() => DEFAULT_QUIET,
                 None => Duration::ZERO,
             };
-            // A repeat's effect may lag as long as an earlier one did, and somewhat longer.
+            // If an earlier effect took 4 s to appear in the count, a delivery without an effect may get one as late.
+            // So wait at least 6 s.
             if ledger.has_delivery_without_effect() { quiet.max(lag * 3 / 2) } else { quiet }
         })
     }

@@ -96,7 +96,8 @@ impl AnyPath {
         let mut call = Call::http(head, body, options.key.as_deref(), &rule);
         call.identity = call.identity.with_declared_write(!patterns.is_empty());
         call.write = Some(UrlWrite::of(head, body));
-        // The mock would deduplicate by it, which the vendor does not.
+        // The value only names the task, as with `--key order_id`. If it stayed the key, the mock would deduplicate by
+        // it, which the vendor does not.
         if call.is_key_a_name {
             call.key = None;
         }

@@ -115,7 +115,7 @@ pub(super) enum Purpose {
     Other,
 }
 
-/// A result in the plain API's JSON.
+/// A result as the JSON of the lab's own API (`/charges`), as opposed to Stripe's.
 pub(super) fn body(result: &ApiResponse) -> Value {
     match result {
         ApiResponse::Made(Some(charge), _) | ApiResponse::One(charge) => charge_json(charge),

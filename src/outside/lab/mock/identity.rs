@@ -34,7 +34,8 @@ pub(super) fn identify(engine: &Engine, headers: &HeaderMap, payer: &Payer, key:
     payload.remove("payment_intent");
     let customer_id = payload.remove("customer").unwrap_or_default();
     let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
-    // `card_token` is a volatile field: if it changes after a failure, the request may be a retry.
+    // A retry may have a new card token or customer id. `evidence` expects a field named `card_token` to change between
+    // attempts, so under that name the new value does not rule out a retry.
     payload.insert("card_token".to_owned(), if let Payer::Guest = payer { card } else { customer_id });
     let customer = if let Payer::Customer(customer) = payer { Some(customer.as_str()) } else { None };
     let identity = Identity::new("charge", &payload.into())

@@ -1,4 +1,4 @@
-//! The plain JSON API: `POST /charges`, `GET /charges?customer=`, `GET /charges/{id}` and `POST /report`.
+//! The lab's own JSON API: `POST /charges`, `GET /charges?customer=`, `GET /charges/{id}` and `POST /report`.
 //!
 //! Idempotency keys follow draft-ietf-httpapi-idempotency-key-header, and errors follow RFC 9457.
 
@@ -62,7 +62,8 @@ fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest
     let found = take_key(contract, request, &mut fields)?;
     let key = found.as_ref().and_then(FoundKey::counted_value).map(str::to_owned);
 
-    // If the API takes no keys, no place is the right one.
+    // Recording a key in the wrong place makes the report say where it belongs. Skip that if the API takes no keys at
+    // all.
     let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
     if let Some(found) = found.filter(|found| takes_keys || found.belongs_in.is_none()) {
         engine.record_key(found);

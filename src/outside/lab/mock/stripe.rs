@@ -140,7 +140,8 @@ impl Stripe {
     }
 }
 
-/// A decline is a proper outcome of a payment, and an intent that is already paid has lost nothing.
+/// Whether a rejected request may be a lost charge. A decline is not, because it is a proper outcome of a payment. Nor
+/// is a request about a payment intent that is already paid.
 fn purpose(request: &BufferedRequest, failure: &StripeError) -> Purpose {
     let path = request.uri().path();
     let is_payment = matches!(path, "/v1/charges" | "/v1/payment_intents") || path.ends_with("/confirm");

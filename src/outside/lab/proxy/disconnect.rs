@@ -92,7 +92,8 @@ impl AsyncWrite for RelayStream {
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 
-    /// hyper flushes whenever its task wakes, but only after writing all of a buffered request.
+    /// Closes the sending half if the client has gone. This is the place for it, because hyper flushes whenever its
+    /// task wakes, but only after writing all of a buffered request.
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         ready!(Pin::new(&mut self.stream).poll_flush(context))?;
         if self.phase == Phase::Sent && self.disconnect.as_mut().poll(context).is_ready() {

@@ -29,6 +29,7 @@ const REDIRECTS_MAX: usize = 5;
 pub(super) struct HeldRequest {
     pub head: Parts,
     pub body: Bytes,
+    /// The body's share of the limit on buffered requests. Dropping it frees that share.
     pub _space: OwnedSemaphorePermit,
 }
 

@@ -1,4 +1,4 @@
-//! Runs plain HTTP writes through the fault plan.
+//! Injects faults into the HTTP writes that are not MCP, on their way to the real service.
 
 use std::io;
 use std::sync::Arc;

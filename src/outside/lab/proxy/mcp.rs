@@ -1,6 +1,9 @@
 //! A proxy for a real MCP server. Tool calls go through the fault plan, and all other messages pass unchanged.
 //!
 //! This file is independent of the transport. [`stdio`], `http` (Streamable HTTP) and `legacy` (HTTP+SSE) build on it.
+//!
+//! A *delivery* is one forwarding of a tool call to the server, and a fault can cause none or several. A *scope* is the
+//! session or caller within which JSON-RPC request ids are unique.
 
 pub(super) mod http;
 mod http_count;
@@ -60,7 +63,8 @@ struct TrackedCall {
     ticket: Arc<OnceLock<Ticket>>,
     is_cancelled: watch::Sender<bool>,
     was_delivered: AtomicBool,
-    /// Read-locked by each delivery that waits for a count, so that a cancellation cannot overtake it.
+    /// Read-locked by each delivery that is held back while the lab counts effects. A cancellation waits for the write
+    /// lock, so that it does not reach the server before the call that it cancels.
     unsent: Arc<RwLock<()>>,
 }
 
@@ -198,8 +202,8 @@ impl Interceptor {
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
         let deliver = move |dispatch| {
-            // The original keeps the client's id, so a cancellation applies to it. Servers confuse copies that share
-            // one.
+            // The first delivery keeps the client's request id, so that the client's cancellation applies to it. Each
+            // copy gets a fresh id, because servers confuse requests that share one.
             let is_original = !call.was_delivered.swap(true, Ordering::Relaxed) && !*call.is_cancelled.borrow();
             let exchange = exchange(if is_original { id.clone() } else { pending::fresh_id() });
             let unsent = Arc::clone(&call.unsent).try_read_owned();

@@ -100,6 +100,7 @@ impl Meter {
         if self.counter.is_none() {
             return;
         }
+        // Every slot is free once the previous run's requests have finished.
         if timeout(LAND_TIMEOUT, self.slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
             self.engine.warn_unknown(PREVIOUS_RUN_BUSY);
         }

@@ -1,4 +1,9 @@
 //! The usual cause and fix of a failed run.
+//!
+//! The *recipe* is the four steps that pin a key. `recipe::STEPS[0]` is "Name the operation with an ID from your own
+//! data", and `recipe::SUMMARY` says to save the key and the first arguments, and to resend those.
+//!
+//! The methods of `Context` return the sentence that fits the user's options, or nothing if none applies.
 
 mod context;
 mod remedies;
@@ -44,7 +49,7 @@ enum Fix {
     /// The client needs the recipe, or a part of it.
     Client(String),
     Service(String),
-    /// The test itself is set up wrongly.
+    /// Needs no pointer to `retryscope starter`. Usually the test itself is set up wrongly.
     Test(String),
 }
 
@@ -87,6 +92,7 @@ impl Problem {
         Advice { cause: paragraph(&[cause, &context.detail(self)]), fix: paragraphs.join(" "), paragraphs }
     }
 
+    /// Whether to suggest `retryscope guard` to a client that uses MCP.
     const fn is_guardable(self) -> bool {
         matches!(
             self,

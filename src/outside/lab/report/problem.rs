@@ -1,6 +1,7 @@
 //! Finds the likeliest reason why a run failed.
 //!
-//! A problem is chosen only if the run shows what its cause presumes. Otherwise the advice states what was observed.
+//! A problem is chosen only if the run has evidence for it: `NewKey` needs requests with different keys. Otherwise the
+//! advice only states what was observed, as `ExtraEffects` does.
 //!
 //! A run can show several problems. The checks below are in order of precedence, and the first that applies is named.
 
@@ -56,12 +57,16 @@ pub(super) enum Problem {
     /// The count seems to be the size of a page.
     FullPage,
     NewKey,
+    /// Simultaneous copies with the same key all took effect.
     KeyNotLocked,
+    /// The service failed after the effect, and did not keep the key.
     KeyReleased,
     KeyIgnored,
+    /// Two tasks have the same key, so one received the other's response.
     SharedKey,
     /// The client sent the key of a completed operation with its next one.
     StuckKey,
+    /// The client reported completed, although a request failed and its task has no effect.
     ErrorIgnored,
     GaveUp,
     GaveUpWithoutKey,
@@ -80,16 +85,20 @@ pub(super) enum Problem {
     NoMatch,
     /// Under `--any-path`, the client stopped after a success.
     UnusableBody,
+    /// The lab itself refused a write, as invalid or beyond its limits.
     Refused,
     /// The task took effect, but the client reported a failure.
     SuccessUnseen,
     UntestedTask,
+    /// The run tested less than its fault promises, for example because the fault only hit a login.
     Shortfall(Shortfall),
+    /// The run breaks a rule of `--at-most-once`.
     Violation(Violation),
     /// The run ended while the client had no response to a write.
     CutOff,
     /// The run ended before the client did, for no reason that the lab saw.
     StillRunning,
+    /// The evidence allows more than one verdict. The *doubt* says why.
     Unknown(Option<Doubt>),
 }
 
@@ -246,7 +255,8 @@ impl Problem {
         let is_mock = live.trace().knows_contract();
         let takes_no_keys = is_mock && matches!(scenario.contract.keys, Keys::Ignored | Keys::Refused);
         let Some(RepeatedEffect { first, second, names, has_same_caller }) = &judgement.repeated_effect else {
-            // The trace shows the value of `--key` as the key, so its keys prove nothing about the service.
+            // With `has_only_names`, the trace's keys are only values of `--key`, such as order numbers. They prove
+            // nothing about how the service treats idempotency keys.
             if !judgement.may_have_retry || judgement.assessment.has_only_names {
                 return Self::ExtraEffects;
             }
@@ -301,7 +311,8 @@ impl Problem {
 }
 
 fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool {
-    // The mock payment API refuses an unknown path. Any other doubt needs the option that settles it.
+    // `Doubt::Refused` may come from the path change, because the mock payment API refuses an unknown path. Any other
+    // doubt has its own advice.
     let has_other_doubt = summary.doubts.iter().any(|doubt| *doubt != Doubt::Refused);
     let has_other_cause = has_other_doubt || summary.result.cut_off || has_failed_by_itself(judgement);
     let has_wrong_result = summary.result.verdict != Some(Verdict::ExactlyOnce)

@@ -37,6 +37,7 @@ pub struct RunSummary {
     /// Whether the client outlasted a delay, and so had no reason to retry.
     delay_too_short: bool,
     pub(super) expected: Option<ExpectedEffects>,
+    /// Where the key was, and how a retry differed from the first attempt.
     #[serde(flatten)]
     pub(super) basis: Basis,
     /// Whether the run passes `--at-most-once`. `None` without that option.
@@ -51,6 +52,7 @@ pub struct RunSummary {
     report: Option<Report>,
     #[serde(skip)]
     is_strict: bool,
+    /// Why the run tested less than its fault promises, for example because the fault only hit a login.
     #[serde(skip)]
     pub(super) shortfall: Option<Shortfall>,
     #[serde(skip)]
@@ -60,7 +62,8 @@ pub struct RunSummary {
     pub(super) may_have_retry: bool,
     #[serde(skip)]
     baseline: Baseline,
-    /// Set while the run passes only if its client completes without a fault. Holds the advice for one that does not.
+    /// Set if the run passes although the client did not report completed. A client that always fails could pass that
+    /// way, so a run without a fault must check it. Holds the advice to give if the client fails there too.
     #[serde(skip)]
     unchecked_completion: Option<Advice>,
 }
@@ -111,10 +114,11 @@ impl Engine {
         self.expect_by_default(if has_passed { Expectation::FaultFree(charges) } else { Expectation::SameAs(charges) });
     }
 
-    /// Waits until everything in flight has landed, and returns the result so far. The run continues.
+    /// Waits until the service has handled everything in flight, and returns the result so far. The run continues.
     pub fn settle(&self) -> RunSummary {
         let elapsed = self.land();
-        RunSummary::new(self, LabResult::of(self, elapsed, false))
+        let cut_off = false;
+        RunSummary::new(self, LabResult::of(self, elapsed, cut_off))
     }
 }
 
@@ -190,7 +194,8 @@ impl RunSummary {
             self.advice = problem.map(|problem| problem.advice(&context));
         }
 
-        // A single run is judged by its scenario's `expect`, and a table is not.
+        // A single run is judged by its scenario's `expect`, and a row in the table of `--faults` is not. This run may
+        // be either, so try both.
         let setup = engine.setup();
         let may_pass = self.failure(None).is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
         let is_test_suite = engine.suite().original.is_some();

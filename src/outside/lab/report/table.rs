@@ -170,7 +170,8 @@ fn advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
     groups
 }
 
-/// The fault-free run itself is judged by inference, so a comparison with it takes precedence.
+/// The table's one "Evidence" line, from a run whose tasks were only inferred if there is one. Runs with an expected
+/// number of effects take precedence: the fault-free run may have none, but only supplies that number to the others.
 fn weakest_evidence(runs: &[RunSummary]) -> Option<String> {
     let with_requests = runs.iter().filter(|run| run.result.attempts > 0);
     let weakest =

@@ -1,7 +1,8 @@
 //! The server side of `lab --watch`: a local socket that only the current user can open.
 //!
 //! The lab streams the run's record, interleaved with its time as `{"now":1250}`. A new header line starts a new run. A
-//! watcher may send `{"arm":"lost-ack"}` and `{"fresh":true}`.
+//! watcher may send `{"arm":"lost-ack"}` to inject that fault into the next write, and `{"fresh":true}` to start a new
+//! run.
 
 use std::fmt::{self, Write as _};
 use std::fs;

@@ -1,4 +1,6 @@
-//! The client side of `lab --watch`.
+//! The client side of `lab --watch`: follows a lab in another process through a local socket.
+//!
+//! The lab sends JSON lines. `{"run":…}` starts a run's record, and `{"now":1250}` is its time in milliseconds.
 
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
 use std::thread;

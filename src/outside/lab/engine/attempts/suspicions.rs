@@ -1,7 +1,10 @@
-//! The defects that later events can still explain.
+//! A *suspicion* is a request that looks like a retry with something missing. Later events can still clear it.
 //!
 //! A request without a body may only fetch an authentication challenge, and a request with fewer fields may be another
 //! task. Neither is known when that request arrives.
+//!
+//! A `Certain` suspicion fails the run. So does a `Repairable` one, unless the failed request is later repeated in
+//! full. A weaker one is reported only if the run's effects do not fit with its being another task.
 
 use std::collections::HashSet;
 
@@ -40,7 +43,8 @@ impl Suspicions {
         }
     }
 
-    /// A client that needs a challenge sends each request once without credentials, and often without its body.
+    /// Updates the suspicions about a retry that has ended. A challenge (401 or 407) clears or weakens them: a client
+    /// that needs one sends each request once without credentials, and often without its body.
     pub(super) fn end_retry(&mut self, retry: u64, ending: Ending) {
         let is_challenge = ending == Ending::Challenged;
         self.0.retain(|suspicion| !(suspicion.retry == retry && is_challenge && suspicion.has_blank_body));
@@ -78,7 +82,8 @@ impl Suspicions {
     pub(super) fn reported(&self, judgement: &Judgement, live: &Live) -> Option<&Suspicion> {
         let is_explained = |suspicion: &Suspicion| match judgement.assessment.verdict {
             Some(Verdict::ExactlyOnce) => {
-                // The service may also have failed a request by itself.
+                // If a task had no effect and the total is still right, this request's effect may stand in for it. That
+                // can happen without a fault, because the service may fail a request by itself.
                 let may_stand_in =
                     suspicion.certainty == Certainty::SimilarTaskPossible && judgement.has_abandoned_task;
                 have_faulted_calls_taken_effect(live) && !may_stand_in
@@ -90,7 +95,8 @@ impl Suspicions {
     }
 }
 
-/// If so, the count is right without any later request standing in for a failed one.
+/// Whether a fault hit some calls, and each of them had an effect. If so, the count is right without any later request
+/// standing in for a failed one.
 fn have_faulted_calls_taken_effect(live: &Live) -> bool {
     let effective: HashSet<u32> = live.charges().iter().map(|entry| entry.call).collect();
     live.faulted_calls().next().is_some() && live.faulted_calls().all(|call| effective.contains(&call))

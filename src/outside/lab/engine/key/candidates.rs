@@ -41,7 +41,8 @@ impl CandidateIds {
         places
     }
 
-    /// A path has no index for a list, because `--key` then reads the first item that has the field.
+    /// Adds every value in a tree under its dotted path. The path has no index for a list (`items.id`, not
+    /// `items.0.id`), because `--key` then reads the first item that has the field.
     fn add_fields(&mut self, place: fn(String) -> KeyPlace, path: &str, value: &Value) {
         if path.len() > NAME_BYTES_MAX {
             return;

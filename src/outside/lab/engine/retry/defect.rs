@@ -29,7 +29,7 @@ pub(crate) enum DefectKind {
     Header,
     /// A value occurs more often than in the first attempt.
     Repetition,
-    /// A part of the path does.
+    /// A part of the path is repeated, as in `/api/api/orders`.
     Path,
 }
 

@@ -1,4 +1,7 @@
 //! Finds what a retry's tree lacks, and what else differs from the first attempt's.
+//!
+//! A *tree* is a parsed body or query. After `{"to": "ann", "items": [1, 2], "n": 1}`, the retry
+//! `{"items": [1], "n": 2}` has `to` missing, `items` defective and `n` changed.
 
 use std::collections::{BTreeMap, HashMap};
 use std::slice;
@@ -15,7 +18,8 @@ use crate::evidence::fields;
 pub(super) const NAMES_MAX: usize = 3;
 /// A shorter text may be a piece of another by chance, as `try1` is of `try10`.
 const CUT_TEXT_BYTES_MIN: usize = 8;
-/// A text of this length is content, whose size does not vary as much as a remark's or a token's.
+/// From this length, a text is taken for content, such as a document, and must not shrink much in a retry. A shorter
+/// one may be a remark or a token, whose size varies.
 const CONTENT_BYTES_MIN: usize = 256;
 /// Content that is generated again, or encrypted again, keeps more than this share of its size.
 const KEPT_PERCENT_MIN: usize = 75;
@@ -31,7 +35,7 @@ pub(super) struct Differences {
     /// The first fields that have another value, or are new.
     pub changed: Vec<String>,
     pub has_change: bool,
-    /// Whether one of those may tell two tasks apart, as a timestamp or a remark does not.
+    /// Whether a changed field may tell two tasks apart. An amount may, but a timestamp or a remark does not.
     pub has_other_value: bool,
     /// Whether such a field is new.
     pub has_new_field: bool,

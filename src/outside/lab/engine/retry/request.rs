@@ -93,7 +93,8 @@ impl SentRequest {
         Some(content_type.split(';').next()?.trim().to_ascii_lowercase())
     }
 
-    /// A patch leaves a field that it omits unchanged, whatever its media type, so `null` says something else.
+    /// In a patch, whatever its media type, an omitted field stays unchanged and `null` deletes it. So a retry that
+    /// drops `"note": null` does something else than the first attempt.
     pub(super) fn null_meaning(&self) -> NullMeaning {
         let is_merge_patch = self.media_type().is_some_and(|media_type| media_type.ends_with("merge-patch+json"));
         if is_merge_patch || self.head.method == Method::PATCH { NullMeaning::Deletion } else { NullMeaning::Absent }
@@ -170,7 +171,8 @@ impl SentRequest {
 
     /// Whether `later` sends another part of a resumable upload.
     fn has_other_range(&self, later: &Self) -> bool {
-        // A client that measures a spent stream again announces another total. That is a retry, and no resumption.
+        // A real resumption keeps the total size. If the total changes, the client has measured a stream that its first
+        // attempt had already consumed, so this is a retry.
         if let (Some(first), Some(retry)) = (self.announced_total(), later.announced_total())
             && first != retry
         {

@@ -1,4 +1,6 @@
 //! The mock server's Streamable HTTP transport. POST carries messages, GET resumes a stream, DELETE ends a session.
+//!
+//! A *stateless* request uses MCP revision 2026-07-28, which has no handshake and no sessions.
 
 use std::io;
 use std::net::IpAddr;

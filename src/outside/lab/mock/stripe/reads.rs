@@ -141,7 +141,8 @@ struct Position {
 }
 
 impl Position {
-    /// A charge follows every intent whose `next_charge` it is.
+    /// The position of an intent that exists only as a charge. `ch_3` sorts after every stored intent that was created
+    /// between `ch_2` and `ch_3`.
     const fn of(charge: ChargeId) -> Self {
         Self { charge, index: usize::MAX }
     }

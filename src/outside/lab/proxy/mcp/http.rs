@@ -122,7 +122,8 @@ pub(in crate::lab::proxy) async fn handle(
     Ok(if message.json["method"] == "tools/list" { learn_tools(Arc::clone(proxy), reply) } else { reply })
 }
 
-/// A session, a legacy endpoint, or else a caller.
+/// Identifies the scope in which JSON-RPC request ids are unique: the session, or else the URL and the caller. In the
+/// legacy HTTP+SSE transport, the URL names the session.
 pub(super) fn scope(head: &Parts) -> Fingerprint {
     match head.headers.get(SESSION_HEADER) {
         Some(session) => Fingerprint::of(session),
@@ -188,7 +189,7 @@ impl HeldCall {
         Ok(reply)
     }
 
-    /// Dropping the future relays the client's disconnect, which is how 2026-07-28 cancels a call.
+    /// Dropping the future relays the client's disconnect, which is how MCP revision 2026-07-28 cancels a call.
     async fn run(self: Arc<Self>, early: EarlyEvents) -> Interception<FinalResponse> {
         let connection = ClientConnection::default();
         let next_disconnect = connection.per_delivery();

@@ -1,4 +1,4 @@
-//! `--count-tool` over HTTP.
+//! `--count-tool` over HTTP: counts an MCP server's effects by calling one of its tools.
 //!
 //! Each count uses its own session, because the client may have closed its session before the final count. The
 //! endpoint, transport and credentials are those of the run's first tool call.
@@ -47,6 +47,7 @@ enum Transport {
     /// No handshake is needed.
     Sessionless(Session),
     Session,
+    /// HTTP+SSE, from revision 2024-11-05. Responses arrive on a separate event stream, at this URL.
     Legacy {
         stream: Uri,
     },

@@ -24,7 +24,7 @@ const REMEMBERED_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Resumption {
-    /// The latest calls, by scope and request id.
+    /// The engine's tickets for the latest calls, by scope (the session or caller) and request id.
     calls: Mutex<HashMap<Fingerprint, Arc<OnceLock<Ticket>>>>,
     ended_sessions: Mutex<HashSet<Fingerprint>>,
 }

@@ -215,7 +215,7 @@ impl StdioProxy {
     }
 }
 
-/// There is only one client.
+/// The scope in which request ids are unique. It is constant, because there is only one client.
 fn scope() -> Fingerprint {
     Fingerprint::of(())
 }

@@ -206,7 +206,8 @@ impl<'a> Context<'a> {
         let half_ms = delay.as_ms() / 2;
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
-        // Without that option, the full length of an outage would fail most clients.
+        // Advise full-length delays only with `--at-most-once`, which lets a client give up. Without it, the full
+        // length of an outage would fail most clients.
         if self.options.at_most_once && self.time_scale < 1.0 {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
