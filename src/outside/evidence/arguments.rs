@@ -232,7 +232,7 @@ struct Comparison {
     has_change: bool,
     /// Whether a value changed that is not prose, such as an id or an amount.
     has_conflict: bool,
-    /// A title names its object, so the numbers in the prose beside it do not.
+    /// Whether both have the same `title`. It identifies the object, so a changed number in other prose is no conflict.
     has_same_title: bool,
 }
 
@@ -291,7 +291,7 @@ impl Comparison {
     }
 }
 
-/// Whether a list has all the items of another in any order, or has a single value.
+/// Whether the list `whole` has all the items of `part`, in any order. A `part` that is no list counts as one item.
 fn is_sublist(part: &Value, whole: &Value) -> bool {
     let part = part.as_array().map_or(std::slice::from_ref(part), Vec::as_slice);
     let whole: HashSet<&Value> = whole.as_array().into_iter().flatten().collect();

@@ -316,7 +316,8 @@ fn same_payload(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link
     if is_other_host || exact(earlier) != exact(later) || (earlier.succeeded && !is_same_turn) {
         None
     } else if has_new_key {
-        // After a success, a new key means a new task. Without one, it may be a hedged request.
+        // After a success, a new key means a new task. But if the calls overlap, the later one may be a hedged request:
+        // a second attempt, sent because the first is slow.
         overlaps.then_some(Link::Possible)
     } else {
         Some(Link::Repeat)

@@ -1,4 +1,7 @@
 //! The parts of a request that decide which task it belongs to.
+//!
+//! A *fingerprint* is a hash. *Volatile* fields, such as `timestamp`, change with each attempt, and *free text*, such
+//! as `note`, may be reworded in a retry.
 
 use serde_json::Value;
 

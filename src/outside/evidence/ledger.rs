@@ -139,9 +139,9 @@ pub struct Ledger {
     recipients: HashMap<Fingerprint, usize>,
     /// The keys under which each task has taken effect.
     effective_keys: HashSet<(usize, Fingerprint)>,
-    /// The operations known to write.
+    /// The operations known to write. Here that means routes without their ids, such as `PUT /orders/ID`.
     writers: HashSet<Fingerprint>,
-    /// The key and essence of each task that took effect in an earlier run against the same service.
+    /// The caller, key, route and payload of each task that took effect in an earlier run against the same service.
     earlier: HashSet<Fingerprint>,
     /// The calls with an effect.
     effective_calls: HashSet<usize>,
@@ -264,7 +264,8 @@ impl Ledger {
 
     /// Records an effect that is known to belong to a call.
     pub fn record_effect(&mut self, call: usize) {
-        self.add_effect(call, true);
+        let may_be_duplicate = true;
+        self.add_effect(call, may_be_duplicate);
     }
 
     /// Records that a call is about to be sent to the service.
@@ -339,6 +340,7 @@ impl Ledger {
         delivery.response.outcome == Outcome::Replay || (is_shown_by_count && delivery.effects == 0)
     }
 
+    /// Credits a delivery with one effect. `is_earlier` means that it only revealed the effect, by getting a replay.
     fn commit(&mut self, id: DeliveryId, is_earlier: bool) {
         let Delivery { call, task, .. } = self.deliveries[id];
         let is_item = self.may_be_item(id);

@@ -78,9 +78,9 @@ pub(crate) fn repair_unicode(bytes: &[u8]) -> String {
 #[non_exhaustive]
 pub struct Fingerprints {
     pub exact: Fingerprint,
-    /// Also ignores volatile fields.
+    /// Also ignores volatile fields, which change with each attempt, such as `timestamp`.
     pub stable: Fingerprint,
-    /// Also ignores free text.
+    /// Also ignores free text, which a retry may reword, such as `note`.
     pub essential: Fingerprint,
 }
 

@@ -51,7 +51,7 @@ pub(crate) struct Call<'a> {
     pub(crate) arguments: Option<&'a Value>,
 }
 
-/// In the order of doubt, like [`Kind`].
+/// What a response says about its call. Readings are ordered from success to lost outcome, so `max` picks the worse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Reading {
     pub(crate) kind: Kind,

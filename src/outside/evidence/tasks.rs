@@ -9,6 +9,10 @@
 //!
 //! Anything else starts a new task. This is the likeliest grouping. Each call records how firm its [`Bond`] is, so that
 //! the assessment can also judge a finer and a coarser one.
+//!
+//! An *operation* here is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one. *Volatile* fields,
+//! such as `timestamp`, change with each attempt. *Free text*, such as `note`, may be reworded. Of a payload's
+//! fingerprints, `exact` includes both, `stable` omits volatile fields, and `essential` omits both.
 
 use std::collections::HashMap;
 

@@ -8,7 +8,8 @@ use super::history::{OPERATIONS, Percent, STEPS_PER_OPERATION_MAX};
 
 /// Simultaneous copies in one round of the `concurrent` check.
 pub(super) const COPIES: usize = 8;
-/// Half of the rounds are released at the first byte, and half at the last.
+/// The rounds of `concurrent`. In half of them the copies wait for each other before sending their first byte, and in
+/// the others before their last.
 pub(super) const ROUNDS: usize = 10;
 /// The rounds that are split between two instances.
 pub(super) const SPLIT_ROUNDS: usize = 4;
@@ -20,12 +21,13 @@ pub(super) const INTERRUPTIONS: [Percent; 5] = [10, 70, 0, 40, 90];
 pub(super) const INTERRUPTION_WAITS_MAX: usize = 2;
 /// When it hangs up and retries after the handler has ended. They crowd towards the end, where handlers commit.
 pub(super) const HANG_UPS: [Percent; 8] = [0, 20, 40, 55, 70, 80, 90, 96];
-/// Those, and one in the middle of the body.
+/// All hang-ups of `disconnect`: the two lists above, and one in the middle of the request body.
 const DISCONNECTS: usize = INTERRUPTIONS.len() + HANG_UPS.len() + 1;
 /// The bursts of copies, and the retries after them, that tell the causes of a duplicate apart.
 pub(super) const DIAGNOSIS_BURSTS: usize = 2;
 pub(super) const DIAGNOSIS_RETRIES: usize = 6;
-/// When the requests of a staggered trial leave, in the time of one response.
+/// When a request and two copies leave, in percent of the response time. This tests whether refusing the first copy
+/// frees the key for the second.
 pub(super) const STAGGERED_STARTS: [Percent; 3] = [0, 25, 55];
 pub(super) const STAGGERED_TRIALS_MAX: usize = 3;
 /// Requests that belong to no check's own plan: tests of the count, resends after 429, second tries and diagnosis.

@@ -1,4 +1,7 @@
 //! Runs the checks in order. The submodules hold their requests, and `judge` interprets the results.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
+//! effects, read through an option such as `--count`.
 
 mod diagnosis;
 mod history;

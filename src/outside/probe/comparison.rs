@@ -135,7 +135,8 @@ impl Comparison {
     }
 
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
-        // A top-level `id` belongs to an envelope only if the result has an `id` of its own.
+        // Another top-level `id` means another result, unless the result has an `id` of its own further down. In
+        // `{"id": "msg_2", "order": {"id": 7}}`, the outer one only numbers the response.
         let has_nested_id = self.identifiers.iter().any(|path| path.ends_with(ID) && path != ID);
         if !has_nested_id && one.fields.differs_at(&other.fields, ID) {
             return Relation::Different;

@@ -1,4 +1,6 @@
 //! Describes the measured behaviour as a scenario, so that `explore` can check a retry policy against it.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. A *finding* is the check's result.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -12,7 +12,7 @@ pub enum Error {
     Remote { host: String },
     /// No connection could be made.
     Unreachable { target: String, problem: String },
-    /// The first plain request did not succeed.
+    /// The very first request, which has a new key and no fault, did not succeed.
     FirstRequest { response: String },
     /// The first count failed.
     Count(String),

@@ -1,6 +1,10 @@
 //! Turns observations into a status per check. No clock and no I/O.
 //!
 //! Harm fails, a harmless deviation from the IETF `Idempotency-Key` draft warns, and ambiguous evidence is unknown.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
+//! effects, read through an option such as `--count`. A *control* sends the changed request under a fresh key, to show
+//! that the service accepts it at all.
 
 mod advice;
 mod diagnosis;

@@ -1,4 +1,8 @@
 //! Everything that a run has observed, and what follows from it about the service's usual behaviour.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
+//! effects, read through an option such as `--count`. The *calibration checks*, `replay` and `new-key`, run first and
+//! show how the service usually responds.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +21,7 @@ pub(super) enum Counting {
     Reliable { unit: u64 },
     /// The first successful request did not raise it.
     Blind,
-    /// A later plain request did not raise it in time, so it may have hidden a duplicate before.
+    /// A later new operation did not raise it in time, so it may have hidden a duplicate before.
     Stalled,
     /// It changed when no effect was due.
     Noisy,

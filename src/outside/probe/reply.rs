@@ -21,10 +21,10 @@ use crate::mcp::outcome;
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Reply {
-    /// `None` over standard output.
+    /// The HTTP status. `None` for an MCP server that responds on its standard output.
     pub(super) status: Option<u16>,
     pub(super) evidence: evidence::Response,
-    /// The rule by which it is not a success.
+    /// The kind of failure, such as a timeout or a refusal. `None` for a success.
     pub(super) failure: Option<Rule>,
     pub(super) fields: Fields,
     /// Whether it is a JSON-RPC response under a 2xx status or none, so that the status says nothing.

@@ -1,4 +1,6 @@
 //! The result of a probe, and the parts that its output formats share.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. A *finding* is the check's result.
 
 mod json;
 mod junit;

@@ -2,6 +2,8 @@
 //!
 //! A *scope* is a conversation or a trace, and a *route* is a method and path, or a tool. A [`Link`] is the reason why
 //! two calls are one task. Links are ordered from the strongest, so `max` gives the weaker of two.
+//!
+//! A *label* is a logged attribute that helps to identify a task, such as `order.id`.
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};
@@ -158,7 +160,8 @@ impl History<'_> {
         };
         let is_late = second.sent_at.saturating_sub(first.ended_at) > PROMPT_RETRY_NS;
         let by_calls = if is_late || conflict(first.key, second.key) { Link::Possible } else { Link::Order };
-        Some(self.relate(earlier, later, false)?.max(by_origin).max(by_calls))
+        let allows_rewording = false;
+        Some(self.relate(earlier, later, allows_rewording)?.max(by_origin).max(by_calls))
     }
 
     /// Whether `later` may be the retry of the failed call `earlier`.

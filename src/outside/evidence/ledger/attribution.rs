@@ -3,6 +3,10 @@
 //! A total does not say whose effect it counts. Growth during a single task's deliveries is that task's. Otherwise
 //! every task gets one effect before any gets two, so a duplicate is reported only if no other explanation is left.
 //! Such guesses are marked, and the assessment checks whether another guess would change the verdict.
+//!
+//! A *delivery* is one arrival of a request at the service. A *batch* is the deliveries between two counts of an idle
+//! service, and is *mixed* if they belong to several tasks. A *stated total* is the number that the user passed as
+//! `--expect`. An *operation* here is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
@@ -272,7 +276,8 @@ impl Ledger {
         let account = &mut self.accounts[task];
         account.is_confirmed |= id >= batch_start && response.outcome == Outcome::Success;
         self.attribution.unassigned -= 1;
-        self.commit(id, false);
+        let is_earlier = false;
+        self.commit(id, is_earlier);
 
         for waiting in self.attribution.unproven.remove(&operation).unwrap_or_default() {
             self.enqueue(waiting);

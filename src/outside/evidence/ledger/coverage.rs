@@ -2,6 +2,10 @@
 //!
 //! Such an operation may be a login or a query, a write that the count does not cover, or a write that the service
 //! lost. It is always listed. Any sign that it was lost or repeated makes the verdict unknown.
+//!
+//! An *operation* here is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one. For example, the
+//! count lists orders, so `POST /login` and `POST /emails` never change it. The login is harmless, but an email that
+//! was sent twice and got 201 twice may be a duplicate.
 
 use std::collections::HashSet;
 

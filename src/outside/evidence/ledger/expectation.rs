@@ -3,6 +3,9 @@
 //! For example, with `--expect 2`, three effects are a duplicate, and one effect means that a task is missing. Two
 //! effects are not enough for a pass, because a duplicate may have made up for a lost task. `lost_tasks` looks for
 //! that.
+//!
+//! The number is *stated* if it comes from `--expect`, and not from a fault-free run. A *doubt* is a reason to leave
+//! the verdict unknown, while a *remark* only explains it. An *unserved* task may write, but had no effect.
 
 use std::collections::HashSet;
 

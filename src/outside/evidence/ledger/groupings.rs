@@ -3,6 +3,11 @@
 //!
 //! For example, two calls that were taken for one task may be two tasks, one of them lost: that is a *finer* grouping.
 //! Two calls that were taken for two tasks may be one task, duplicated: that is a *coarser* one.
+//!
+//! A task is *effective* if it has an effect, and *acknowledged* if its client received a success. A task's *name* is
+//! the value of the field that `--key` selects, such as an order number. Two tasks are the same *step* if they differ
+//! only as a rerun of a job would, such as in a key or a timestamp. A failed task's *successor* is a later, related
+//! task that took effect.
 
 use std::collections::{HashMap, HashSet};
 

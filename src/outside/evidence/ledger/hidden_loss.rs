@@ -9,6 +9,10 @@
 //!
 //! The same holds if the third request was rejected, and no later one took effect. Either it was a retry of the first,
 //! or it was the second order. With concurrent tasks, the order of the requests does not tell which.
+//!
+//! A task's *name* is the value of the field that `--key` selects, such as an order number. A task is *effective* if it
+//! has an effect, and *acknowledged* if its client received a success. An effect is *guessed* if the count rose when
+//! another task could have caused that too.
 
 use std::collections::{HashMap, HashSet};
 

@@ -2,6 +2,13 @@
 //!
 //! Each task is judged first. One with an effect may have had a second that nobody saw. One without an effect may be
 //! missing, or may be only a login or a retry. Any such doubt makes the verdict unknown, unless there is a duplicate.
+//!
+//! A *delivery* is one arrival of a request at the service. A task's *account* holds its deliveries and effects. A task
+//! is *effective* if it has an effect, and *acknowledged* if its client received a success. It is *tested* if an
+//! injected fault touched it. A task's *name* is the value of the field that `--key` selects, such as an order number.
+//! An *operation* here is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one. Two tasks are the
+//! same *step* if they differ only as a rerun of a job would, such as in a key or a timestamp. A failed task's
+//! *successor* is a later, related task that took effect.
 
 use std::collections::HashSet;
 

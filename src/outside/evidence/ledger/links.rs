@@ -1,4 +1,8 @@
 //! Finds tasks that may be attempts at one another, in constant time per question.
+//!
+//! For example, an order times out, and the client resends it under the same key with a refreshed token. The caller
+//! looks different, so that starts a second task, but the two share `Link::Key`. If the second takes effect, it is the
+//! first one's *successor*. A task's *name* is the value of the field that `--key` selects, such as an order number.
 
 use std::collections::{HashMap, HashSet};
 
@@ -8,7 +12,7 @@ use crate::evidence::{Fingerprint, Identity};
 /// Something that two tasks have in common.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
-    /// Nothing at all.
+    /// Links every two tasks, because a retry can change anything.
     Any,
     /// The later one has no name.
     Unnamed,
@@ -69,9 +73,9 @@ pub(super) struct Links<'a> {
     ledger: &'a Ledger,
     /// The last task with an effect for each link.
     last_effective: HashMap<Fingerprint, usize>,
-    /// The links of such tasks that took effect.
+    /// The links of the tasks that took effect, although their client saw no success.
     effective: HashSet<Fingerprint>,
-    /// The links of such tasks that a fault touched.
+    /// The links of the tasks that a fault touched, and whose client saw no success.
     faulted: HashSet<Fingerprint>,
 }
 

@@ -5,6 +5,11 @@
 //!
 //! A retry in other words looks like a task of its own, and is unserved if the service deduplicates it. An unserved
 //! task is therefore *lost* only if it does not look like an attempt at another task.
+//!
+//! A *delivery* is one arrival of a request at the service. A task is *effective* if it has an effect, and
+//! *acknowledged* if its client received a success. A task's *name* is the value of the field that `--key` selects,
+//! such as an order number. Two tasks are the same *step* if they differ only as a rerun of a job would, such as in a
+//! key or a timestamp. A failed task's *successor* is a later, related task that took effect.
 
 use std::collections::HashSet;
 

@@ -2,6 +2,9 @@
 //!
 //! For example, the retry of task A overlaps with task B, and the count rises by one. The ledger credits that effect to
 //! B, which has none yet. But the service may as well have carried out A again, and lost B.
+//!
+//! A *delivery* is one arrival of a request at the service. A *batch* is the deliveries between two counts of an idle
+//! service. An *operation* here is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
 
 use std::collections::HashSet;
 

@@ -1,10 +1,15 @@
 //! Compares each response with the earlier ones, and infers the effects that no count shows.
+//!
+//! A *delivery* is one arrival of a request at the service. If task A gets order 1, another delivery of A that gets
+//! order 1 is a `Repeat`, and one that gets order 2 is a `NewObject`. If task B gets A's response, that is `Foreign`.
+//! To *commit* is to credit a delivery with an effect.
 
 use super::{Counting, Delivery, DeliveryId, Ledger, Relation};
 use crate::evidence::{Doubt, Outcome, Remark, Response};
 
 impl Ledger {
-    /// A conflict with no other request to explain it may have come after the request's own effect.
+    /// A "key in use" response, such as 409, is a rejection only if another request may hold the key. Otherwise it
+    /// becomes ambiguous, because it may have come after this request's own effect.
     pub(super) fn check_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
         if !response.is_conflict || self.counting == Counting::PerCall {
             return response;
@@ -67,7 +72,8 @@ impl Ledger {
                 self.doubts.insert(Doubt::Uncounted);
             }
             if relation != Relation::Foreign || !self.tasks.shares_key(task) {
-                self.commit(id, false);
+                let is_earlier = false;
+                self.commit(id, is_earlier);
             }
             return;
         }
@@ -75,7 +81,8 @@ impl Ledger {
         // Few services mark their replays, and some build the response anew, so a known key proves nothing either way.
         let has_known_key = self.tasks.calls[call].key.is_some_and(|key| self.effective_keys.contains(&(task, key)));
         if !has_known_key && (relation == Relation::NewObject || response.is_execution) {
-            self.commit(id, false);
+            let is_earlier = false;
+            self.commit(id, is_earlier);
         }
     }
 
@@ -102,7 +109,8 @@ impl Ledger {
         };
 
         if reveals_effect {
-            self.commit(id, true);
+            let is_earlier = true;
+            self.commit(id, is_earlier);
             if is_first {
                 self.remarks.insert(Remark::EarlierEffect);
             }

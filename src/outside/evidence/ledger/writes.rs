@@ -1,4 +1,7 @@
 //! What the count has shown about which requests write. The lab aims its faults with it.
+//!
+//! For example, a client logs in and then orders. Only the order raises the count, so the login is the *prelude*. A
+//! request's *kind* is its route without ids, together with the names of its fields.
 
 use std::collections::{HashMap, HashSet};
 

@@ -1,4 +1,7 @@
 //! The call's own arguments. A response that only quotes them says nothing about the outcome.
+//!
+//! For example, a call creates the ticket "Login timed out". That title in the response is an *echo*, and not a
+//! timeout.
 
 use std::cell::{Cell, OnceCell};
 use std::collections::HashSet;

@@ -281,11 +281,12 @@ impl<'a> Content<'a> {
         Reading::from(Rule::OverLimit).guessed_if(!self.is_error)
     }
 
+    /// Marks the content as part of an error if `is_error` is true. An earlier mark is never removed.
     pub(super) const fn flagged(self, is_error: bool) -> Self {
         Self { is_error: self.is_error || is_error, ..self }
     }
 
-    /// For a string inside a tool's own JSON.
+    /// For a string inside a tool's own JSON. The tool wrote it, so an SDK's wording in it proves no rejection.
     const fn quoted(self) -> Self {
         Self { origin: Origin::Service, ..self }
     }

@@ -1,4 +1,6 @@
 //! The secrets that are also masked where nothing marks them.
+//!
+//! For example, once `password=hunter22` has shown a secret, the message "hunter22 is wrong" has an *echo* of it.
 
 use std::cmp::Reverse;
 

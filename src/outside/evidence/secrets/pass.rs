@@ -1,4 +1,7 @@
 //! One reading of a masker's input. The first collects the secrets and changes nothing, and the second replaces them.
+//!
+//! An *echo* is a known secret in a place where nothing marks it, such as a password that an error quotes. *Declared*
+//! secrets are those that the user passed in options. Only a *strict* masker has them, and it masks more readily.
 
 use retryscope_core::model::json::plain;
 use serde_json::{Map, Value};

@@ -1,4 +1,8 @@
 //! Carries out a planned history, audits it, and shrinks it if it fails.
+//!
+//! A *history* interleaves the requests of several operations, each under its own key: send A, hang up on B, retry A,
+//! retry B. A *trial* holds the requests and responses of one such run. To *shrink* a history is to find a shorter one
+//! with the same defect.
 
 use std::time::{Duration, Instant};
 
@@ -169,7 +173,8 @@ impl<'a> Runner<'a> {
     }
 }
 
-/// Names each plain request after what was happening to its key when it left.
+/// Corrects the role of each request that was scheduled as `Retry`. It is `First` if its key was unused when it left,
+/// and `Copy` if another request with that key was still waiting for a response.
 fn assign_roles(exchanges: &mut [Exchange]) {
     for index in 0..exchanges.len() {
         let (before, [exchange, ..]) = exchanges.split_at_mut(index) else { continue };

@@ -1,4 +1,8 @@
 //! The requests of the checks that repeat one operation.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
+//! effects, read through an option such as `--count`. To *settle* is to wait for late effects. A *variant* is the
+//! user's request with one part replaced, such as its URL by `--second-url`.
 
 use std::time::Duration;
 

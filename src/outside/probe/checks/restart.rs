@@ -1,4 +1,4 @@
-//! The `restart` check.
+//! The `restart` check: completes a request, runs `--restart-command`, and retries to see whether the key survived.
 
 use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};

@@ -1,4 +1,8 @@
 //! The requests of the checks in which a request is a separate operation.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. A *variant* is the user's request with
+//! another body, user or URL. A *control* sends the changed request under a fresh key, to show that the service accepts
+//! it at all.
 
 use tokio::time::sleep;
 

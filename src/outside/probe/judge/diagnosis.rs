@@ -1,5 +1,10 @@
 //! Finds the causes behind the failed checks. One mistake usually fails several, so each failure is traced to the most
 //! general cause that explains it, and no cause is named that another observation contradicts.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. A *plain* retry resends a completed request
+//! unchanged, as the `replay` check does. A repeat *runs* if the service executes its handler again. A *staggered*
+//! trial sends two copies in turn while the first request is running, to see whether refusing one frees the key for the
+//! next.
 
 use std::collections::BTreeMap;
 

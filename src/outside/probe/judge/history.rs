@@ -2,6 +2,9 @@
 //!
 //! A *history* is one trial that interleaves the requests of several *operations*, each under a key of its own. For
 //! example, it sends A, abandons B, retries A and retries B. That must give two effects, and A's first result twice.
+//!
+//! A retry is *answered* if it gets the result, or the refusal that this service gives to every completed repeat. A
+//! `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
 use crate::probe::comparison::Relation;

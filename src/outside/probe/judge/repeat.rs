@@ -1,4 +1,9 @@
 //! Checks in which all requests are the same operation, so there must be one effect.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. `effects` is its number of effects, or
+//! `None` without a reliable count. A *plain* retry resends a completed request unchanged, as the `replay` check does.
+//! A retry is *answered* if it gets the result, or the refusal that this service gives to every completed repeat. A
+//! `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, Rule, fail, pass, unknown, warn};
 use crate::probe::Check;

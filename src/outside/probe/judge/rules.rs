@@ -1,4 +1,8 @@
 //! The rules that every trial of a repeated operation must satisfy.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. An *exchange* is one request and how it
+//! ended. A retry is *answered* if it gets the result, or the refusal that this service gives to every completed
+//! repeat. A `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, unknown, warn};
 use crate::evidence;

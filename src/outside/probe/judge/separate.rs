@@ -6,6 +6,8 @@
 //!
 //! For example, Ann orders under the key K and gets order 1. Bob then sends K. If he gets order 1 too, the service has
 //! replayed. If he gets 403, that is a refusal of the key only if his control succeeds.
+//!
+//! A `Rule` returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, Rule, fail, pass, unknown, warn};
 use crate::probe::Check;

@@ -1,6 +1,9 @@
 //! Estimates which requests of a trial caused its effects.
 //!
 //! For example, the count rises by one after three simultaneous copies. Two were refused, so the third gets the effect.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. An *exchange* is one request and how it
+//! ended.
 
 use super::task;
 use crate::probe::observations::Counting;
