@@ -84,6 +84,7 @@ impl Counter {
         Self(Method::Custom(Arc::new(move || Box::pin(count()))))
     }
 
+    /// Whether counting must wait until the client under test has sent its first write.
     pub(crate) const fn needs_client(&self) -> bool {
         matches!(self.0, Method::Custom(_))
     }

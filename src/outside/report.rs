@@ -106,7 +106,8 @@ fn totals(runs: &[Trace]) -> Vec<String> {
 
 fn strategy_line(run: &Trace) -> String {
     let strategy = &run.scenario().strategy;
-    // The text for a plain scenario must not change.
+    // A plain scenario has no circumstances and no hashed or pinned key. It keeps its released wording, because scripts
+    // compare the text of `summary`.
     let key = if run.spec().is_plain() { strategy.key.words() } else { run.spec().key().phrase() };
     format!("{}: {key}, {}", shown(&strategy.title()), strategy.verify.words())
 }

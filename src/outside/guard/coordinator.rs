@@ -80,10 +80,11 @@ impl<M> Pending<M> {
 pub(super) struct Coordinator<M> {
     settings: Settings,
     pending: Vec<Pending<M>>,
+    /// The latest replies with their times, in case a cancellation shows that the client did not read one.
     receipts: VecDeque<(Receipt, Timestamp)>,
     /// Updates that the journal could not take. No call is admitted until it has.
     backlog: Vec<Update>,
-    /// The same for the send or the end of a write that is not guarded.
+    /// Whether the journal has yet to learn that an unguarded write, as to an idempotent tool, was sent or has ended.
     has_unrecorded_write: bool,
 }
 
@@ -206,7 +207,8 @@ impl<M: Clone> Coordinator<M> {
         self.record_unless_behind(store, Update::new(Target::Held, change));
     }
 
-    /// For an update that a client can cause without limit, and whose loss only makes the guard more cautious.
+    /// Drops the update if there is a backlog, which a client could otherwise grow without limit, as by polling a task.
+    /// Use it only for updates whose loss makes the guard more cautious.
     fn record_unless_behind(&mut self, store: &mut impl Store, update: Update) {
         if self.backlog.is_empty() {
             self.record(store, Durability::ProcessCrash, [update]);

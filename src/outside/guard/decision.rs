@@ -237,6 +237,7 @@ impl Case<'_> {
 
         let is_repeat = relation != Relation::SameTool;
         let is_in_doubt = self.is_in_doubt(earlier, is_repeat);
+        // With `--identity`, the user has said that this operation may run only once.
         let breaks_identity = is_repeat && self.call.identity.is_some();
         // A result that was on its way to a client in another environment is no concern of this one.
         let is_unseen_or_held = if self.has_seen(record) { self.is_held(record) } else { !self.is_foreign(record) };
@@ -277,11 +278,13 @@ impl Case<'_> {
     fn is_in_doubt(&self, earlier: &Earlier, is_repeat: bool) -> bool {
         let record = &earlier.record;
         if earlier.state.is_suspect() {
+            // The response may hide a timeout, so a repeat is always in doubt. Other calls are until `held_until`.
             // A response that was never delivered has no time limit.
             return is_repeat || record.held_until.is_none() || self.is_held(record);
         }
 
-        // A request that is withheld stops waiting, so its own wait must not promise more than its repeat will get.
+        // This request may itself be the one that awaits the earlier call. If it is withheld, its wait ends, and its
+        // repeat finds nobody waiting. So its own wait does not count, and both are judged alike.
         let is_awaited = earlier.is_awaited && self.bound_to != Some(record.id);
         let gave_up = record.was_abandoned || (!is_awaited && record.seen_at.is_none());
         matches!(earlier.state, State::Unknown | State::Stopped) || (gave_up && !self.has_seen(record))

@@ -10,6 +10,7 @@ use super::result_format::is_well_formed;
 use crate::evidence::reader::{self, Call, Input, Kind, Rule};
 use crate::mcp::message::Message;
 
+/// What a response proves about its call. With `--strict`, every error leaves the outcome unknown.
 pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> Outcome {
     let result = &response.json["result"];
     if let Some(id) = reader::task_id(result) {

@@ -45,7 +45,9 @@ pub(super) enum Conformance {
 /// A tool's schema. Validators are compiled when they are first needed, and are `None` if the schema cannot be used.
 pub(super) struct OutputSchema {
     source: Value,
+    /// Imitate the TypeScript and Python SDKs. Content that passes all of them is `Accepted`.
     sdks: OnceLock<Option<Vec<Validator>>>,
+    /// Checks only required fields and types. Content that fails even this is `Rejected`.
     shape: OnceLock<Option<Validator>>,
 }
 
@@ -60,7 +62,8 @@ impl OutputSchema {
         Self { source, sdks: OnceLock::new(), shape: OnceLock::new() }
     }
 
-    /// A schema in whose place an SDK may use another one. It accepts no content.
+    /// A schema whose `$id` another schema may have taken. The TypeScript SDK would validate with that other one, so no
+    /// content counts as `Accepted`.
     pub(super) fn shadowed(source: Value) -> Self {
         Self { source, sdks: OnceLock::from(None), shape: OnceLock::new() }
     }

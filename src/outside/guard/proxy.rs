@@ -1,6 +1,9 @@
 //! The event loop between a client on standard input and output, and a server that runs as a child process.
 //!
 //! One thread handles all messages, so they keep their order unless a call has to wait.
+//!
+//! A *guarded* call is a write that is checked against the journal of earlier calls. A *send* is its message to the
+//! server, under an id that the guard chooses. A *Stop* is a cancellation by a person.
 
 mod client;
 mod discovery;

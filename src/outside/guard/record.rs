@@ -1,4 +1,8 @@
 //! A journalled call, and what follows from its state.
+//!
+//! A *request* is one message from the client, and a *send* is one message to the server. A call can have several of
+//! each. To *withhold* a call *once* is to answer it with a warning, and send it only if the client repeats it. A
+//! *task* is MCP's background job, and a *Stop* is a cancellation by a person.
 
 mod change;
 
@@ -234,8 +238,9 @@ impl Record {
 
     /// The warnings that `client` is presumed to have read.
     ///
-    /// Some clients start a process for each call, and some change a variable each time. But no other process speaks
-    /// for the one that made this call, and no other environment for the one in which it was made.
+    /// Some clients start a guard for each call, or change a variable each time, so a warning to any guard in the same
+    /// directory counts. There are two exceptions. The guard with this call's latest request counts only its own
+    /// warnings. A guard in this call's environment does not count warnings that went to another environment.
     pub(super) fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
         self.warnings.iter().copied().filter(move |warning| {
             if client.process == self.waiter {

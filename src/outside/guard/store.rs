@@ -66,8 +66,8 @@ pub(super) trait Table {
     fn save(&mut self, record: &Record) -> Result<()>;
     fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()>;
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()>;
-    /// Marks the calls to this server as superseded, because the write `own` is about to be sent or has ended. A write
-    /// that is not guarded has no id.
+    /// Marks the results of this server's other calls as out of date, because the write `own` is about to be sent or
+    /// has ended, and may undo them. `own` is `None` for a write without a record.
     fn supersede_all_but(&mut self, own: Option<CallId>) -> Result<()>;
     fn is_alive(&self, process: ProcessId) -> bool;
 
@@ -90,6 +90,8 @@ pub(super) trait Table {
         Ok(found)
     }
 
+    /// Adds the facts that depend on the time and on live processes. For example, a running call whose guard has died
+    /// is unknown.
     fn observe(&self, mut record: Record, now: Timestamp) -> Earlier {
         let is_alive = |process| self.is_alive(process);
         // The sender's own client has lost its request, even if a request in another process still waits.

@@ -33,6 +33,7 @@ pub(super) enum Output {
     AnyObject,
     /// Only the string `result`, in which the Python SDK wraps a tool's text.
     WrappedText,
+    /// Anything else, so the guard cannot make up a result that fits.
     Fields,
 }
 

@@ -25,6 +25,7 @@ use super::{encoding, tls};
 use crate::evidence;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// The limit on a response's status line and headers.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
 /// A TCP or TLS connection.
@@ -88,7 +89,8 @@ pub struct Client {
     tls: Option<Arc<ClientConfig>>,
 }
 
-/// Private, so that the signature of [`Client::send_on`] spells it out.
+/// A private copy of `http::BoxError`. Rustdoc expands a private alias, so the documented signature of `send_on` shows
+/// the full type, as it did when it was released.
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 impl Client {

@@ -1,5 +1,8 @@
 //! A client's connection, with two things that hyper's server lacks: interim responses, and telling a half-close from a
 //! disconnect.
+//!
+//! An *interim* response has a 1xx status. In a *half-close*, a client shuts down its sending side after the request,
+//! and still waits for the response.
 
 use std::future::poll_fn;
 use std::io::{self, IoSlice};
@@ -225,6 +228,7 @@ impl AsyncWrite for Connection {
             let sent = ready!(Pin::new(&mut *stream).poll_write(context, unsent))?;
             unsent.drain(..sent);
         }
+        // The `H` of `HTTP/1.1` is already sent, so report it as written, and hyper continues after it.
         if std::mem::take(has_sent_start) {
             return Poll::Ready(Ok(RESPONSE_START.len()));
         }

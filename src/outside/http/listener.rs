@@ -19,7 +19,7 @@ use tokio::task::JoinHandle;
 
 /// The maximum number of concurrent connections.
 pub(crate) const CONNECTIONS_MAX: usize = 2_048;
-/// How long a peer may take to send the head of a request, or leave a connection idle.
+/// How long a peer may take to send the request line and headers, or leave a connection idle.
 pub const HEAD_TIMEOUT: Duration = Duration::from_secs(20);
 const TOO_MANY: &[u8] = b"HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain\r\ncontent-length: 21\r\n\
 connection: close\r\n\r\ntoo many connections\n";

@@ -17,7 +17,7 @@ pub(crate) fn fresh_id() -> Value {
     format!("{ID_PREFIX}{}-{}", std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed)).into()
 }
 
-/// The process id keeps the requests of two chained proxies apart.
+/// Whether `fresh_id` made this id in this process, and not in another proxy of the same chain.
 fn is_own(id: &Value) -> bool {
     id.as_str().is_some_and(|id| id.starts_with(&format!("{ID_PREFIX}{}-", std::process::id())))
 }
@@ -54,6 +54,7 @@ impl PendingRequests {
             return Some(message);
         }
         let waiter = self.waiters.lock().remove(message.id());
+        // A response for which nobody waits here goes to the client, unless this process made up its id.
         let unclaimed = match waiter {
             Some(waiter) => waiter.send(message).err()?,
             None => message,

@@ -1,4 +1,7 @@
 //! The assumptions of a verdict, as text and as JSON.
+//!
+//! A *failed* assumption is one that a run of the check has broken. The others are *named*, and a pass depends on them.
+//! A *witness* is a run that breaks one. `.or(cut, lines)` gives the form that a shortened report uses.
 
 use retryscope_core::internal::assumption::{Assumption, Assumptions, FailedAssumption, harm_of, proviso};
 use retryscope_core::internal::spec::HasSpec as _;

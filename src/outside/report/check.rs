@@ -1,4 +1,7 @@
 //! The output of `retryscope check`: whether each run meets its expectations.
+//!
+//! The *horizon* is the time at which a simulation stops. A run's *spec* is its inputs, and is *plain* if it has no
+//! circumstances and no hashed or pinned key. An *observed* run was recorded from a real client.
 
 use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR, fails_over_stored_error};
 use retryscope_core::internal::spec::HasSpec as _;

@@ -139,12 +139,12 @@ fn decisions(run: &Trace) -> impl Iterator<Item = &steps::HarnessStep> {
 
 fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
     let decision = decisions(run).find(|step| step.at == at).and_then(|step| step.clause(run));
-    let room = if decision.is_some() { 0 } else { EVENTS_MAX };
+    let events_max = if decision.is_some() { 0 } else { EVENTS_MAX };
 
     let mut main = Vec::new();
     for event in run.events_at(at) {
         let is_main = importance(event).is_some_and(|importance| importance <= Importance::Response);
-        if proof.contains(&event) || (is_main && main.len() < room) {
+        if proof.contains(&event) || (is_main && main.len() < events_max) {
             main.push(event);
         }
     }

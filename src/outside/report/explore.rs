@@ -2,6 +2,9 @@
 //!
 //! A *plan* is one combination of faults. *Extra runs* try other events, such as a crash. A *witness* is an extra run
 //! in which one of the verdict's assumptions does not hold.
+//!
+//! *Ordinary events* are a fixed list of everyday faults, such as a 503, that are tried on every policy. The *bounds*
+//! limit the plans, for example to 4 calls and 3 faults.
 
 use retryscope_core::internal::assumption::{Assumptions, PERSON_WAITS, harm_of};
 use retryscope_core::internal::coverage::{

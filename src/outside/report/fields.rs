@@ -1,4 +1,6 @@
 //! The output of `retryscope fields`, generated from the scenario schema.
+//!
+//! A *place* is a field's path in a scenario file, such as `strategy.key`.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

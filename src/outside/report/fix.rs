@@ -1,4 +1,7 @@
 //! The fix that `explore` and `check` recommend for a failing run.
+//!
+//! The *material* arguments are those, such as the amount, that a retry must not change. `.or(cut, lines)` gives the
+//! form that a shortened report uses.
 
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::{Changes, FixLine};
@@ -11,8 +14,8 @@ use super::outline::{Cut, Outline};
 /// The width at which the text to paste is wrapped.
 const COLUMNS: usize = 100;
 
-/// Adds the changes for a file, with the sentences on the `result` of the client's. `advise` and the Why screen name
-/// the same changes. Returns whether the client has to change.
+/// Adds the client's changes, then `result`, which says whether they correct the run, and then the service's changes.
+/// `advise` and the Why screen name the same changes. Returns whether the client has to change.
 pub(super) fn add_for_file(report: &mut Outline, changes: &Changes, result: Vec<String>) -> bool {
     add_to_paste(report, changes);
     let mut lines = changes.client_lines();

@@ -275,6 +275,7 @@ fn charge_json(trace: &Trace, charge: &Charge) -> Value {
     let args = trace.args_of(charge);
     let customer = args.customer();
     let cents = args.amount_cents();
+    // `args` is written only if it has more than the customer and the amount, which get fields of their own.
     let own_fields = usize::from(customer.is_some()) + usize::from(cents.is_some());
     let several = charge.task.is_some() && trace.agents().len() > 1;
     let form = json!({

@@ -45,6 +45,7 @@ pub struct Row {
     pub calls: Option<f64>,
     /// The mean number of lookups; `None` if sampled.
     pub lookups: Option<f64>,
+    /// The probability that the agent asks a person.
     pub escalations: f64,
     pub runs: u64,
     /// The absolute error bound of each probability; `None` if sampled.
@@ -92,7 +93,7 @@ fn policy(strategy: &Strategy) -> String {
     key_and_lookup(&json!(strategy.key), strategy)
 }
 
-/// Like [`policy`], also for the keys that a `Strategy` cannot hold.
+/// Like [`policy`], but also for hashed and pinned keys, which only a `RunSpec` can describe.
 pub(crate) fn policy_of(spec: &RunSpec) -> String {
     key_and_lookup(&spec.to_expanded_json()["strategy"]["key"], &spec.settings().strategy)
 }

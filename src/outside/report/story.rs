@@ -53,7 +53,8 @@ pub(crate) fn text_with(run: &Trace, order: Order) -> String {
 /// The run's details, except for the outcome, which is printed last.
 fn parameters(out: &mut impl Write, run: &Trace) -> fmt::Result {
     let mut about = "";
-    for (topic, text) in by_topic(run, true).into_iter().filter(|(topic, _)| *topic != Topic::Outcome) {
+    let with_future = true;
+    for (topic, text) in by_topic(run, with_future).into_iter().filter(|(topic, _)| *topic != Topic::Outcome) {
         about = if topic == Topic::Continued { about } else { topic.heading() };
         writeln!(out, "{about}: {text}")?;
     }
@@ -192,7 +193,7 @@ fn outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
     Ok(())
 }
 
-/// A suffix that names the task. Empty if there is only one.
+/// A suffix that names the task after the preposition `of`, as in ` for invoice-7`. Empty if there is only one task.
 fn whose(run: &Trace, of: &str, task: &Name) -> String {
     if run.scenario().tasks().len() == 1 { String::new() } else { format!(" {of} {}", shown(task)) }
 }

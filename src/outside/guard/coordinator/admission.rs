@@ -1,4 +1,4 @@
-//! Decides what happens next to one request, and records that in the journal. The parent module defines the terms.
+//! Decides what happens next to one request, and records that in the journal.
 //!
 //! [`step`] runs within one transaction, so no other guard can act between the decision and its record. It has three
 //! stages:
@@ -6,6 +6,9 @@
 //! 1. If the request already waits for a call, check whether that call has a result for it.
 //! 2. Otherwise load the earlier calls to the tool, and let [`Case::decide`] choose.
 //! 3. Write the choice to the journal, and tell the coordinator what to send or reply.
+//!
+//! A *request* is one message from the client, a *call* is one operation in the journal, and a *send* is one message to
+//! the server. A *foreign* call was made with other environment variables, so perhaps for another account.
 
 use super::{Answer, Binding, Content, Obstacle, Pending, Role, Settings};
 use crate::guard::decision::{Call, Case, Decision, Doubt, Earlier, Relation, Release, Sharing};
@@ -97,7 +100,8 @@ impl<M> Admission<'_, M> {
         Case { call, client: self.settings.client, policy, can_wait, bound_to }
     }
 
-    /// Sends the request as a new write. `continued` and `polled` are described in [`Decision::Forward`].
+    /// Sends the request as a new write. Both arguments are earlier calls of the same operation. `continued` had no
+    /// effect, and passes its key on. `polled` answered that its work was still going on, and the model now asks again.
     fn forward(&mut self, continued: Option<&Earlier>, polled: Option<&Earlier>) -> Result<Step> {
         let call = &self.request.call;
         let client = self.settings.client;
@@ -125,6 +129,7 @@ impl<M> Admission<'_, M> {
 
         record.begin_attempt(client.process, self.request.deadline);
         record.begin_send(client.process);
+        // This write may undo earlier ones, so their stored results become out of date.
         self.table.supersede_all_but(None)?;
         if reuses_record {
             self.table.save(&record)?;

@@ -16,7 +16,8 @@ pub(super) struct Binding {
     pub(super) sent_at: Timestamp,
     attempt: u32,
     pub(super) role: Role,
-    /// It is decided when the request is bound, because a write after that moment is not between the two calls.
+    /// Whether the request may get the call's result. A write between the call and this request may have undone that
+    /// result. A later write does not matter, so this is decided once, when the request is bound.
     pub(super) sharing: Sharing,
 }
 
@@ -44,7 +45,8 @@ impl Binding {
 
     /// Whether the request may be answered with the response that ended the call in `state`.
     pub(super) fn takes_response(self, state: State) -> bool {
-        // An error from the request's own send cannot pass for a new write.
+        // A resend under an old key may get the old success, which the client would mistake for a new write. An error
+        // cannot mislead in that way, so the sender gets it even if sharing is denied.
         let may_be_success =
             state.is_success() || matches!(state, State::Accepted | State::Task | State::GuessedTimeout);
         self.sharing == Sharing::Allowed || (self.role == Role::Sender && !may_be_success)

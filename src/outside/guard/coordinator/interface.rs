@@ -1,4 +1,8 @@
 //! What the coordinator takes and returns.
+//!
+//! A *request* is one message from the client, a *call* is one operation in the journal, and a *send* is one message to
+//! the server. A *Stop* is a cancellation by a person. To *withhold* a request is to answer it with a warning instead
+//! of sending it.
 
 use crate::guard::decision::{Doubt, Earlier, Policy, Relation, Release};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};

@@ -1,4 +1,6 @@
 //! Records what the client's own requests show about a call that returned a task handle.
+//!
+//! A *task* here is MCP's background job: the server returns its id (the handle), and the client polls for the result.
 
 use super::{Content, Coordinator, Receipt, TaskEnd};
 use crate::guard::record::{Change, Timestamp};

@@ -78,6 +78,7 @@ pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
         has_failed_key: row.get(24)?,
         task_expires_at: row.get(25)?,
         was_shown: row.get(26)?,
+        // `relevant_until` and `expires_at` are skipped: they are derived, and stored only for queries.
         id: row.get(COLUMN_COUNT)?,
     })
 }

@@ -18,7 +18,7 @@ pub(in crate::guard) struct Calls<'a> {
 }
 
 impl Calls<'_> {
-    /// The records of every server that never expire, oldest first.
+    /// The unresolved records of all servers, oldest first. They are the only ones without an expiry time.
     pub(in crate::guard) fn unresolved(&self) -> Result<Vec<Record>> {
         self.query("expires_at IS NULL ORDER BY id", [])
     }

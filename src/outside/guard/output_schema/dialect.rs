@@ -92,13 +92,15 @@ const SHAPE_KEYWORDS: [&str; 12] = [
 /// What a keyword's value is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Form {
+    /// Data without a schema in it, as for `minimum`.
     Literal,
-    /// A schema or a list of schemas for the same value.
+    /// A schema or a list of schemas for the value itself, as for `not` or `allOf`.
     Schemas,
-    /// The same by the name of a member, or else a list of required names.
+    /// Maps a member's name to what the object must satisfy if it has that member: a schema, or required names.
     Dependencies,
     /// A schema or a list of schemas for members or items.
     Children,
+    /// Maps names to schemas, as for `properties`.
     NamedChildren,
 }
 

@@ -67,7 +67,7 @@ impl Pattern {
         self.required.iter().chain(&self.forbidden).map(|part| compiled_bytes(part)).sum()
     }
 
-    /// A schema that does the work of the keyword `pattern`, and doubts disputed text.
+    /// A schema that does the work of the keyword `pattern`. Disputed text fails, and is noted as undecidable.
     pub(super) fn to_schema(&self) -> Value {
         let required = self.required.iter().map(|part| json!({ "pattern": part }));
         let forbidden = self.forbidden.iter().map(|part| json!({ "not": { "type": "string", "pattern": part } }));

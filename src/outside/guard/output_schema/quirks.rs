@@ -1,4 +1,7 @@
 //! The values for which an SDK's language changes the meaning of a keyword.
+//!
+//! For example, JavaScript rounds integers above 2⁵³ and Python does not, so they can disagree about `maximum`. Ajv is
+//! the TypeScript SDK's validator, and `jsonschema` is the Python SDK's.
 
 use serde_json::{Value, json};
 
@@ -8,7 +11,7 @@ use super::validator::{LARGE_NUMBER, PLAIN_INTEGER, SMALL_NUMBERS, has_large_num
 /// The members of JavaScript's `Object.prototype`. Ajv finds them in every object.
 const INHERITED_MEMBERS: &str = "constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString toString \
     valueOf __proto__ __defineGetter__ __defineSetter__ __lookupGetter__ __lookupSetter__";
-/// Ajv parses the text of a quotient, and misreads a larger one, which JavaScript may write with an exponent.
+/// For `multipleOf`, Ajv divides and parses the quotient's text. It misreads a larger quotient, such as `1e+21`.
 const QUOTIENT_MAX: f64 = 1e20;
 
 /// A schema for the values on which the SDK and our validator agree about a keyword. `None` if they always agree.

@@ -14,6 +14,9 @@
 //! {"0": {"required": ["id"], "properties": {"next": {"$ref": "#/$defs/1"}}},
 //!  "1": {"allOf": [{"required": ["id"], "properties": {"next": {"$ref": "#/$defs/1"}}}]}}
 //! ```
+//!
+//! A *time check* skips a schema once the validator's deadline has passed. To *doubt* a value is to fail it, and note
+//! that an SDK might accept it. The `Shape` dialect keeps only required fields and types.
 
 use std::collections::HashMap;
 use std::ptr;

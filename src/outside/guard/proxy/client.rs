@@ -1,4 +1,7 @@
 //! Handles the client's messages.
+//!
+//! A *guarded* call is a write that is checked against the journal, and sent under an id of the guard's own. Calls to
+//! read-only or idempotent tools are normally *relayed*: passed on unchanged.
 
 use std::rc::Rc;
 

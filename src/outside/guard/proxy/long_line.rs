@@ -91,6 +91,7 @@ impl Proxy<'_> {
             Some(id) => self.task_requests.contains_key(id) || self.relayed.get(id).is_some_and(is_list),
             None => !self.task_requests.is_empty() || self.relayed.values().any(is_list),
         };
+        // Without an id, the message counts as the guard's only if no relayed request of the client awaits a response.
         let is_own = may_be_own && (id.is_some() || self.relayed.is_empty());
 
         if (may_be_own || may_be_needed) && bytes <= MESSAGE_BYTES_MAX {

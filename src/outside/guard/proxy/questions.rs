@@ -2,6 +2,8 @@
 //!
 //! Up to revision 2025-11-25 the guard sends `elicitation/create` and holds the call. From 2026-07-28 it returns
 //! `input_required`, and the client repeats the call with the answer.
+//!
+//! *Elicitation* is MCP's way for a server to show the user a form.
 
 use std::collections::HashMap;
 use std::rc::Rc;

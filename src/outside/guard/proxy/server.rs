@@ -1,4 +1,6 @@
 //! Handles the server's messages.
+//!
+//! A *send* is a guarded tool call that the server has received, under an id that the guard chose.
 
 use serde_json::Value;
 
@@ -21,8 +23,9 @@ impl Proxy<'_> {
         for warning in self.catalog.learn(&response.json["result"], self.options) {
             warn(&warning);
         }
+        let is_strict = false;
         if let Some(Relayed::Write { sent_at }) = self.relayed.remove(response.id())
-            && classify(&response, Call::default(), false) == Outcome::Success
+            && classify(&response, Call::default(), is_strict) == Outcome::Success
         {
             self.coordinator.note_success(&mut self.journal, sent_at);
         }
@@ -53,6 +56,8 @@ impl Proxy<'_> {
 
     pub(super) fn finish(&mut self, send: &OpenSend, response: Option<&Message>) {
         let outcome = response.map_or(Outcome::Unknown, |response| {
+            // A running tool may ask the client something, and return the client's error as its own. That looks like a
+            // rejection, although the tool may already have had an effect.
             let may_be_passed_on = send.may_have_started && !response.json["error"].is_null();
             let lacks_type = send.request.requires_result_type() && response.json["result"]["resultType"].is_null();
             let outcome = match classify(response, send.request.for_reader(), self.options.strict) {

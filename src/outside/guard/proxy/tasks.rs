@@ -2,6 +2,8 @@
 //!
 //! In revision 2025-11-25, `tasks/result` returns the result. In the 2026-07-28 extension, `tasks/get` and
 //! `notifications/tasks` include it.
+//!
+//! A *task* here is MCP's background job: the server returns its id (the handle), and the client polls for the result.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -95,7 +97,8 @@ impl Proxy<'_> {
         if let Some(end) = end {
             let id = response.id().to_string();
             let receipt = self.coordinator.finish_task(&mut self.journal, request.task, end, id, request.arrived_at);
-            self.deliver(response.text, receipt, true);
+            let is_complete = true;
+            self.deliver(response.text, receipt, is_complete);
         } else {
             if request.method != Method::Cancel {
                 let lifetime = task_lifetime(&response.json["result"]);
@@ -110,7 +113,8 @@ impl Proxy<'_> {
         if let Some(end) = member(&notification.text, "params").and_then(|status| self.read_task_status(&task, status))
         {
             let receipt = self.coordinator.finish_task(&mut self.journal, task, end, String::new(), now());
-            self.deliver(notification.text, receipt, true);
+            let is_complete = true;
+            self.deliver(notification.text, receipt, is_complete);
         } else {
             self.send_to_client(notification.text);
         }

@@ -1,8 +1,12 @@
 //! Every way in which a record can change after its call was sent.
+//!
+//! `send` numbers the call's messages to the server, and `attempt` the client's requests for it. A *task* is MCP's
+//! background job. While a call is *held* (`held_until`), a repeat gets one warning before it is sent.
 
 use super::{Client, DirectoryId, HOLD_PERIOD, NEVER, ProcessId, Record, Resolution, State, Timestamp, Warning};
 
-/// A client with a process for each call adds one with each call. Losing the oldest can only cause another warning.
+/// A record keeps warnings per guard process, and some clients start a process for each call. Dropping the oldest
+/// warning can only cause another one.
 const WARNINGS_MAX: usize = 16;
 
 /// What a response proves about a call.
@@ -168,6 +172,8 @@ impl Record {
             self.task = Some(id.clone());
             self.set_task_lifetime(*lifetime);
         }
+        // Earlier warnings did not describe this outcome, so they no longer let a repeat through. After `Accepted` (the
+        // work is still going on) they stay, so that a model that polls is warned only once.
         if self.state != State::Accepted {
             self.warnings.retain(|warning| !warning.is_repeat);
         }
@@ -223,8 +229,11 @@ impl Record {
         }
     }
 
-    /// A later write may have removed the cause of an error, but it does not end work that is still going on, and
-    /// does not tell the model that a disputed call took effect.
+    /// Whether a successful write, sent after the client saw this call's result, ends the hold. For example, "write
+    /// file" fails and "create folder" succeeds, so repeating the first call needs no warning.
+    ///
+    /// That does not apply if the work is still going on (`Accepted`), or if the model may have seen an error for a
+    /// call that took effect (`Disputed`).
     fn is_released_by(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
         !matches!(self.state, State::Accepted | State::Disputed)
             && directory.is_none_or(|directory| self.is_from(directory))

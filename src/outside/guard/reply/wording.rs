@@ -1,5 +1,8 @@
 //! The guard's sentences for the model, the person and the log. Each says whether the call was sent, why, and what to
 //! do.
+//!
+//! An `Obstacle` is an earlier call that keeps the new one from being sent, and its `Release` is the event that lifts
+//! the block. A *foreign* call was made with other environment variables.
 
 use std::fmt::Write as _;
 use std::path::Path;

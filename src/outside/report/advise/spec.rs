@@ -1,4 +1,9 @@
 //! The reports of the advice on any scenario file.
+//!
+//! A `RunSpec` is a scenario with its keys and circumstances, and `SpecAdvice` is the verdict and the fix for one. In
+//! its results, `now` has the outcomes of the current policy, `mend` is the fix, and `meanwhile` is the policy to use
+//! if the client cannot become safe on its own. The *answers* describe the setup, as replies to the questions of
+//! `advise`.
 
 use std::fmt::{self, Write};
 
