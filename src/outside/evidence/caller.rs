@@ -29,6 +29,7 @@ pub fn caller<'a>(headers: impl IntoIterator<Item = (&'a str, &'a str)>) -> Opti
 
 fn is_session_cookie(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
+    // Matches both `csrf` and `xsrf`.
     let is_csrf = name.contains("srf");
     !is_csrf && ["sess", "sid", "uid", "auth", "token", "user", "jwt", "login"].iter().any(|part| name.contains(part))
 }

@@ -260,7 +260,8 @@ impl Tasks {
 
     /// Whether a call that joined a task may be a different order.
     pub(super) fn may_be_other_order(&self, call: &Call) -> bool {
-        // A name vouches for a changed retry, but a client that retries needs only one success.
+        // A changed payload under the same name may be a reworded retry. But a client stops retrying once it has a
+        // success, so a change after one, or a second success, suggests another order.
         let task = &self.all[call.task];
         call.is_changed && (call.follows_success || task.successes > 1)
     }

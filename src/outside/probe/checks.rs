@@ -129,7 +129,8 @@ impl Runner<'_> {
 
     /// Whether a late effect of an earlier trial could explain a check's failure.
     fn may_be_late_effect(&self, check: Check, failure: &Finding) -> bool {
-        // Nothing precedes `replay`. The other two checks wait for late effects, and with `--settle` all do.
+        // Nothing precedes `replay`. `retention` and `restart` wait for late effects, and with `--settle` all checks
+        // do.
         let is_isolated = matches!(check, Check::Replay | Check::Retention | Check::Restart);
         if is_isolated || self.target.options.settle.is_some() {
             return false;

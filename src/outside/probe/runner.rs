@@ -1,4 +1,7 @@
 //! The steps that checks are made of: send, retry and count.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. The *lock wait* is how long a key may stay
+//! locked before it counts as stuck.
 
 mod counting;
 
@@ -84,7 +87,7 @@ impl<'a> Runner<'a> {
 
     /// Sends a whole request, and again after a pause while the service answers 429.
     pub(super) async fn send(&mut self, role: Role, request: &Request) {
-        // The doubling pauses add up to the lock wait.
+        // The doubling pauses add up to the lock wait: three pauses take 1/7, 2/7 and 4/7 of it.
         let mut pause = self.lock_wait() / ((1 << RESENDS) - 1);
         for remaining in (0..=RESENDS).rev() {
             self.send_once(role, request, Delivery::Whole).await;
@@ -156,7 +159,7 @@ impl<'a> Runner<'a> {
         }
     }
 
-    /// Retries for the lock wait, until the service has answered.
+    /// Retries for at most the lock wait, until it gets the result or the usual refusal of a completed repeat.
     pub(super) async fn retry(&mut self, request: &Request) {
         self.retry_until(request, |_| false).await;
     }

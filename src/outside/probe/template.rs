@@ -79,6 +79,7 @@ pub(super) enum Peer {
 /// What a body is.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Framing {
+    /// An HTTP body that is not an MCP call.
     Plain,
     /// A whole `tools/call` message, which may get a new JSON-RPC id for each attempt.
     JsonRpc {
@@ -118,7 +119,7 @@ pub(super) struct Request {
     pub(super) key_header: Option<HeaderName>,
     /// The `_meta` of a tool call.
     pub(super) meta: Map<String, Value>,
-    /// Over standard input, only its body is used.
+    /// For an MCP server on standard input and output, only the body is used.
     pub(super) http: hyper::Request<String>,
 }
 

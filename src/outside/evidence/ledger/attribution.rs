@@ -72,7 +72,8 @@ impl Ledger {
         self.attribution.total.is_some()
     }
 
-    /// The count, if it is a usual page size and did not grow for a write that the service confirmed.
+    /// The count, if it seems to cover only the first page of a list: it is a usual page size, such as 20, and did not
+    /// grow for a write that the service confirmed.
     pub(crate) fn full_page(&self) -> Option<u64> {
         let total = self.attribution.total?;
         let is_page_size = total > 0 && (total.is_multiple_of(5) || PAGE_SIZES.contains(&total));

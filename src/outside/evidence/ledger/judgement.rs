@@ -43,6 +43,7 @@ pub(super) struct Judge<'a> {
     pub effective_payloads: HashSet<Fingerprint>,
     /// Whether any success was not a replay, so that a replay may stem from this run.
     has_original_response: bool,
+    /// Whether a task that no fault touched may have caused an effect that was credited to another.
     has_untested_rival: bool,
     pub has_named_task: bool,
     /// The operations that no fault touched, if the service writes late and no response says which request does.
@@ -327,7 +328,8 @@ impl<'a> Judge<'a> {
         let shares_key = self.ledger.tasks.shares_key(task);
         let is_only_replayed = self.has_outcome(task, Outcome::Replay) && !self.has_outcome(task, Outcome::Success);
 
-        // A late request receives the replay of its own retry.
+        // A delayed request may arrive after its own retry took effect. The service then replays a success to it,
+        // although its client saw it fail.
         let has_failed = !self.ledger.tasks.all[task].is_acknowledged();
         if has_failed && self.links.has_successor(task, Link::Key) {
             self.explain_key_link(task)

@@ -200,6 +200,7 @@ impl Matches {
 
         let mut matches = Self { words, found };
         let [timeout, bare, word] = [List::Timeout, List::BareTimeout, List::TimeoutWord];
+        // The more specific phrase wins: a timeout while connecting must not also count as a timeout of the request.
         matches.remove_overlaps(List::Denial, &[timeout, bare, word, List::ErrorOpening, List::FailedState]);
         matches.remove_overlaps(List::ConnectTimeout, &[timeout, bare, word]);
         matches.remove_overlaps(List::Position, &[List::StatusNumber]);

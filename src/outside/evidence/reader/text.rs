@@ -11,7 +11,7 @@ use crate::evidence::words;
 
 /// How many words at the start of a text may label it as an error or a confirmation.
 const OPENING_WORDS: usize = 4;
-/// A longer sentence after the first is content, not a status.
+/// After the first sentence, one with more words than this is data that the tool returned, and not its status.
 const STATUS_WORDS_MAX: usize = 8;
 /// How many lines at each end of a result may give the state of a process.
 const STATE_LINES: usize = 3;
@@ -39,7 +39,8 @@ fn read_message(text: &str, content: Content<'_>) -> Reading {
     if opening(&lines.first) == Some(List::ErrorOpening) {
         return Reading::from(error::read(text, content)).guessed_if(is_row(&lines.first));
     }
-    Reading::from(read_unreported(text, &lines, content)).guessed_if(true)
+    let may_be_stored_data = true;
+    Reading::from(read_unreported(text, &lines, content)).guessed_if(may_be_stored_data)
 }
 
 /// Whether a text is flagged as an error, or starts like one.

@@ -37,7 +37,8 @@ impl Runner<'_> {
                 self.send(Role::Retry, &request).await;
             }
         }
-        self.observations.diagnosis = Some(self.close_trial(0).await);
+        let effects_to_await = 0;
+        self.observations.diagnosis = Some(self.close_trial(effects_to_await).await);
     }
 
     /// If some simultaneous copies ran and others were refused, sends two copies in turn while a request runs.

@@ -52,7 +52,7 @@ impl Runner<'_> {
         self.transport.reset();
         run_command(self.target.options.restart_command.as_deref().unwrap_or_default()).await?;
         let deadline = Instant::now() + self.target.timeout();
-        // An in-memory ledger starts again from zero.
+        // Take a new baseline for the count, because a service that keeps its effects in memory starts again from zero.
         while self.transport.connect(request).await.is_err() || self.reset_count().await.is_err() {
             if Instant::now() > deadline {
                 return Err(RestartError::ServiceDown);

@@ -2,6 +2,9 @@
 //!
 //! A count proves something only while it follows the writes. Whenever an effect is missing, and once more at the end,
 //! a plain request must therefore raise it by exactly one operation.
+//!
+//! A *trial* is one experiment of a check, such as a request and its retry. A *plain* request is a new operation, sent
+//! once and in full. If one order writes three counted rows, the count's `unit` is 3.
 
 use std::mem;
 use std::time::{Duration, Instant};
@@ -183,6 +186,7 @@ impl Runner<'_> {
         (!self.observations.trials.is_empty()).then_some(Pace { response: self.observations.latency, count })
     }
 
+    /// How long the count must stay still before no further effect is expected.
     fn quiet_time(&self) -> Duration {
         self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.meter.lag, duration)
     }

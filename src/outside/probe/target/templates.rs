@@ -1,4 +1,6 @@
 //! Builds the request under test, and its variants, from the options.
+//!
+//! A *variant* is that request with one part replaced for one check, such as its body by `--other-data`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,7 @@
 //! Frames the requests of the shared MCP client for the endpoint under test.
+//!
+//! To *frame* a JSON-RPC message is to wrap it as an HTTP request, or as a line for standard input. `base` is a request
+//! under test, whose endpoint, headers and session the message shares.
 
 use std::time::Duration;
 
