@@ -47,7 +47,8 @@ impl Room {
         Ok(room)
     }
 
-    /// Takes the port, but answers nobody before [`Self::serve`]. A phone that was refused would give up its cookie.
+    /// Takes the port, but answers nobody before [`Self::serve`]. In between, a resumed workshop restores the key that
+    /// signs its cookies. Without that key, a returning phone would be refused, reload, and become a new device.
     pub(crate) fn bind(address: SocketAddr) -> io::Result<(Self, TcpListener)> {
         let listener = listen(address)?;
         Ok((Self { ballot: Arc::default(), address: listener.local_addr()? }, listener))

@@ -86,7 +86,7 @@ pub(super) fn answers_help() -> String {
 pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     let file = options.file.as_ref().or(options.scenario.as_ref());
     let start = match file {
-        // The expectation describes the file before any answer.
+        // The user's answers may change the outcome, so the file's `expect` field no longer applies.
         Some(file) => input::spec(file)?.with(|parts| parts.plain.expect = None),
         None => RunSpec::of(default_scenario(options.contract.clone().unwrap_or_default())),
     };
@@ -139,7 +139,7 @@ fn render(advice: &SpecAdvice, options: &AdviseArgs, is_default_client: bool) ->
     report
 }
 
-/// Applies the values of `--answer`.
+/// The scenario `start`, changed by each `--answer`, such as `retention=5m`. Fails if the answers conflict.
 fn answered(start: &RunSpec, arguments: &[String]) -> Result<RunSpec, String> {
     let all = all_questions();
     let answers = arguments.iter().map(|argument| names::parse(&all, argument)).collect::<Result<Vec<_>, _>>()?;

@@ -74,7 +74,7 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
         None => {}
     }
 
-    let own = read_all(&options.files)?;
+    let from_files = read_all(&options.files)?;
     if options.room.is_some() && !on_a_terminal() {
         return Err("--room needs a terminal to show its address in".to_owned().into());
     }
@@ -87,12 +87,13 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
     }
 
     let progress = path.as_deref().map_or(Ok(Progress::default()), challenge_progress::load)?;
-    let mut challenges = retryscope_screen::internal::challenges(own, progress);
+    let mut challenges = retryscope_screen::internal::challenges(from_files, progress);
     challenges.is_kept = !options.no_save;
     if !on_a_terminal() {
         return print(&list(&challenges, !options.files.is_empty())).map(|()| 0);
     }
 
+    // The app always needs a run, even though it opens on the list of challenges.
     let first = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
     let mut app = around(&first, appearance(&options.display))?;
     app.show_challenges(challenges);
@@ -103,10 +104,10 @@ pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
 }
 
 /// The numbered challenges with their instructions. The built-in ones have headings.
-fn list(challenges: &Challenges, is_own: bool) -> String {
+fn list(challenges: &Challenges, is_from_files: bool) -> String {
     let mut text = String::new();
     for (index, (challenge, done)) in challenges.each().enumerate() {
-        if let Some((_, heading)) = HEADINGS.iter().find(|(first, _)| *first == index && !is_own) {
+        if let Some((_, heading)) = HEADINGS.iter().find(|(first, _)| *first == index && !is_from_files) {
             _ = writeln!(text, "{}{heading}", if index > 0 { "\n" } else { "" });
         }
         let done = done.map_or("", |at_par| if at_par { " (done, optimal)" } else { " (done)" });
@@ -169,6 +170,8 @@ fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
             Some(1) => Ok(format!("{} breaks it", challenge.counted_moves(1))),
             Some(n) => Ok(format!("{} break it", challenge.counted_moves(n))),
             None => {
+                // No solution earns the best mark. The player may still win with `=`, the claim that nothing breaks the
+                // strategy. A grade without a score rejects that claim, and `told` says why.
                 let claim = challenge.judge_all(&start).grade;
                 if claim.score.is_none() {
                     let is_limited = !challenge.rules().best_without.is_empty();
@@ -177,6 +180,7 @@ fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
                 Ok(format!("its only solution is to press =, because the goal is impossible. {}", claim.told))
             }
         },
+        // The player must find the fault that explains a given run.
         Kind::Read => {
             let target = challenge.spec().simulate().map_err(|error| error.to_string())?;
             if start.simulate().is_ok_and(|run| facts(&run) == facts(&target)) {
@@ -187,6 +191,7 @@ fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
             }
             Ok("it can be diagnosed".to_owned())
         }
+        // The player must fix the policy. A lower score is better.
         Kind::Mend => {
             let best = challenge.par().ok_or(NO_FIX)?;
             if challenge.judge_all(&start).grade.score.is_some_and(|score| score <= best) {
@@ -198,14 +203,16 @@ fn solution(challenge: &ChallengeSpec) -> Result<String, String> {
     }
 }
 
-/// Gives the par of a level, which the buttons must be able to reach.
+/// Describes the par of a level, or why no player can reach it. A player acts only at *stops*, the moments at which the
+/// game pauses, such as after a timeout. The grader also tries delays that end between two stops, so it may find a
+/// solution that nobody can play.
 fn solution_of_level(level: &ChallengeSpec) -> Result<String, String> {
     let stated = level.rules().par;
-    let of_grader = level.best_moves().map(|moves| moves.count());
+    let par_with_any_delay = level.best_moves().map(|moves| moves.count());
     let par = match level.play_every_game() {
         Games::Won { tricks } => tricks,
         Games::Incomplete => return Err("it has too many games to try them all; lower rules.moves".to_owned()),
-        Games::Lost { .. } if of_grader.is_some() => {
+        Games::Lost { .. } if par_with_any_delay.is_some() => {
             return Err("it has a solution, but none that can be played with its tricks and stops".to_owned());
         }
         Games::Lost { .. } if stated.is_some() => return Err("no game wins, so remove rules.par".to_owned()),
@@ -221,7 +228,7 @@ fn solution_of_level(level: &ChallengeSpec) -> Result<String, String> {
     if par == 0 {
         return Err("it breaks without any trick, so there is nothing to play".to_owned());
     }
-    if let Some(fewer) = of_grader.filter(|fewer| *fewer < par) {
+    if let Some(fewer) = par_with_any_delay.filter(|fewer| *fewer < par) {
         let needed = counted(par, "trick");
         return Err(format!("its par is {fewer}, but that needs a delay between two stops; a game needs {needed}"));
     }

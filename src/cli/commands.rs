@@ -1,4 +1,7 @@
 //! The non-interactive commands: each reads its input, simulates, and passes the result to [`report`].
+//!
+//! A `RunSpec` holds all inputs of a run. Its *plain* part is the `Scenario`, which cannot hold circumstances or a
+//! pinned or hashed key. `is_plain` says that the run has none of those.
 
 use std::fmt::Display;
 use std::io::{self, BufWriter};
@@ -28,15 +31,16 @@ use crate::report::check::CheckResult;
 const SUMMARY_BYTES_MAX: usize = 64 << 20;
 
 /// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
-/// `own` are added, and its other settings apply to all runs.
-pub fn summary(sets: &SetOptions, own: Scenario, format: SummaryFormat) -> Result<String, Failure> {
-    summary_around(sets, &RunSpec::of(own), format)
+/// `given` are added, and its other settings apply to all runs.
+pub fn summary(sets: &SetOptions, given: Scenario, format: SummaryFormat) -> Result<String, Failure> {
+    summary_around(sets, &RunSpec::of(given), format)
 }
 
-/// One run for each column of a summary: `own` with each selected strategy, and with its own if that is another.
-fn summary_columns(sets: &SetOptions, own: &RunSpec) -> Vec<RunSpec> {
+/// One run for each column of a summary: `given` with each selected strategy, and then with its own strategy if that
+/// was not selected.
+fn summary_columns(sets: &SetOptions, given: &RunSpec) -> Vec<RunSpec> {
     // The file's name, description and expectations only apply to its own run.
-    let base = own.with(|parts| {
+    let base = given.with(|parts| {
         parts.plain.name = Text::new("");
         parts.plain.about = None;
         parts.plain.expect = None;
@@ -54,11 +58,11 @@ fn summary_columns(sets: &SetOptions, own: &RunSpec) -> Vec<RunSpec> {
 }
 
 /// The runs of a summary, row by row.
-fn summary_runs(sets: &SetOptions, own: &RunSpec) -> Result<Vec<Trace>, String> {
-    let columns = summary_columns(sets, own);
+fn summary_runs(sets: &SetOptions, given: &RunSpec) -> Result<Vec<Trace>, String> {
+    let columns = summary_columns(sets, given);
     let mut faults = sets.faults();
-    if !faults.contains(&own.plain().fault) {
-        faults.push(own.plain().fault.clone());
+    if !faults.contains(&given.plain().fault) {
+        faults.push(given.plain().fault.clone());
     }
 
     let mut runs = Vec::new();
@@ -75,15 +79,15 @@ fn summary_runs(sets: &SetOptions, own: &RunSpec) -> Result<Vec<Trace>, String> 
     Ok(runs)
 }
 
-/// Like [`summary`], around any run.
-pub(super) fn summary_around(sets: &SetOptions, own: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
-    let runs = summary_runs(sets, own)?;
+/// Like [`summary`], but `given` may also have circumstances, or a pinned or hashed key.
+pub(super) fn summary_around(sets: &SetOptions, given: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
+    let runs = summary_runs(sets, given)?;
     for run in &runs {
         if let Some(late) = caveat::late_request(run) {
             warn(&format!("{}: {}", run.title(), late.sentences().join(" ")));
         }
     }
-    let key_reuse = key_reuse_under(&own.settings().contract);
+    let key_reuse = key_reuse_under(&given.settings().contract);
     Ok(match format {
         SummaryFormat::Text => report::summary::text(&runs, &key_reuse),
         SummaryFormat::Json => summary_json(&runs, &key_reuse, SUMMARY_BYTES_MAX).ok_or_else(|| {
@@ -142,7 +146,8 @@ pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat
         CiFormat::Junit => print(&report::check::junit(&all))?,
     }
 
-    // The verdict has up to two lines, and a blank line follows it.
+    // A short report has a line limit, so the advice must leave space for the warnings, two lines of verdict and a
+    // blank line.
     let other_lines = warnings.iter().map(Vec::len).max().unwrap_or(0) + 3;
     if format == CiFormat::Text
         && let Some(advice) = check_advice(&all, Length::new(details, other_lines))
@@ -154,7 +159,7 @@ pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat
 
 /// The warnings about a file, each with its name.
 fn warnings_of(checked: &CheckResult, is_short: bool) -> Vec<String> {
-    /// With this many, a short report still has room for its fix.
+    /// The most lines of warnings without `--details`. More would crowd the advice out of a 30-line report.
     const SHORT_MAX: usize = 8;
 
     let mut warnings = checked.warnings.clone();

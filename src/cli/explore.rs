@@ -1,5 +1,8 @@
 //! `explore`: tests a retry policy against every fault plan within bounds. An interrupted search prints its partial
 //! result.
+//!
+//! A *fault plan* lists the faults of one run, such as "lose response 1, and delay request 2". The *bounds* limit the
+//! plans, for example to 3 faults in the first 4 calls.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -23,7 +26,7 @@ use super::values::{CiFormat, named, named_strategy, policy};
 use super::{input, interrupt, progress};
 use crate::report;
 
-/// Search chunks between progress updates.
+/// How many batches of plans are searched between progress updates.
 const CHUNKS: usize = 32;
 
 #[derive(Debug, Args)]
@@ -138,7 +141,8 @@ pub(super) fn outcomes_help() -> String {
 }
 
 impl ExploreArgs {
-    /// The policies to search, each with its file. Their horizons are long enough for `--delays`.
+    /// The policies to search, each with its file. The *horizon*, how long messages can still arrive after the agent's
+    /// last report, is raised to the longest of `--delays`.
     fn policies(&self) -> Result<Vec<(Option<&Path>, RunSpec)>, String> {
         if self.out.is_some() && self.files.len() > 1 {
             return Err(format!("--out needs a single scenario file, but {} were given", self.files.len()));
@@ -166,6 +170,7 @@ impl ExploreArgs {
         };
         let outages = OUTAGES.into_iter().filter(|sees| is_selected(FaultSelector::Outage(*sees))).collect();
         let delays = if self.delays.is_empty() {
+            // Every delay that changes the order of events.
             Delays::Critical
         } else {
             let mut delays = self.delays.clone();
@@ -268,6 +273,7 @@ fn run_with_progress(search: &mut Exploration<'_>, label: &str, stop: &AtomicBoo
 /// Formats searches, each with its file name. With `json_lines`, JSON has one line per search.
 fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs, json_lines: bool) -> String {
     let each = searches.iter().map(|(file, search)| (file.as_deref(), search));
+    // The warnings and the "Written to" line count towards the line limit of a short report.
     let length = |search: &Exploration<'_>| {
         Length::new(args.details, search.spec().warnings().len() + usize::from(args.out.is_some()))
     };
@@ -291,6 +297,7 @@ fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
     if searches.iter().any(|(_, search)| search.failure().is_some()) {
         return 1;
     }
+    // Plans were skipped for having too many events, or a circumstance for needing more agents than a run can have.
     let is_incomplete =
         searches.iter().any(|(_, search)| search.findings().too_long > 0 || !search.spec().left_out().is_empty());
     if is_incomplete { 2 } else { 0 }
@@ -328,6 +335,7 @@ fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String
         }
     }
 
+    // Refuse the search, and suggest the highest `--faults` that is small enough.
     let mut fewer = (0..bounds.faults).rev();
     let fewer = fewer.find(|faults| spec.is_affordable(&Bounds { faults: *faults, ..bounds.clone() }));
     let option = fewer.map_or_else(String::new, |faults| format!("--faults {faults}, "));

@@ -151,6 +151,7 @@ impl ExportArgs {
     /// Refuses options that have no effect in the chosen format.
     fn validate(&self) -> Result<(), String> {
         use ExportFormat::{Ansi, Cast, Html, Svg, Txt};
+        // An option, whether it was given, and the formats that use it.
         let rules: [(&str, bool, &[ExportFormat]); 8] = [
             ("--at", self.at.is_some(), &[Svg, Txt, Ansi]),
             ("--screen", self.screen.is_some(), &[Svg, Txt, Ansi]),
@@ -183,7 +184,8 @@ impl ExportArgs {
 
     fn render(&self) -> Result<String, Failure> {
         if let Some(file) = &self.lesson {
-            return Ok(page::lesson(&input::lesson_state(file.as_deref(), false)?, self.ascii)?);
+            let is_short = false;
+            return Ok(page::lesson(&input::lesson_state(file.as_deref(), is_short)?, self.ascii)?);
         }
         if self.matrix && self.format == ExportFormat::Html {
             return Ok(page::matrix(self.ascii)?);

@@ -182,9 +182,9 @@ fn text(analysis: &Analysis, run: &str) -> String {
     for line in run.lines() {
         let words = line.trim_start();
         let own_indent = &line[..line.len() - words.len()];
-        let room = if width(line) <= columns { columns } else { columns - INDENT.len() };
+        let wrap_at = if width(line) <= columns { columns } else { columns - INDENT.len() };
         text += own_indent;
-        text += &wrap(words, room).join(&format!("\n{INDENT}"));
+        text += &wrap(words, wrap_at).join(&format!("\n{INDENT}"));
         text.push('\n');
     }
     text
@@ -197,7 +197,8 @@ fn output_columns() -> Option<u16> {
     }
 }
 
-/// A transcript of reads is a normal result. Spans without a call, or a filter that matches nothing, are a mistake.
+/// The error message if the logs have no write to judge. A transcript in which the agent only read is no error. A trace
+/// without a write, or a filter that matches nothing, suggests a wrong file or option.
 fn nothing_to_judge(args: &ImportArgs, summary: &Summary) -> Option<String> {
     let is_filtered = !args.selection.calls.is_empty() || args.selection.trace.is_some();
     let name = if summary.files == 1 { format!("{}: ", super::input::shown(&args.files[0])) } else { String::new() };

@@ -1,4 +1,7 @@
 //! Reads input files up to a size limit, detects their kind, and formats their errors.
+//!
+//! Here a *record* is a saved run, as `lab --out` writes it. A *spec* is everything in a scenario or challenge file,
+//! including `whatIf` and pinned or hashed keys, which `Scenario` and `Challenge` cannot hold.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -76,7 +79,7 @@ pub(super) fn kinds_of(from: impl Read) -> Vec<Kind> {
 /// The kind of file that a top-level field identifies.
 fn kind_with_field(name: &str) -> Option<Kind> {
     match name {
-        // Any unexpected field beside these is an error in a scenario.
+        // A scenario with a stray field such as `data` is still a possible scenario, so its error names that field.
         "strategy" | "fault" => Some(Kind::Scenario),
         "run" => Some(Kind::Record),
         "chapters" => Some(Kind::Lesson),
@@ -113,7 +116,7 @@ impl<'de> Visitor<'de> for &mut Names {
         f.write_str("an object")
     }
 
-    /// A log may be an array of records. Its first element is enough.
+    /// A log may be an array of entries. Its first element is enough.
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<(), A::Error> {
         let first: Option<BTreeMap<String, IgnoredAny>> = elements.next_element()?;
         self.0
@@ -130,7 +133,8 @@ impl<'de> Visitor<'de> for &mut Names {
     }
 }
 
-/// Reads a scenario file for a command that cannot simulate a harness's record, its hash or a circumstance.
+/// Reads a scenario file, and refuses one with a pinned key, a hashed key or `whatIf`. It is for commands such as
+/// `lab`, in which a real client replaces the simulated agent.
 pub fn scenario(file: &Path) -> Result<Scenario, String> {
     let spec = spec(file)?;
     if spec.is_plain() {
@@ -182,6 +186,7 @@ pub fn record(file: &Path) -> Result<Trace, String> {
 /// The run of a file that `check` reads.
 pub(super) struct FileRun {
     pub(super) run: Trace,
+    /// Whether the file's author chose a `horizon`: how long messages can still arrive after the last report.
     pub(super) states_horizon: bool,
 }
 
@@ -193,7 +198,7 @@ pub(super) fn record_or_run(file: &Path) -> Result<FileRun, String> {
     let is_record = kinds_of(head.as_slice()).first() == Some(&Kind::Record);
     let from = Cursor::new(head).chain(from);
     if is_record {
-        // A record has every setting, whether or not anyone chose it.
+        // A record lists every setting, even the defaults, so only another value shows that someone chose it.
         let run = record_from(file, from)?;
         return Ok(FileRun { states_horizon: run.scenario().horizon != Scenario::HORIZON, run });
     }

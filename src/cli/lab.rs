@@ -28,7 +28,7 @@ use crate::lab::session::{Session, SessionOptions, Signals, follow};
 use crate::lab::summary::RunSummary;
 use crate::lab::{Lab, table};
 
-/// The default time limit for each run of the client under `--faults`, and for the run that the lab adds.
+/// The default time limit for each run of the client under `--faults`, and for the extra run without a fault.
 const CLIENT_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// Runs the lab and returns the exit status.
@@ -43,7 +43,7 @@ pub fn open(options: &LabOptions) -> Result<u8, Failure> {
     }
     let lab = listen(options, setup.clone())?;
     if !options.session.client.is_empty() {
-        // Fail on a broken count before the client writes anything.
+        // Try counting the real service's effects now, so that a wrong `--count` fails before the client writes.
         lab.engine.count_upstream();
         if let Some(error) = lab.engine.error() {
             return Err(error.into());
@@ -158,7 +158,8 @@ fn run_table(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Fa
             return Err(error.into());
         }
 
-        // Many MCP clients resend a call only if its connection broke before the response began.
+        // Many MCP clients resend a call only if its connection broke before the response began. If responses were
+        // streamed, the resets came after the headers. So after the last planned run, add runs with an earlier reset.
         if runs.len() == setups.len() && has_streamed_call(&lab.engine) {
             queue.extend(options.early_reset_runs(setups));
             if queue.len() > setups.len() {
@@ -171,7 +172,7 @@ fn run_table(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Fa
         return Ok(status);
     }
 
-    // The table keeps the user's order.
+    // Move the fault-free run back from the front to where the user listed it.
     if let Some(index) = fault_free {
         runs[..=index].rotate_left(1);
     }

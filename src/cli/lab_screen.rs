@@ -25,6 +25,7 @@ const CURL: &str = if cfg!(windows) { "curl.exe" } else { "curl" };
 /// The sample command has no quotes, so that it pastes into any shell.
 const SAMPLE_OPTIONS: &str = "-m 3 --retry 1 -d amountCents=4900";
 
+/// Gives the screen the lab's events and status text, and passes the user's commands to the lab.
 #[derive(Debug)]
 struct LabFeed {
     session: Rc<RefCell<Session>>,
@@ -35,12 +36,14 @@ impl Feed for LabFeed {
     fn catch_up(&mut self, trace: &mut Trace, run: &mut u32) -> Time {
         let mut session = self.session.borrow_mut();
         let is_over = session.poll_ended();
+        // Pass on any signal that arrived before the TUI was listening.
         self.signals.reraise();
         let now = session.engine.catch_up(trace, run);
         // Stop the clock when the run has ended.
         if is_over { trace.end() } else { now }
     }
 
+    /// Injects `fault` into the client's next call.
     fn arm(&mut self, fault: &Fault) {
         self.session.borrow().engine.arm(fault);
     }
@@ -91,6 +94,7 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     let status = run(exporting(app), display)?;
     let mut session = session.borrow_mut();
     session.poll_ended();
+    // If the user quit in the middle of the run, its verdict sets the exit status only on request, as with `--strict`.
     let was_over = session.is_ending();
     session.engine.hurry();
     let mut summary = RunSummary::new(&lab.engine, session.end());

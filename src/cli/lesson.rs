@@ -1,4 +1,7 @@
 //! `lesson`: creates and checks lesson files.
+//!
+//! A *beat* is one entry of a lesson file: a page, or a question with its answer. *Drift* is the model's rewording of
+//! the arguments in a retry.
 
 mod rewording;
 
@@ -104,7 +107,7 @@ pub fn check(file: &Path) -> Result<u8, Failure> {
     }
 }
 
-/// Also rejects marks that highlight nothing, which do not stop a lesson from opening.
+/// Parses a lesson more strictly than opening it does: a `mark` that highlights no cell of the summary is an error.
 fn checked(text: &str) -> Result<lesson::Lesson, json::Errors> {
     let mut errors = idle_marks(text);
     match lesson::from_str(text) {

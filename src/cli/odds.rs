@@ -86,7 +86,8 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
 }
 
 impl OddsArgs {
-    /// The probabilities for each policy, until `stop` is set.
+    /// The probabilities for each policy, until `stop` is set. Without `--samples`, all combinations of faults are
+    /// enumerated, except those less likely than `USUAL_CUT`.
     fn rows(
         &self,
         specs: &[RunSpec],

@@ -39,7 +39,8 @@ fn create_temporary(path: &Path) -> io::Result<(PathBuf, File)> {
 pub(super) struct Out {
     path: PathBuf,
     file: File,
-    /// Whether the file has neither its new content nor any earlier content.
+    /// True from when we create or empty the file until it is written. So a failed command leaves no empty file behind,
+    /// and keeps an existing file that it has not touched.
     remove_on_drop: bool,
 }
 

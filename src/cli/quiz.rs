@@ -95,7 +95,8 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     terminal::run_walkthrough(&mut exporting(app), &options.display)
 }
 
-/// The quiz as printable text. All questions share their premise, which is the first sentence of each.
+/// The quiz as printable text. Each question is a *beat*, an entry of a lesson. Its sentences (`say`) start with the
+/// premise that all share, which is printed once, and end with its own situation.
 fn handout(quiz: &Lesson, with_answers: bool) -> String {
     let wrapped = |text: &str| wrap(text, HANDOUT_COLUMNS).join("\n   ");
     let mut text = format!("{}\n", quiz.title);

@@ -128,7 +128,8 @@ fn phones_of(room: &Room) -> Phones {
     Phones::new(room.clone(), url, reach)
 }
 
-/// At least one address, the best first. `reach` describes those that other devices can use.
+/// At least one address, the best first. Each has a sentence for the screen about who can connect. That is `reach` if
+/// other devices can, and otherwise a warning.
 fn join_addresses(bound: SocketAddr, reach: &'static str) -> Vec<JoinAddress> {
     let at = |address: SocketAddr, reach| JoinAddress { url: format!("http://{address}"), reach };
     if !bound.ip().is_unspecified() {

@@ -18,7 +18,7 @@ use crate::tui::{self, Program};
 
 /// Connects the TUI to the file system, so that it can export runs and save progress.
 pub(super) fn exporting(mut app: App) -> Runtime {
-    // The `challenge` command has already loaded its own.
+    // Load the built-in challenges and the progress on first use, unless the `challenge` command has supplied them.
     if app.screen != Screen::Challenges {
         app.analysis.challenges = LazyCell::new(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
     }

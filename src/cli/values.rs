@@ -107,8 +107,8 @@ impl Which {
         }
     }
 
-    /// The selected run as a screen shows it: `--strategy pinned-intent-key` is the summary's fourth column, which has
-    /// a record.
+    /// Like `run`, but `--strategy pinned-intent-key` becomes `pinned-key`, which saves its key in a record. That makes
+    /// the run match the fourth column of the summary screen.
     pub(super) fn run_on_screen(&self) -> Result<Trace, String> {
         if self.file().is_some() {
             return self.run();
@@ -142,7 +142,7 @@ impl SetOptions {
             return Strategy::presets().to_vec();
         }
 
-        // `all` is a released list, which has neither `pinned-key` nor `hashed-key`.
+        // `all` keeps its meaning from earlier releases, so it has neither `pinned-key` nor `hashed-key`.
         let mut names = Vec::new();
         for name in &self.strategies {
             if name == ALL {
@@ -154,8 +154,9 @@ impl SetOptions {
         each_once::<Policy>(&names).into_iter().map(|policy| policy.strategy).collect()
     }
 
-    /// The base run of a summary without a file. It is plain if any selected strategy is, so that the order of
-    /// `--strategies` does not decide whether `pinned-intent-key` gets a record.
+    /// The run whose settings all cells of a summary share, if there is no file. It prefers a *plain* strategy: one
+    /// without a pinned or hashed key. Any other base turns `pinned-intent-key` into `pinned-key`, so `--strategies
+    /// hashed-key,pinned-intent-key` would give other runs than the reverse order.
     pub(super) fn base_run(&self, contract: Option<Contract>) -> Result<RunSpec, String> {
         let first = RunSpec::of_presets(self.around(contract, None)?);
         let plain = self.strategies().iter().map(|strategy| first.with_preset(strategy)).find(RunSpec::is_plain);
@@ -198,7 +199,8 @@ pub(super) fn each_once<T: Preset>(names: &[String]) -> Vec<T> {
     found
 }
 
-/// A parser for the names of all strategies. [`RunSpec::of_presets`] gives the result its key.
+/// A parser for the names of all strategies. A `Strategy` cannot hold a pinned or hashed key, so
+/// [`RunSpec::of_presets`] adds that later.
 pub(super) fn named_strategy() -> impl TypedValueParser<Value = Strategy> {
     named::<Policy>().map(|policy| policy.strategy)
 }

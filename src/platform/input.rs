@@ -84,8 +84,8 @@ fn next_event(limit: Option<Duration>) -> io::Result<Option<InputEvent>> {
     }
 }
 
-/// The event for the reply to the background query, `11;rgb:R/G/B`. Uses the first hex digit of each channel, with
-/// Rec. 601 luma weights.
+/// `Light` if the reply to the background query, `11;rgb:R/G/B`, is more than half as bright as white. The first hex
+/// digits are weighted 3:6:1 (Rec. 601 luma), so black scores 0 and white 150.
 pub(crate) fn background_event(reply: &[u8]) -> Option<InputEvent> {
     let channels = reply.strip_prefix(b"11;rgb:")?.split(|byte| *byte == b'/');
     let weighted = channels.zip([3, 6, 1]).filter_map(|(channel, weight)| {

@@ -1,6 +1,7 @@
 //! Vote storage, and the limits on voters.
 //!
-//! A *device* is one browser, identified by its cookie. A *round* is one vote on a question, which can have two.
+//! A *device* is one browser, identified by its cookie. The audience may vote twice on a question, and each time is a
+//! *round* with its own number. A parameter named `question` is such a number.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -121,7 +122,7 @@ impl Ballot {
         }
     }
 
-    /// Starts the talk again: clears all votes and withdraws the handout, but keeps the voters registered.
+    /// Starts the talk again: clears all votes and stops offering the lesson as a download, but keeps the voters.
     pub(super) fn forget(&mut self) {
         self.rounds.clear();
         self.handout.withdraw();
@@ -146,8 +147,8 @@ impl Ballot {
 
     /// Notes that a device has the page open.
     pub(super) fn note_visit(&mut self, device: Device, from: IpAddr) {
-        let has_room = || self.visitors.values().filter(|of| **of == from).count() < DEVICES_OF_ADDRESS_MAX;
-        if !self.visitors.contains_key(&device) && self.visitors.len() < DEVICES_MAX && has_room() {
+        let has_space = || self.visitors.values().filter(|of| **of == from).count() < DEVICES_OF_ADDRESS_MAX;
+        if !self.visitors.contains_key(&device) && self.visitors.len() < DEVICES_MAX && has_space() {
             self.visitors.insert(device, from);
         }
     }

@@ -87,7 +87,8 @@ impl Signer {
         device == self.signed(device >> 64)
     }
 
-    /// The input has a fixed length, so hashing it after the key is a sound signature.
+    /// Appends the first 8 bytes of SHA-256(key, `number`) to `number`. The input has a fixed length, so a length
+    /// extension cannot forge it, and no HMAC is needed.
     fn signed(self, number: u128) -> Device {
         let key = self.0.map(u64::to_be_bytes);
         let digest = Sha256::new().chain_update(key.as_flattened()).chain_update(number.to_be_bytes()).finalize();

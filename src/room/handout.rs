@@ -36,16 +36,18 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
     let lesson = lesson.clone();
     let is_ready = announce_handout(phones);
     let export = move || {
+        let ascii = false;
         // The file comes first, so that the projector never announces it before the phones can get it.
-        let file = file.get_or_init(|| page::lesson(&lesson, false).ok().map(Bytes::from));
+        let file = file.get_or_init(|| page::lesson(&lesson, ascii).ok().map(Bytes::from));
         _ = is_ready.set(file.is_some());
     };
     thread::Builder::new().name("handout".to_owned()).spawn(export).map(drop)
 }
 
-/// The default is never due.
+/// The file, and whether phones may have it yet. The default is never offered.
 #[derive(Debug, Default)]
 pub(super) struct Handout {
+    /// Whether the talk has reached its summary.
     is_due: Arc<AtomicBool>,
     /// Whether a quiz is under way.
     pub(super) is_withheld: bool,

@@ -39,9 +39,11 @@ pub(crate) struct StartOptions {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Snapshot {
+    /// The host's position in the workshop, such as the open page.
     host: Checkpoint,
     cookie_key: Signer,
     votes: Votes,
+    /// Each player's open challenge and solved challenges.
     players: BTreeMap<Device, Standing>,
     /// The most devices that have had the page open.
     #[serde(default)]
@@ -125,11 +127,12 @@ fn cannot_save(error: &io::Error) -> String {
 struct Saver {
     room: Room,
     file: StateFile,
-    /// The files from which this lesson could resume at the start. One may have the first format, and so another name.
+    /// The files that held this lesson's workshop at the start. Besides `file`, that may be a `PORT.json` from version
+    /// 0.1.5, which must be removed with it.
     own_files: Vec<StateFile>,
     lesson: LessonRecord,
     bind: Option<IpAddr>,
-    /// Where a fresh workshop is.
+    /// The host's position in a workshop that has just begun.
     beginning: Checkpoint,
     saved: Option<Snapshot>,
 }

@@ -1,4 +1,8 @@
 //! The routes of a room with voting.
+//!
+//! Phones poll `/question` for the current state, and send `/vote`. `/page` gives a *still*, a picture of the
+//! projector's page. `/room` says whether to show the talk or the game, and `/seat` takes the game's inputs. The
+//! *handout* is the whole lesson as a download, and the `Ballot` holds the state behind all these routes.
 
 use std::net::IpAddr;
 use std::sync::LazyLock;
@@ -125,6 +129,7 @@ fn result(ballot: &Ballot, device: Device) -> Value {
     let Some(Reveal { rounds, premise, ask, options, right, .. }) = &ballot.revealed else {
         return json!({ "question": null });
     };
+    // A question can have two rounds of voting. The device's later vote counts.
     let mine = rounds.iter().rev().find_map(|round| ballot.vote_of(*round, device));
     let why = options.get(mine.unwrap_or(*right)).map(|option| &option.why);
     let options: Vec<&str> = options.iter().map(|option| option.text.as_str()).collect();

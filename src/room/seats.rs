@@ -116,7 +116,7 @@ impl SeatSite {
         Ok(Arc::new(Self { workers: workers.collect::<io::Result<_>>()?, registry }))
     }
 
-    /// The standing of each player, to be saved.
+    /// Each player's open challenge and solved challenges, to be saved.
     pub(super) fn players(&self) -> BTreeMap<Device, Standing> {
         self.registry.lock().players()
     }
@@ -126,7 +126,7 @@ impl SeatSite {
         self.registry.lock().expect_players(players);
     }
 
-    /// The host's view of the seats.
+    /// The host's view of the seats. `address` is the URL to join at, and `reach` a sentence about who can connect.
     pub(super) fn audience(&self, address: String, reach: &'static str) -> Audience {
         let counted = Arc::clone(&self.registry);
         let watched = Arc::clone(&self.registry);

@@ -45,7 +45,9 @@ impl Room {
 
 #[derive(Debug, Default)]
 pub(super) struct WorkshopState {
+    /// The state of the projector, which phones follow.
     pub(super) broadcast: Broadcast,
+    /// The host's position, which is saved so that the workshop can resume.
     pub(super) checkpoint: Checkpoint,
     /// How many devices had joined before the workshop resumed.
     pub(super) earlier_joined: usize,
@@ -91,10 +93,12 @@ impl WorkshopState {
     }
 }
 
+/// The handle through which the host's app changes what phones see.
 #[derive(Debug)]
 struct Server {
     room: Room,
     address: String,
+    /// A sentence about who can connect to `address`.
     reach: &'static str,
 }
 

@@ -1,6 +1,7 @@
 //! The names of questions and answers for `advise --answer`.
 //!
-//! The IDs are released, and appear in JSON output. An unclear one has an alias, which help and errors show instead.
+//! The IDs appear in JSON output, so they cannot change. An unclear one has an alias, which help and errors show
+//! instead. For example, `above=nobody` is shown as `restarts=manual`, and both are accepted.
 
 use retryscope_core::advise::{Answer, Question};
 use retryscope_core::internal::advise::{RETENTION, retention_answer};

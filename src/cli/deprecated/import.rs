@@ -1,4 +1,6 @@
 //! The released options of `import`.
+//!
+//! They remain so that code written for earlier releases compiles. The program parses into newer, private types.
 
 use std::path::PathBuf;
 

@@ -135,9 +135,11 @@ fn effect_count(trace: &Trace) -> usize {
     trace.ledger().iter().filter(|charge| charge.request.is_some()).count()
 }
 
-/// The logged result, for a simulation that misses it. Otherwise `check` would pass a policy that caused a duplicate.
+/// The `expect` field for a scenario whose simulation differs from the log. If the log has two charges and the
+/// simulation one, the scenario expects two. Otherwise `check` would pass a policy that caused a duplicate.
 fn expectation(effects: usize, logged: &Trace, simulated: &Trace) -> Expect {
     let charges = Charges::nearest(effects);
+    // There is one report per agent. Take the first agent's.
     let report = logged.tally().reports[0].or(simulated.tally().reports[0]);
     let outcome = OutcomeKind::of(Verdict::of(charges.get()), report);
     Expect { outcome, charges: Some(charges), agents: Vec::new(), tasks: BTreeMap::new() }

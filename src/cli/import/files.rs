@@ -99,7 +99,8 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
     let failed = |error: ImportError| FileError::new(path, error);
     let file = input::open_bytes(path).map_err(|error| failed(error.into()))?;
     let mut text = match import::decode(MeteredReader { reader: file, meter }) {
-        // The importer knows whether such a file may hide tool calls.
+        // A file in a directory has a format that cannot be decoded. The importer decides whether to skip it, or to
+        // report it because it may hold tool calls.
         Err(ImportError::Unsupported { .. }) if !listed.is_named => {
             let file = input::open_bytes(path).map_err(|error| failed(error.into()))?;
             return importer.read_if_log(&input::shown(path), file).map_err(failed);
@@ -109,7 +110,7 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
 
     let mut head = Vec::new();
     text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(|error| failed(error.into()))?;
-    // An event may have a field named `run` too.
+    // A record starts with `{"run":{`. The field name alone is not enough, because a log's event may have a `run` too.
     let is_record = input::kinds_of(head.as_slice()) == [input::Kind::Record] && starts_with_run(&head);
 
     let text = Cursor::new(head).chain(text);
@@ -144,6 +145,7 @@ struct Listing {
     files: Vec<ListedFile>,
     /// The index in `files` of each canonical path. A file that is found twice is read once.
     positions: HashMap<PathBuf, usize>,
+    /// How many files were found, including repeats.
     found_count: usize,
     errors: Vec<FileError>,
     /// How many files have another extension.

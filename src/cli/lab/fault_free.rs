@@ -12,9 +12,10 @@ use crate::lab::Lab;
 use crate::lab::session::Signals;
 use crate::lab::summary::RunSummary;
 
-/// Runs the client once more, without a fault, if any of `runs` passes only on that condition. That run is not listed.
+/// If the client gave up in any of `runs`, and has not been seen to complete, runs it once more without a fault. Those
+/// runs fail unless it completes then. The extra run is not listed.
 ///
-/// It would write to a real service, so those runs keep their warning that this was not checked.
+/// A proxy skips the extra run, which would write to a real service. The runs then keep a warning about that.
 pub(in crate::cli) fn check(
     options: &LabOptions,
     lab: &Lab,

@@ -287,7 +287,8 @@ impl LabOptions {
         runs
     }
 
-    /// The runs that `all` adds for an MCP client whose resets have all come after the headers of a stream.
+    /// The extra runs of `--faults all` for an MCP client whose responses were streamed. They break the connection
+    /// before the response begins, because many clients do not resend after a later break.
     pub(super) fn early_reset_runs(&self, setups: &[Setup]) -> Vec<Setup> {
         if !self.faults.iter().any(|name| name == ALL) {
             return Vec::new();
@@ -314,7 +315,7 @@ impl LabOptions {
                 }
             }
         }
-        // A client that always gives up has no duplicates either, so it must be seen to work.
+        // A client that always gives up has no duplicates either. Add the first preset, `none`, to see it work.
         if self.at_most_once && !selected.is_empty() && !selected.iter().any(|fault| fault.plan.is_empty()) {
             selected.insert(0, Fault::presets()[0].clone());
         }
@@ -350,6 +351,7 @@ impl LabOptions {
             input::scenario(file)?
         } else {
             let fault = self.fault.clone().unwrap_or_else(|| Fault::presets()[0].clone());
+            // A scenario needs a strategy, but the real client does the retrying.
             let contract = self.contract.clone().unwrap_or_else(|| self.default_contract());
             Scenario { contract, ..Scenario::new(Strategy::presets()[0].clone(), fault) }
         };
@@ -363,12 +365,14 @@ impl LabOptions {
         if self.is_proxy() || self.any_path.is_some() {
             scenario.task.effect = Some(upstream::effect(if self.mcp_stdio { "execution" } else { "charge" }));
         }
+        // The lab simulates no other agents.
         scenario.others.clear();
         scenario.seed = self.seed.unwrap_or(scenario.seed);
         Ok(scenario)
     }
 
-    /// If the mock deduplicated for an API that does not, a client that resends under a key would pass.
+    /// The contract without `--contract`. `--at-most-once --any-path` mocks an API without keys, so the mock ignores
+    /// them. Otherwise a client that resends under a key would pass here, and duplicate in production.
     fn default_contract(&self) -> Contract {
         if self.at_most_once && self.any_path.is_some() {
             Contract { name: Text::new("no keys"), keys: Keys::Ignored, ..Contract::default() }

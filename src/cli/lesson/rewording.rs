@@ -1,7 +1,8 @@
-//! The words that a scenario file gives its model, for `lesson new --full --scenario`.
+//! How the model of a scenario file rewords its call, for `lesson new --full --scenario`. For example, the first call
+//! says "March invoice", and the retry "Invoice for March".
 //!
-//! They come from `model-rewords` in `whatIf`, or else from the strategy's `drift`. The rest of the file may be
-//! missing.
+//! A file can state that in two fields: `model-rewords` in `whatIf`, which wins, or `strategy.drift`, which changes
+//! only the retry. The rest of the file may be missing.
 
 use retryscope_core::model::json::{Document, Errors};
 use serde::Deserialize;
@@ -13,7 +14,7 @@ pub(super) struct Rewording {
     pub(super) first: Map<String, Value>,
     /// The arguments to add or replace in a retry.
     pub(super) retry: Map<String, Value>,
-    /// The field that holds `retry`.
+    /// The path of `retry` in the file, such as `strategy.drift.args`.
     path: String,
     /// The fields of a `drift` that `model-rewords` overrides.
     overridden: Vec<String>,
@@ -50,7 +51,8 @@ impl Rewording {
         Ok(Self { first, retry, path: path + ".retry", overridden })
     }
 
-    /// The fields that a lesson ignores, if it has no use for the arguments of a retry that are named `unused`.
+    /// The paths to warn about: those of the retry's `unused` arguments, and any overridden ones. For example, `memo`
+    /// gives `strategy.drift.args.memo`.
     pub(super) fn unused_fields(&self, unused: &[String]) -> Vec<String> {
         unused.iter().map(|name| format!("{}.{name}", self.path)).chain(self.overridden.iter().cloned()).collect()
     }

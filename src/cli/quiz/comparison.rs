@@ -78,7 +78,8 @@ fn side_by_side(before: &[Row<'_>], after: &[Row<'_>], columns: usize) -> String
     text
 }
 
-/// Compares two totals. A rise is given as Hake's normalized gain (doi.org/10.1119/1.18809).
+/// Compares two shares of right answers. A rise is given as Hake's normalized gain (doi.org/10.1119/1.18809): from 0.6
+/// to 0.8 it is 50 %, because half of the wrong answers are gone.
 fn conclusion(was: Option<f64>, is: Option<f64>) -> String {
     let is_unchanged = percent(was) == percent(is);
     let (Some(was), Some(is)) = (was, is) else {

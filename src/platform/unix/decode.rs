@@ -65,6 +65,7 @@ impl Decoder {
                 }
                 return if head[1] == b']' { background_event(&self.string) } else { None };
             }
+            // Text inside a control string goes to `string`, so `head` keeps only the opening bytes and any ESC.
             ([ESC, _, ESC], ESC) | ([ESC, b']' | b'P' | b'_' | b'^' | b'X'], 0x08..=0x0d | b' '..) => {
                 if self.string.len() < STRING_MAX {
                     self.string.push(byte);
@@ -73,12 +74,12 @@ impl Decoder {
                 return None;
             }
             ([ESC, b']' | b'P' | b'_' | b'^' | b'X'], ESC) => {}
-            // Any other escape cuts it short.
+            // An ESC that is not part of ST abandons the control string, and starts a new sequence.
             ([ESC, _, ESC], _) => return self.begin_with_escape(byte),
 
             // Any other control character aborts the sequence, so Ctrl-C always works.
             (_, ..b' ') if byte != ESC => return control(byte),
-            // Twice: the first was the key.
+            // Two ESCs in a row: the first was the Escape key, and the second may start a sequence.
             ([ESC], ESC) => {
                 self.head = head;
                 return Some(plain(KeyCode::Esc));
@@ -86,7 +87,7 @@ impl Decoder {
             (_, ESC) => head.clear(),
             ([], 0x7f) => return Some(plain(KeyCode::Backspace)),
             ([], ..0x80) => return Some(typed(char::from(byte))),
-            // C1 controls: the one-byte forms of the introducers.
+            // A C1 control is short for ESC and the byte minus 0x40. For example, 0x9b is `ESC [`.
             ([], 0x80..0xa0) => return self.begin_with_escape(byte - 0x40),
 
             // A multi-byte UTF-8 character. If it is truncated, decoding restarts at this byte.
@@ -103,6 +104,7 @@ impl Decoder {
             ([ESC, b'[', b'M' | b'[', ..], _) => return None,
             // Parameter bytes. An overlong sequence stays overlong, so it is discarded at its end.
             ([ESC, b'[', numbers @ ..], b' '..=b'?') => head.truncate(2 + numbers.len().min(CSI_MAX)),
+            // The start of pasted text.
             ([ESC, b'[', b'2', b'0', b'0'], b'~') => {}
             // The cursor position reply, which looks like F3.
             ([ESC, b'[', place @ ..], b'R') => return self.replies.read_position(place),
@@ -213,7 +215,7 @@ const fn final_key(byte: u8) -> Option<KeyCode> {
     })
 }
 
-/// Decodes a complete CSI sequence, if it is a key.
+/// Decodes a complete CSI sequence, if it is a key. In `ESC [ 1;5 C`, Ctrl+Right, `bytes` is `1;5` and `last` is `C`.
 fn csi_key(bytes: &[u8], last: u8) -> Option<InputEvent> {
     let mut numbers = [[0_u16; 2]; 3];
     let text = str::from_utf8(bytes).ok()?;
@@ -275,7 +277,7 @@ fn character_key(number: u16) -> Option<KeyCode> {
     }
 }
 
-/// Decodes the modifier parameter, if it is valid.
+/// Decodes the modifier parameter, if it is valid. It is 1 plus the held keys: Shift 1, Alt 2 and Ctrl 4.
 fn modifiers(held: u16) -> Option<KeyModifiers> {
     let bits = u8::try_from(held.max(1) - 1).ok()?;
     // The bits match crossterm's, except that Alt and Ctrl are swapped.

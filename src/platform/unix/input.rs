@@ -16,7 +16,8 @@ use crate::input::InputEvent;
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()> {
-    // Before patch 354, xterm does not reply with its name.
+    // xterm may draw garbage for lines in double size, so `DoubleLines` is dropped. The decoder does that if xterm
+    // replies with its name, but before patch 354 only this variable identifies it.
     let is_xterm = std::env::var_os("XTERM_VERSION").is_some();
     let mut deliver = |event: InputEvent| (is_xterm && event == InputEvent::DoubleLines) || deliver(event);
     let mut decoder = Decoder::default();

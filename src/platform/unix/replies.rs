@@ -1,11 +1,12 @@
 //! Reads the terminal's replies to [`queries`](crate::input::queries), which arrive in the order of the queries.
 //!
-//! For example, Konsole with 120 columns reports the cursor in the columns 2, 120 and 60. So the test character is
-//! narrow, and a line in double size has half the columns. tmux, which has no such lines, reports 2, 120 and 120.
+//! The queries ask for the cursor's column three times: after a non-ASCII test character, at the end of a normal line,
+//! and at the end of a line in double size. Konsole with 120 columns reports 2, 120 and 60. So the character took one
+//! column, and double size works. tmux, which has no such lines, reports 2, 120 and 120.
 
 use crate::input::InputEvent;
 
-/// With modifiers, F3 looks like a report of a column up to this one.
+/// F3 with modifiers looks like a position report: Shift+F3 is `ESC [ 1;2 R`. Its "column" is at most this.
 const F3_COLUMN_MAX: u16 = 16;
 
 /// The position report that is due next.

@@ -1,6 +1,8 @@
 //! The workshops that version 0.1.5 saved.
 //!
-//! They number each vote by the beat of its question, but do not say which beats had the questions.
+//! A *beat* is one entry of a lesson file. These workshops number each vote by the index of its question's beat, but do
+//! not list the beats that had questions. If a beat has been inserted since, votes for beat 2 may belong to beat 3. So
+//! the old indices are reconstructed here.
 
 use retryscope_screen::internal::QuestionBeats;
 
@@ -28,6 +30,7 @@ pub(super) fn question_beats(hash: &str, state: &Snapshot, lesson: &LessonState)
     if voted.0.iter().all(|beat| current.0.contains(beat)) {
         return Some(current);
     }
-    // The lesson's file has been edited. If every question so far has votes, their order still tells them apart.
+    // Some votes are for a beat that has no question now, so the lesson was edited. If every question so far has votes,
+    // the first beat with votes was question 1, the next question 2, and so on.
     state.host.has_reached_exactly(&voted).then_some(voted)
 }

@@ -21,8 +21,9 @@ pub(super) struct LessonRecord {
     /// A hash of the questions, their options and `--short`. So a host can correct any other text, and resume.
     pub(super) id: String,
     pub(super) is_short: bool,
-    /// The number of beats. If it or `question_beats` changes, pages have moved.
+    /// The number of *beats*, the entries of the lesson file. If it or `question_beats` changes, pages have moved.
     beats: usize,
+    /// The indices of the beats that have a question.
     pub(super) question_beats: QuestionBeats,
 }
 

@@ -5,6 +5,9 @@
 //! | from this lesson | It resumes |
 //! | from another lesson | It stays, for its own command |
 //! | too old, or damaged | It is set aside |
+//!
+//! The host may have edited the lesson meanwhile. Votes are numbered by *beat*, an entry of the lesson file, so if a
+//! question has moved from beat 2 to beat 3, its votes move too.
 
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
@@ -40,7 +43,8 @@ pub(super) fn from_folder(
         if let Some(beats) = saved_beats(&saved, app, lesson) {
             own.push((file, saved, beats));
         } else {
-            // With a new key, the phones would give up their cookies, and be strangers when that workshop resumes.
+            // Sign cookies with the other workshop's key. With a new key, phones would get new IDs now, and lose their
+            // votes when that workshop resumes.
             room.ballot.lock().signer = saved.state.cookie_key;
             notice.sentences.push(about_other_lesson(&saved.lesson, lesson));
         }

@@ -1,4 +1,4 @@
-//! The body of `POST /seat`, and its response.
+//! The body of `POST /seat`, called a *turn*, and its response. A *frame* is one drawing of the seat's screen.
 //!
 //! A seat counts the turns whose inputs it has applied. A turn states the count that its page knows, and its inputs
 //! apply only if that is still the seat's count. For example, a page at count 4 sends "lose", and the response is lost.

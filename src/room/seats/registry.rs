@@ -1,7 +1,8 @@
 //! Who has a seat, and the limits on seats and their turns. It reads no clock, and holds no seat's app.
 //!
 //! A *seat* is one browser's own instance of the program, and a *turn* is one request from its page. A player's
-//! *standing* is their open challenge and their marks.
+//! *standing* is their open challenge and their *marks*: which challenges they solved, and whether at par. Each `Rate`
+//! is (burst size, refill per second).
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -90,7 +91,8 @@ impl Registry {
         purpose: Purpose,
         now: Instant,
     ) -> Result<Ticket, Rejection> {
-        // The page of an expected player is still open, and does not know that its seat has gone.
+        // After a restart, a player's page is still open and carries on playing, so any turn of theirs reopens the
+        // seat.
         let may_open = purpose == Purpose::Open || self.expected.contains_key(&device);
         if may_open && !self.seats.contains_key(&device) {
             self.open(device, from.to_canonical(), now)?;

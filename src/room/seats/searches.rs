@@ -1,4 +1,6 @@
 //! The background searches of all seats, which share a few threads. The seat that has searched least goes first.
+//!
+//! A search simulates many combinations of faults, to grade a player's submission or to give advice.
 
 use std::io;
 use std::sync::Arc;
@@ -20,7 +22,7 @@ pub(super) struct Account {
     used: Duration,
     /// The start of its running search. It has one at most, so that no seat can take all threads.
     running_since: Option<Instant>,
-    /// The [`Job::subject`] of that search.
+    /// The [`Job::subject`] of that search. Searches with the same subject share one result.
     subject: Option<usize>,
     /// The message of a search that has panicked.
     pub(super) panic: Option<String>,
@@ -76,7 +78,8 @@ impl Searches {
     /// Whether a seat's running search has had its time.
     pub(super) fn is_overdue(&self, account: &Arc<Mutex<Account>>, now: Instant) -> bool {
         let Account { running_since: Some(since), subject, .. } = *account.lock() else { return false };
-        // A seat that waits for the same result would only have to start the search again.
+        // Another waiting seat shortens the limit, unless it needs the same result, as for an equal submission.
+        // Stopping this search would only make that seat start it again.
         let is_rival = |waiting: &Waiting| {
             let has_same_subject = subject.is_some() && waiting.job.subject == subject;
             !has_same_subject && !Arc::ptr_eq(&waiting.account, account) && !waiting.job.is_cancelled()

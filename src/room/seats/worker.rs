@@ -1,4 +1,7 @@
 //! A thread that owns some of the seats, and plays their turns in order. An app cannot move between threads.
+//!
+//! A *turn* is one request from a seat's page, with any inputs, and its *ticket* shows that it passed the rate limits.
+//! The reply has a *frame*, one drawing of the screen, and `wake`, the time until that changes by itself.
 
 use std::collections::HashMap;
 use std::io;
@@ -144,14 +147,17 @@ struct OpenSeat {
     /// The number and the size of the latest frame. The first has the number 1.
     frame: u64,
     size: (u16, u16),
+    /// The shapes of the previous frame, which the next one need not send again.
     stream: Stream,
+    /// When the seat's clock was last moved forward.
     advanced: Instant,
 }
 
 impl OpenSeat {
     fn play(&mut self, turn: &Turn) -> Reply {
         let has_latest_frame = self.frame > 0 && turn.frame == Some(self.frame);
-        // Inputs that arrive before the first frame were meant for the seat of an interrupted workshop.
+        // A turn that is resent after a lost response has an old count, so its inputs do not apply twice. Inputs that
+        // arrive before the first frame were meant for the seat of an interrupted workshop.
         let inputs = if turn.count == Some(self.count) && self.frame > 0 { &turn.inputs[..] } else { &[] };
         if has_latest_frame && inputs.is_empty() && turn.size == self.size && self.seat.wake().is_none() {
             return Reply { count: self.count, frame: self.frame, wake: None, screen: None };
