@@ -52,7 +52,10 @@ impl Route {
 }
 
 enum Command {
-    Reset { fault: Option<Fault>, expect: Option<NonZeroU32> },
+    Reset {
+        fault: Option<Fault>,
+        expect: Option<NonZeroU32>,
+    },
     /// Injects the fault into the next write request.
     Arm(Fault),
     Result,

@@ -82,9 +82,7 @@ pub(super) enum Framing {
     /// An HTTP body that is not an MCP call.
     Plain,
     /// A whole `tools/call` message, which may get a new JSON-RPC id for each attempt.
-    JsonRpc {
-        renumber: bool,
-    },
+    JsonRpc { renumber: bool },
     /// The arguments of this MCP tool.
     Tool(String),
 }
