@@ -76,10 +76,14 @@ impl Message {
         if self.is_request() && self.json["method"] == TOOL_CALL { self.json["params"]["name"].as_str() } else { None }
     }
 
+    /// Whether this is invalid JSON in which a lenient server may find a tool call. Some encoders escape the slash.
+    pub(crate) fn is_unreadable_tool_call(&self) -> bool {
+        self.json.is_null() && self.text.replace('\\', "").contains(TOOL_CALL)
+    }
+
     /// Whether the server may find a tool call in a message that the proxy cannot intercept.
     pub(crate) fn hides_tool_call(&self) -> bool {
-        let is_unreadable_call = self.json.is_null() && self.text.contains(TOOL_CALL);
-        self.tool().is_none() && (is_unreadable_call || self.items().any(|item| item["method"] == TOOL_CALL))
+        self.tool().is_none() && (self.is_unreadable_tool_call() || self.items().any(|item| item["method"] == TOOL_CALL))
     }
 
     pub(crate) fn cancelled_id(&self) -> Option<&Value> {
@@ -139,6 +143,14 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn an_unreadable_call_is_noticed_with_and_without_an_escaped_slash() {
+        for (method, is_call) in [("tools/call", true), (r"tools\/call", true), ("tools/list", false)] {
+            let message = Message::parse(format!(r#"{{"id": 1, "method": "{method}", "params": NaN}}"#));
+            assert_eq!(message.hides_tool_call(), is_call, "{method}");
+        }
+    }
 
     #[test]
     fn changing_the_id_preserves_the_parameters() {

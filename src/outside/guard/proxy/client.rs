@@ -119,9 +119,7 @@ impl Proxy<'_> {
             let is_guarded = |name| self.catalog.is_guarded(name, self.options);
             item["method"] == "tools/call" && item["params"]["name"].as_str().is_none_or(is_guarded)
         };
-        // Some encoders escape the slash.
-        let is_unreadable_call = message.json.is_null() && message.text.replace('\\', "").contains("tools/call");
-        is_unreadable_call || message.items().any(is_write)
+        message.is_unreadable_tool_call() || message.items().any(is_write)
     }
 
     fn refuse_hidden_write(&mut self, message: &Message) {
