@@ -260,7 +260,9 @@ fn second_operation(run: Facts<'_>) -> Option<String> {
         ));
     }
 
-    Some(if run.pin().is_some_and(Pin::sends_once) {
+    // A key earns no credit if none is sent, or if the service ignores it.
+    let ignores_keys = !run.0.scenario().contract.stores_keys();
+    Some(if run.pin().is_some_and(Pin::sends_once) || (ignores_keys && run.record_saves_effect_of(second)) {
         format!("{id} has its own operation ID, so the harness sends it, although the arguments are equal.")
     } else if run.record_saves_effect_of(second) {
         format!(
