@@ -119,6 +119,7 @@ impl App {
 
     /// Runs after the clock has advanced. In loop mode, turns the page once its reading time has passed.
     pub(super) fn advance_loop(&mut self, elapsed: Duration) {
+        // `kiosk` is how long the current text has been shown, or `None` outside loop mode.
         let Some(open) = self.talk.kiosk else { return };
         if self.player.playing {
             return;
@@ -140,10 +141,12 @@ impl App {
         }
     }
 
+    /// Returns whether the page had a use for the action.
     pub(super) fn act_in_lesson(&mut self, action: Action) -> bool {
         let is_text_hidden = self.interim_sentence().is_some();
         let lesson = &mut self.talk.lesson;
         match action {
+            // The title page has no options, so a digit plays its run with that strategy, outside the lesson.
             Action::Nth(strategy) if lesson.is_title_page() => {
                 self.explore_page();
                 self.switch_run(Cell { strategy, ..self.grid().chosen });
@@ -190,12 +193,14 @@ impl App {
         }
         let lesson = &self.talk.lesson;
         let selects_answer = lesson.has_open_question() && self.interim_sentence().is_none();
+        // The *final pane* is the lesson's last summary. Once it has played, the arrows select a run in it.
         let selects = selects_answer || (self.is_on_final_pane() && !self.is_page_unfinished());
         let is_last_summary = self.is_on_final_pane() && lesson.next_index().is_none();
         match action {
             Action::Move(Direction::Down | Direction::Right) | Action::Open if !selects => Action::PageForward,
             Action::Move(Direction::Up | Direction::Left) if !selects => Action::PageBack,
             Action::Play if !self.has_more_to_play() && !is_last_summary => Action::PageForward,
+            // Without an audience there are no hands to count, so the same keys change the speed.
             Action::Hand(way) if !lesson.room => Action::Speed(way),
             _ => action,
         }
@@ -241,6 +246,7 @@ impl App {
     pub(super) fn is_mid_talk(&self) -> bool {
         let lesson = self.main_lesson();
         let is_on_last_page = lesson.is_at_end() && !lesson.is_advanced();
+        // A lesson with a results page is a quiz, and not a talk.
         lesson.begun && !lesson.has_results_page() && !lesson.is_first_page() && !is_on_last_page
     }
 

@@ -30,6 +30,7 @@ impl App {
         selected.unwrap_or_else(|| self.trace())
     }
 
+    /// The cell under the cursor, on the screens that have one. The *final pane* is the lesson's last summary.
     fn selected_cell(&self) -> Option<Cell> {
         match self.view() {
             View::Summary => Some(self.grid().choice),
@@ -46,6 +47,7 @@ impl App {
             return Place::new(view, self.place_below().unwrap_or(&self.place).grid.clone(), Time::ZERO);
         }
         let subject = self.subject();
+        // A game or an incident keeps its run outside the place's grid, so that run needs a grid of its own.
         if matches!(self.view(), View::Game | View::Incidents) {
             return Place::new(view, Grid::sharing(subject.spec()), subject.end());
         }
@@ -120,6 +122,7 @@ impl App {
 
     fn prepare_what_if(&mut self) {
         let task = &self.grid().base.task;
+        // The lesson's reworded retry changes arguments of its own tool, so it cannot be used for another tool.
         let is_lessons_task = self.talk.lesson.begun && task.tool == self.talk.lesson.beat().scenario.task.tool;
         let rewording = self.talk.lesson.rewording().filter(|words| is_lessons_task && words.suits(task));
         self.place.questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));

@@ -9,6 +9,7 @@
 //! | `context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
 //!
 //! `lesson()` is `Some` only while a page is the open screen. `talk.lesson` is the same lesson, wherever the user is.
+//! A *seat* is the app that one participant uses in a browser. `live` is `Some` while the app shows the lab's run.
 
 use super::command::Command;
 use super::{Analysis, App, View};
@@ -75,6 +76,7 @@ impl App {
             Action::Answers if self.talk.lesson.advanced_chapters().is_empty() => {
                 Some("This lesson has no prepared questions.")
             }
+            // The keys act on the list of prepared answers, so the rules for the page below it do not apply.
             PageBack | PageForward if self.context() == Context::AudienceQuestions => None,
             // The arrows scroll the details.
             Move(_) if self.context() == Context::Details => None,
@@ -105,7 +107,7 @@ impl App {
     fn refusal_on_page(&self, lesson: &LessonState, action: Action) -> Option<&'static str> {
         let is_quiz_question = lesson.is_quiz() && lesson.page().kind == PageKind::Question;
         match action {
-            // A quiz from the menu can be abandoned.
+            // Even in a quiz, Esc may return to a screen below (the quiz came from the menu), or undo a jump.
             Close if self.depth() > 0 || self.talk.before_jump.is_some() => None,
             // These move within the page's run, so they also work on the first and the last page.
             PageForward if self.is_page_unfinished() => None,
@@ -118,6 +120,7 @@ impl App {
                 Some("This is the last chapter.")
             }
             PageBack | Chapter(StepDirection::Back) if lesson.is_first_page() => Some("This is the first page."),
+            // `room` means that an audience votes, instead of a single user.
             Count | Hand(_) if !lesson.room => Some("Press v to start counting hands."),
             Nth(_) if lesson.is_answered() => Some("Already revealed. Press Home twice to start over."),
 
@@ -158,6 +161,7 @@ impl App {
                     Some("The lesson has not started. Press l to open it.")
                 }
             }
+            // On the summary, this key lists the prepared answers.
             Chapter(StepDirection::Forward) if picture == View::Summary => self.refusal(Action::Answers),
             Chapter(_) | Action::FirstPage | Kiosk | Action::Lock => {
                 Some("That key works in the lesson. Press l to open it.")
@@ -188,6 +192,7 @@ impl App {
         if shows_outcome && self.open_game().is_some_and(|game| !game.is_over()) {
             return Some("That screen would show how this game ends. It opens after the game.");
         }
+        // The program started with the list of challenges, so there is no run below it.
         let has_no_run = self.view() == View::Levels && self.depth() == 0;
         if has_no_run && (shows_outcome || action == Details) {
             return Some("No run is open. Play a challenge, or choose Explore in the menu.");

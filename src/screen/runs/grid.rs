@@ -240,6 +240,7 @@ impl Grid {
         // If the clock has not moved since a shorter run cut it off, it returns to the time that was requested.
         let [last_requested, last_actual] = self.clock;
         let requested = if at == last_actual { last_requested } else { at };
+        // `stop_before` excludes its own time, so the extra millisecond admits a stop at exactly the requested time.
         let actual = clock::stop_before(&[self.open()], requested.min(self.open().end()) + SimDuration::ms(1));
         self.clock = [requested, actual];
         actual
@@ -314,6 +315,7 @@ impl Grid {
         }
         plain.with(|parts| {
             circumstances.add_to(parts);
+            // This column has the pinned key, which is set up again now that the run has its circumstances.
             if self.keys.get(cell.strategy) == Some(&None) {
                 parts.pin_key();
             }

@@ -204,6 +204,7 @@ impl Screen {
             && !is_full
             && let Some(canvas) = &self.canvas
         {
+            // A newly doubled row gets its size only after this text, so it is still written at full width.
             text = canvas.overwrite(if is_resized { None } else { doubled_row });
         }
         self.overwrites = false;

@@ -104,6 +104,7 @@ impl AdviceState {
     pub(crate) fn of(run: &RunSpec) -> Self {
         Self {
             questions: all_questions().into_iter().filter(|question| is_relevant(question, run.settings())).collect(),
+            // A strategy that matches no preset is the user's own, so it already describes their client.
             knows_client: run.plain().strategy.known_as().is_none(),
             cursor: 0,
             run: faultless(run),
@@ -345,6 +346,8 @@ impl AdviceState {
         let all = named_contracts(&self.scenario().contract);
         let now = all.iter().position(|preset| preset.name == self.scenario().contract.name);
         let next = now.map_or(0, |now| wrapping_step(now, all.len(), way));
+        // A task that came with the old service changes with it, since not every service takes payments. The user's own
+        // task stays.
         let has_usual_task = self.answered.is_plain() && self.answered.plain().task == usual_task(&self.service);
         self.service.clone_from(&all[next]);
         self.set_answers(&self.answered.flattened().with(|parts| {
@@ -406,6 +409,7 @@ impl AdviceState {
         if self.page == Page::Questions {
             self.page = Page::Advice;
         }
+        // Only the first request restarts the search, which then looks for a fix too.
         if !std::mem::replace(&mut self.mended, true) {
             self.told.renew();
         }

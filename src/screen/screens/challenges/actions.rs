@@ -40,6 +40,7 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
         Action::Check => submit(challenges, edit, spawner),
         _ if challenges.game().is_some() => act_in_game(challenges, action),
         Action::PageForward => Reply::Go(Target::NextChallenge),
+        // Removing the grade closes the banner of the win, so that the player can change the settings again.
         Action::Start | Action::Move(_) if challenges.shows_solved_fix() => {
             challenges.clear_feedback();
             Reply::Handled
@@ -67,6 +68,7 @@ pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
 pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'static str> {
     let state = challenges.game()?;
     match action {
+        // A *level* allows only the tricks that it lists, so it has no field editor.
         Action::Tab(_) if challenges.chosen_spec().rules().is_level() => Some("This level is played with its buttons."),
         Action::Check if challenges.chosen().kind == Kind::Read => Some("A diagnosis always has a solution."),
         Action::Hint if challenges.chosen().hints.is_empty() => Some("This challenge has no hints."),
@@ -172,6 +174,7 @@ fn change_setting(edit: &mut Edit, changed: RunSpec) -> Reply {
 }
 
 fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner) -> Reply {
+    // In a game, the player claims that no moves can win, so the run is submitted without their moves.
     let run = if challenges.game().is_some() { challenges.chosen_spec().start() } else { edit.spec().clone() };
     challenges.submit(run, spawner);
     Reply::Handled

@@ -2,6 +2,7 @@
 //!
 //! A `Kind::Mend` challenge ("fix-it") asks the player to repair a strategy by changing its settings. The other kinds
 //! are played as a *game*, move by move. *Own* challenges come from the user's files, and replace the built-in ones.
+//! A challenge's *par* is the fewest tricks that win it. A grade has a `score` only if the challenge is solved.
 
 pub(crate) mod grading;
 mod results;
@@ -236,6 +237,7 @@ impl Challenges {
     fn new_tricks(&self) -> Vec<Trick> {
         let rules = self.chosen_spec().rules();
         let earlier = &self.all[..self.choice.min(self.all.len())];
+        // A *level* lists its tricks. Any other challenge is played with those that cause faults.
         let offered = if rules.is_level() { &rules.tricks[..] } else { &[Trick::Lose, Trick::Hold, Trick::Copy] };
         let is_new = |trick: &Trick| {
             let mut played = earlier.iter().filter(|other| other.challenge().kind != Kind::Mend);
@@ -307,6 +309,7 @@ impl Challenges {
         let all = self.chosen().hints.len();
         if let Some(open) = &mut self.open {
             open.judged = None;
+            // If a move hid the last hint, the remainder is 0, and the hints start again from the first.
             let seen = std::mem::take(&mut self.hints_seen) % all.max(1);
             open.hints = (open.hints.max(seen) + 1) % (all + 1);
         }

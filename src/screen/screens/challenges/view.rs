@@ -50,8 +50,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
     let all: Vec<(&Challenge, Option<bool>)> = challenges.each().collect();
     let done = all.iter().filter(|(_, done)| done.is_some()).count();
     let at_par = all.iter().filter(|(_, done)| *done == Some(true)).count();
-    let well = if at_par < done { format!(", {at_par} optimally") } else { String::new() };
-    let body = chrome::page(frame, area, input, "Challenges", &format!("{done} of {} solved{well}", all.len()));
+    let optimal = if at_par < done { format!(", {at_par} optimally") } else { String::new() };
+    let body = chrome::page(frame, area, input, "Challenges", &format!("{done} of {} solved{optimal}", all.len()));
+    // Only the built-in challenges end with the recipe. *Own* ones come from the user's files.
     let is_ending = challenges.is_all_solved() && !challenges.is_own();
     let headlines = if is_ending {
         ["You have solved them all. Now pin the key in your own code.", "You have solved them all."]
@@ -178,6 +179,7 @@ fn rules(spec: &ChallengeSpec) -> String {
         return format!("Your fix is tested with {faults}.{more}");
     }
     let tricks = counted(rules.moves, "trick");
+    // A *level* is a challenge that lists the tricks that the player may use.
     if rules.is_level() {
         let par = rules.par.map(|par| format!(" The best solution needs {par} (par).")).unwrap_or_default();
         return format!("You have {tricks}.{par}");
@@ -224,12 +226,14 @@ fn announce_status(input: &ChallengeInput<'_>, open: &OpenChallenge, status: &st
 /// The progress of a submission that is being graded.
 fn grading(input: &ChallengeInput<'_>) -> Option<(StyleRole, String)> {
     let runs = thousands(input.challenges.grading.runs()?);
+    // A *seat* is a participant's browser, which has buttons instead of keys.
     let stop = if input.view.is_seat() { "" } else { " Esc stops." };
     Some((StyleRole::Late, format!("Trying every combination: {runs} simulations so far.{stop}")))
 }
 
 /// The hint that the player has asked for, if any.
 fn hint(challenge: &Challenge, open: &OpenChallenge) -> Option<(StyleRole, String)> {
+    // `open.hints` counts from 1, and is 0 while no hint is shown.
     let hint = challenge.hints.get(open.hints.checked_sub(1)?)?;
     Some((StyleRole::Honest, format!("Hint {} of {}: {hint}", open.hints, challenge.hints.len())))
 }
@@ -237,6 +241,7 @@ fn hint(challenge: &Challenge, open: &OpenChallenge) -> Option<(StyleRole, Strin
 /// The feedback on a solution, the current hint, or the keys that help.
 fn task(input: &ChallengeInput<'_>, challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, String) {
     match (&open.judged, hint(challenge, open)) {
+        // A grade has a score only if the challenge is solved.
         (Some(grade), _) if grade.score.is_some() => {
             // A `read` challenge shows its target in place of the status line.
             let status = if challenge.kind == Kind::Read { "Solved! " } else { "" };

@@ -152,6 +152,7 @@ impl HeatMap {
 /// *caveat*: a problem that a right count hides, such as a request that is still in flight.
 fn advance(spec: &RunSpec, map: &mut Map) -> bool {
     let first = map.cells.len();
+    // `advance_map` also counts the cells with a caveat, so the new cells are counted again here without those.
     let mut counts = map.counts;
     let has_more = spec.advance_map(map, CHUNK_CELLS);
 

@@ -48,6 +48,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
     let Some(map) = &heat.task.latest else { return Rect::ZERO };
     let MapAreas { headline, y_axis, cells, x_axis, description, legend: legend_area } = MapAreas::new(area);
     if let Some(kinds) = heat.uniform_outcomes() {
+        // The cells that are still being computed may have another outcome.
         if !heat.task.is_whole() {
             return Rect::ZERO;
         }
@@ -102,6 +103,7 @@ fn headlines(map: &Map) -> [String; 2] {
 fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: &Map, kinds: &[OutcomeKind]) -> Rect {
     let Some(worst) = kinds.last() else { return Rect::ZERO };
     let glyph = outcome_style(*worst).glyph;
+    // A uniform map has several kinds of outcome only if all of them are duplicates.
     let outcome = if kinds.len() == 1 { wording::outcome(*worst) } else { "duplicate" };
     let range = |axis: &map::Axis| {
         let [least, most] = [axis.values.iter().min(), axis.values.iter().max()]
@@ -211,12 +213,12 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: 
     let cursor = heat.cursor.1;
     let per_row = heat.per_row(appearance);
     let rows_per_label = if values.len() / per_row > 24 { 5 } else { 2 };
-    let apart = round_step(values, rows_per_label * per_row);
+    let spacing = round_step(values, rows_per_label * per_row);
 
     for (first, row) in (0..values.len()).step_by(per_row).zip(area.rows()) {
         let shown = first..(first + per_row).min(values.len());
         let is_cursor = shown.contains(&cursor);
-        let round = shown.clone().find(|n| values[*n].is_multiple_of(apart));
+        let round = shown.clone().find(|n| values[*n].is_multiple_of(spacing));
         let Some(n) = (if is_cursor { Some(cursor) } else { round }) else { continue };
         let text = axis_label(&map.y, n);
         let x = row.x + (row.width - 1).saturating_sub(capped_u16(width(&text)));
@@ -228,12 +230,12 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: 
 /// Labels the x axis at the cursor, and at round values that do not overlap it.
 fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     let columns = usize::from(row.width).min(map.x.values.len());
-    let apart = round_step(&map.x.values, 10);
+    let spacing = round_step(&map.x.values, 10);
     let cursor_label = axis_label(&map.x, heat.cursor.0);
     let cursor_start = heat.cursor.0.min(columns.saturating_sub(width(&cursor_label)));
     let cursor_end = cursor_start + width(&cursor_label);
 
-    for column in (0..columns).filter(|column| map.x.values[*column].is_multiple_of(apart)) {
+    for column in (0..columns).filter(|column| map.x.values[*column].is_multiple_of(spacing)) {
         let label = format!("{}{}", appearance.glyph(Glyph::Tick), axis_label(&map.x, column));
         let end = column + width(&label);
         let is_clear_of_cursor = end < cursor_start || cursor_end < column;
@@ -295,6 +297,7 @@ fn legend(appearance: Appearance, map: &Map, area: Rect, is_list: bool) -> Vec<L
     if is_list {
         symbols.extend([words(), words().text(StyleRole::Dim, "Shares of cells, not probabilities.")]);
     }
+    // With a width of 0, each entry gets its own line.
     flow(appearance, symbols, if is_list { 0 } else { columns })
 }
 
@@ -316,6 +319,7 @@ fn describe_cell(
 
     let kind = run.worst();
     let results = [result_sentence(run), format!("{}: {}.", charged(run), wording::outcome_of(run))];
+    // A *caveat* is a problem that a right count hides, such as a request that is still in flight.
     let result = match caveat::of_run(run) {
         Some(_) => lines::LineBuilder::new(appearance).glyph(WITH_CAVEAT.role, WITH_CAVEAT.glyph).cut(
             StyleRole::Text,
