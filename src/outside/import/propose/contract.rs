@@ -88,6 +88,7 @@ impl Proposal {
         }
 
         let fits_typical = recognised_for < TYPICAL_RETENTION && TYPICAL_RETENTION <= after;
+        // The service never recognised the key, and the repeat came too soon for a typical expiry to explain it.
         if may_ignore_keys && !fits_typical && recognised_for == SimDuration::ZERO {
             contract.keys = Keys::Ignored;
             let certainty =
@@ -95,6 +96,7 @@ impl Proposal {
             return self.explain("contract.keys", "ignored", certainty, "one key took effect more than once");
         }
 
+        // The key expired between its last recognition and its second effect.
         let midpoint = SimDuration::ms(recognised_for.as_ms().midpoint(after.as_ms()));
         let retention = if fits_typical { TYPICAL_RETENTION } else { midpoint };
         contract.retention = Retention::For(retention);

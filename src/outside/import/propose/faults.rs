@@ -151,6 +151,7 @@ impl CallView<'_> {
                 let retry_after = SimDuration::secs(delay.as_ms() / 1_000).min(ServiceOutcome::RETRY_AFTER_MAX);
                 ServiceOutcome::RateLimited { retry_after }
             }
+            // The request arrived, but the service neither acted nor responded.
             None if self.first.is_some() && self.had_no_effect() && self.call.timed_out_at().is_some() => {
                 ServiceOutcome::Crash
             }
@@ -160,6 +161,7 @@ impl CallView<'_> {
 
     fn request(&self) -> RequestDelivery {
         let call = self.call;
+        // A reset without an effect is simulated on the request, even if the service logged an arrival.
         let was_cut_off = self.had_no_effect() && call.outcome() == Some(Outcome::Reset);
         let first = match (self.first, call.outcome()) {
             (Some(first), _) if !was_cut_off => first,
@@ -226,6 +228,7 @@ impl CallView<'_> {
         if is_lost { MessageDelivery::Lost } else { MessageDelivery::Delivered }
     }
 
+    /// `None` if the latency is between half and twice the normal one, give or take `JITTER`.
     fn unusual_latency(&self, ns: u64) -> Option<SimDuration> {
         let normal = self.baseline.network.latency;
         let latency = rounded(ns);

@@ -162,6 +162,7 @@ impl Proposal {
             self.explain(setting.path, "retry", Certainty::Observed, "a call followed a refusal");
         } else if let Some(setting) = setting_after(last) {
             let reaction = match task.reported() {
+                // The client reported success because of a later read, so it did not take the refusal for one.
                 Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
                 Some(Report::Completed) => Reaction::Completed,
                 Some(Report::UnknownEscalate) => Reaction::Escalate,

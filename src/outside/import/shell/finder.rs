@@ -72,6 +72,7 @@ impl Finder {
             return;
         }
         let commands = self.parser.commands(line);
+        // After `curl ... & wait`, the shell does wait for the background command.
         let waits = commands.iter().any(|command| command.words[0] == "wait");
         let preconditions = preconditions::of_commands(&commands);
         for (mut command, own) in commands.into_iter().zip(preconditions) {
@@ -114,6 +115,7 @@ impl Finder {
             self.add(action, scope);
         } else if let Some((file, script)) = programs::script_file(&command).and_then(|it| self.files.remove_entry(it))
         {
+            // The line runs a script that it wrote earlier, as in `cat > a.sh <<EOF ...; sh a.sh`.
             if script.starts_with("#!/bin/") || file.ends_with("sh") {
                 self.line(&script, None, &scope.inside(""));
             } else {

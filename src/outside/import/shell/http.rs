@@ -92,11 +92,13 @@ impl Request {
             let (option, attached) = split_option(word, is_api);
             let is_cluster = program == "curl" && !word.starts_with("--");
             let without_value = &word[..word.len() - attached.map_or(0, str::len)];
+            // `curl -G -d a=1` sends its data as the query of a `GET`.
             if word == "--get" || (is_cluster && without_value.contains('G')) {
                 request.method.get_or_insert_with(|| "GET".to_owned());
             }
             if let Some(part) = Part::of(&option, is_api) {
                 let value = attached.or_else(|| arguments.next()).unwrap_or_default();
+                // `-d @-` and `--input -` read the standard input.
                 request.set(part, if matches!(value, "@-" | "-") { input.unwrap_or(value) } else { value });
             }
         }
@@ -123,6 +125,7 @@ impl Request {
 
     fn set(&mut self, part: Part, value: &str) {
         self.has_body |= matches!(part, Part::Body | Part::Field);
+        // `a=1&b=2` is a form. Prose, JSON and XML may contain `=` too.
         let is_form = || value.split_once('=').is_some_and(|(name, _)| !name.contains([' ', '{', '<']));
         match part {
             Part::Method => self.method = Some(value.to_uppercase()),
@@ -144,7 +147,7 @@ impl Request {
         }
     }
 
-    /// An unknown option's value is among the operands too.
+    /// An unknown option's value is among the operands too, so a number such as that of `--retry 3` is skipped.
     fn url(&self) -> &str {
         let operands = || self.operands.iter().filter(|word| word.parse::<f64>().is_err());
         operands().find(|word| word.contains("://")).or_else(|| operands().next()).map_or("", String::as_str)

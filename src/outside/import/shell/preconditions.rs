@@ -27,6 +27,7 @@ impl Preconditions {
 
 /// The preconditions of each command. There are none in a line with branches, loops or subshells.
 pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
+    // After `exec >log`, the output no longer shows what the line prints.
     let is_straight = commands.iter().all(|command| !command.is_nested && command.words[0] != "exec");
     // What holds for every later command, and what holds until the current `&&` chain ends.
     let mut always = Preconditions::default();
@@ -66,6 +67,7 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
     all
 }
 
+/// Whether `echo` prints this text as it is: the shell expands nothing in it, and it is no option such as `-n`.
 fn is_constant(text: &str) -> bool {
     !text.contains(['$', '`', '\\', '*', '?', '[', '{', '~']) && !text.starts_with('-')
 }

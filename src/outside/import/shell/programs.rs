@@ -91,9 +91,11 @@ pub(super) fn inline_code(command: &Command) -> Option<&str> {
         return None;
     }
     match arguments.iter().position(|word| words::lists("-c -e -p --eval eval", word)) {
+        // In `python app.py -c config`, the option belongs to the script.
         Some(position) if !arguments[..position].iter().any(|word| is_script(word)) => {
             arguments.get(position + 1).map(String::as_str)
         }
+        // `python` and `python -` run their input, but for `python -m json.tool` it is data.
         _ if arguments.first().is_none_or(|first| first.starts_with('-') && first != "-m") => {
             command.input.as_ref()?.text()
         }

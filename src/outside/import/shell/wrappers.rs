@@ -121,6 +121,7 @@ fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
 /// A client's write among the arguments of an unknown program, which is then taken for a wrapper: `retry curl ...`.
 pub(super) fn embedded_client(command: &Command) -> Result<Option<Inner>, Limit> {
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };
+    // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.
     let start = match arguments.iter().position(|word| word == "-exec") {
         Some(option) => option + 1,
         None if programs::takes_text(programs::name(program)) => return Ok(None),
@@ -165,12 +166,14 @@ impl Wrapper {
             return None;
         }
         let rest = skip_options(arguments, |option| words::lists(self.value_options, option)).get(self.operands..)?;
+        // The command follows any variables, as in `env A=1 curl ...`.
         Some(&rest[rest.iter().take_while(|word| assignment(word).is_some()).count()..])
     }
 }
 
 /// `None` if the shell runs a file.
 fn shell_script(arguments: &[String]) -> Option<Inner> {
+    // `bash -c`, `bash -lc`, `pwsh -Command` or `cmd /c`.
     let runs_next = |option: &String| {
         let is_cluster = option.starts_with('-') && !option.starts_with("--") && option.ends_with('c');
         is_cluster || option.eq_ignore_ascii_case("-command") || option.eq_ignore_ascii_case("/c")

@@ -262,6 +262,7 @@ impl<'a> Builder<'a> {
     fn match_by_content(&self, candidates: &[usize], request: &Span) -> Option<usize> {
         let nodes = &self.calls.nodes;
         let sent = candidates.partition_point(|node| nodes[*node].call.sent_at <= request.start);
+        // To bound the time, only the `CALLERS_MAX` calls around the request's arrival are tried.
         let first = sent.saturating_sub(CALLERS_MAX / 2).min(candidates.len().saturating_sub(CALLERS_MAX));
         let mut nearby = candidates.iter().skip(first).take(CALLERS_MAX).copied();
         let is_free = |node: &usize| {
@@ -282,6 +283,7 @@ impl<'a> Builder<'a> {
             // A server's own attributes may describe what it made, which differs between duplicates.
             node.call.arguments = request.arguments.clone().filter(|arguments| arguments.payload.is_some());
         }
+        // The server's span may show that a `POST` only reads, as for a GraphQL query.
         if request.access == Access::Read && !is_message {
             node.access = node.access.min(Access::Read);
         }
@@ -300,6 +302,7 @@ impl<'a> Builder<'a> {
     }
 }
 
+/// What links a server's span to a call that is not its parent: the idempotency key, or else the exact payload.
 fn content(key: &Key, request: &Request) -> Option<Fingerprint> {
     match key.text() {
         Some(key) => Some(Fingerprint::of(key)),

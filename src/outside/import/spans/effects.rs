@@ -178,6 +178,7 @@ impl<'a> Attributor<'a> {
         let waiting = sent.iter().rev().take(CALLERS_MAX).find(|node| nodes[**node].server.is_none());
         match (waiting, in_trace.as_slice()) {
             (Some(&node), _) if lacks_parent => Some(self.stand_in(node, index)),
+            // The trace has only one delivery that can have made the write.
             (_, &[node]) if nodes[node].server.is_some() && nodes[node].call.deliveries.len() == 1 => {
                 Some(DeliveryRef { node, delivery: 0 })
             }
@@ -190,6 +191,7 @@ impl<'a> Attributor<'a> {
         }
     }
 
+    /// The delivery that stands in for a call's missing server span. It arrives when its first write starts.
     fn stand_in(&mut self, node: usize, first_write: usize) -> DeliveryRef {
         let delivery = Delivery { arrived_at: self.tree.spans[first_write].start, ..Delivery::default() };
         *self.stand_ins.entry(node).or_insert_with(|| self.calls.add_delivery(node, delivery))
@@ -205,6 +207,8 @@ impl<'a> Attributor<'a> {
     ) -> Write {
         let span = &self.tree.spans[index];
         let handler = self.works.at_or_above(index).filter(|work| self.tree.spans[*work].kind.receives());
+        // Without a handler or a call above the write, a missing server span is taken for a killed service. `None`
+        // means that the log does not say how the work ended.
         let work_failed = match handler {
             Some(handler) => Some(self.tree.spans[handler].failure.is_some()),
             None if self.owners.at_or_above(index).is_none() => Some(self.stand_ins.contains_key(&delivery.node)),
@@ -217,6 +221,7 @@ impl<'a> Attributor<'a> {
             let boundaries = boundaries.get(&(self.work_id(index), system)).map_or(&[][..], Vec::as_slice);
             sql::durability(boundaries, at, work_failed)
         });
+        // A write that timed out or lost its connection may not have been applied.
         let is_unconfirmed = span.failure.is_some() && durability == Durability::Committed;
         Write { delivery, kind, at, durability: if is_unconfirmed { Durability::Unknown } else { durability }, handler }
     }
@@ -228,6 +233,7 @@ impl<'a> Attributor<'a> {
 fn count(tree: &SpanTree, writes: &[Write], delivery: &mut Delivery) {
     delivery.source = Some(Source::Observed);
     let surviving = writes.iter().filter(|write| write.durability != Durability::RolledBack);
+    // Only writes of the strongest kind count. For example, an overwrite next to an `INSERT` is ignored.
     let strongest = surviving.clone().filter_map(|write| write.kind).max();
 
     let mut jobs: BTreeMap<Option<Fingerprint>, Runs> = BTreeMap::new();

@@ -55,6 +55,7 @@ pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Orphan> {
 fn orphaned_write<'a>(tree: &'a SpanTree, node: &CallNode) -> Option<(&'a Span, &'a Request)> {
     let span = &tree.spans[node.span];
     let request = span.request()?;
+    // A call is its own server span if no client span was found for it.
     let is_orphan = node.server == Some(node.span) && !span.is_root() && tree.parent(node.span).is_none();
     let was_rejected = request.outcome.and_then(Outcome::status).is_some_and(failure::is_rejection);
     let may_write = node.access >= Access::MayWrite && request.protocol != Protocol::Message && !was_rejected;
@@ -137,6 +138,7 @@ impl<'a> Traffic<'a> {
         }
 
         let arrivals = &self.arrivals[&route];
+        // The `+ 1` skips the orphan's own arrival.
         let next = arrivals.get(arrivals.partition_point(|at| *at < orphan.start) + 1);
         let is_followed_soon = next.is_some_and(|at| at.saturating_sub(orphan.end_or_start()) <= ORDER_WINDOW_NS);
         let is_followed_in_trace = self.last_arrivals[&(&*orphan.trace, route)] > orphan.start;

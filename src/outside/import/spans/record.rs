@@ -213,6 +213,7 @@ impl SpanRecord {
             // nginx logs 499 if the client left before the response, so no status was sent.
             None if self.http_status().is_some() => self.http_status().filter(|status| *status != 499),
             None if self.has_failed => Some(500),
+            // Outside HTTP, as for a message, ending without an error is a success. An HTTP span must state its status.
             None => (self.end.is_some() && self.method().is_none()).then_some(200),
         }
     }

@@ -56,7 +56,7 @@ pub(super) struct Request {
     pub route_without_ids: Option<Fingerprint>,
     pub host: Option<Fingerprint>,
     pub access: Access,
-    /// Whether `--match` allows it.
+    /// Whether it may be imported. With `--match`, a pattern must name it. Otherwise it must not call a language model.
     pub is_selected: bool,
     pub key: Key,
     pub arguments: Option<Arc<Arguments>>,
@@ -76,7 +76,8 @@ pub(super) struct Request {
 }
 
 impl Request {
-    /// `is_matched` says that `--match` names the span, which overrides the guess that it only reads.
+    /// `is_matched` says that a `--match` pattern names the span, so it is false without that option. The user names
+    /// writes that way, so a matched `POST /search` may write, although it looks like a read.
     pub(super) fn new(record: &SpanRecord, is_matched: bool, options: &TrackedOptions, strings: &mut Interner) -> Self {
         let protocol = protocol(record);
         let call = if protocol == Protocol::Tool {
@@ -115,6 +116,7 @@ impl Request {
             target,
             host: record.host().map(Fingerprint::of),
             access: if is_matched { matched_access(access, record, options) } else { access },
+            // The caller replaces this, because it knows whether the span calls a language model.
             is_selected: true,
             arguments,
             key,
@@ -165,6 +167,8 @@ struct CallDetails {
 impl CallDetails {
     fn of_tool(record: &SpanRecord, options: &TrackedOptions) -> Self {
         let input = record.tool_arguments();
+        // A tool's key is one of its arguments, so a span that omits them may have had a key. With `--key-attribute`,
+        // the user has said where the key is logged, so a span without it had none.
         let is_key_hidden = input.is_none() && options.given.selection.key.is_none();
         let mut all = ToolUse::all(&record.operation(), input.unwrap_or_default(), options);
 
@@ -190,6 +194,7 @@ impl CallDetails {
 
     fn of_request(record: &SpanRecord, protocol: Protocol, options: &TrackedOptions) -> Self {
         let operation = record.operation();
+        // A span that follows no convention may still log its arguments as a tool does.
         let input = if protocol == Protocol::Unknown { record.tool_arguments() } else { None };
         let body = record.body.clone().or(input);
         Self {
@@ -244,11 +249,12 @@ fn route(target: &str, query: Option<Fingerprints>) -> Fingerprint {
 /// The access of a span that `--match` names. It may write, unless it is a `GET` that the pattern does not ask for.
 fn matched_access(guess: Access, record: &SpanRecord, options: &TrackedOptions) -> Access {
     let is_get = record.method().is_some_and(|method| Access::of_method(method) == Access::Read);
-    if guess == Access::Read && (!is_get || names_method(options)) { Access::MayWrite } else { guess }
+    if guess == Access::Read && (!is_get || has_non_post_pattern(options)) { Access::MayWrite } else { guess }
 }
 
-/// Whether `--match` asks for `GET` requests explicitly. Otherwise they stay lookups.
-fn names_method(options: &TrackedOptions) -> bool {
+/// Whether a `--match` pattern has a method other than `POST`, as in `GET /send`. Only then may a matched `GET` write.
+/// A pattern such as `*orders*` also matches `GET /orders`, which must stay a read.
+fn has_non_post_pattern(options: &TrackedOptions) -> bool {
     options.given.selection.calls.iter().any(|pattern| matches!(pattern, Pattern::Http(method, _) if method != "POST"))
 }
 
@@ -280,6 +286,7 @@ fn access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &Tr
             by_payload.unwrap_or_else(by_path)
         }
         Protocol::Message => Access::MayWrite,
+        // Tool calls do not get here, so this is another MCP request, such as `tools/list`, or an export of telemetry.
         _ if record.attribute(&["mcp.method.name"]).is_some() || operation.contains("opentelemetry.proto") => {
             Access::Read
         }
@@ -393,6 +400,7 @@ fn own_attributes(
         return None;
     }
 
+    // The attributes that tell calls apart are kept first, and only the loss of one of those is reported.
     if attributes.len() > ATTRIBUTES_MAX {
         let (identifying, others): (Vec<_>, Vec<_>) =
             attributes.into_iter().partition(|(name, _)| LabelKind::of(name).is_some());

@@ -55,6 +55,7 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole>
         } else if roles[index] == PathRole::Call {
             let is_side_message = request.protocol == Protocol::Message && options.given.selection.calls.is_empty();
             match (upstream[index], hop) {
+                // A proxy's outgoing request continues the client's call.
                 (PathRole::Proxy, _) => roles[index] = PathRole::None,
                 // A message that a service sends is part of its work on the request.
                 (PathRole::Delivery, _) if is_side_message => roles[index] = PathRole::None,
@@ -73,6 +74,7 @@ fn handler_role(request: &Request, caller: Option<&Request>, upstream: PathRole,
     }
 
     let is_below_call = matches!(upstream, PathRole::Call | PathRole::Wrapper | PathRole::Proxy);
+    // The server's side of an imported request is needed even if `--match` names only the client's span.
     let answers_call = is_below_call && caller.is_some_and(|caller| caller.protocol != Protocol::Tool);
     let is_imported = request.is_selected || answers_call;
     if request.is_safe() || !is_imported {
@@ -159,11 +161,13 @@ fn find_forwarders(tree: &SpanTree, roles: &[PathRole], hops: &Nearest<'_>) -> V
                 if !incoming.may_be_forwarded_as(request) {
                     traffic[handler].does_other_work = true;
                 } else if hop != handler || span.service != tree.spans[handler].service {
+                    // With no call in between and in the same service, it would only be an inner layer of one server.
                     traffic[hop].reaches_backend = true;
                     traffic[handler].reaches_backend = true;
                 }
             }
             Role::Call(request) if roles[index] == PathRole::Call => {
+                // A proxy passes the client's key on. A handler that sends another key makes a call of its own.
                 let has_own_key = request.key.text().is_some() && request.key != incoming.key;
                 let looks_forwarded = incoming.may_be_forwarded_as(request)
                     || (request.protocol == Protocol::Unknown && span.failure.is_some());

@@ -209,6 +209,7 @@ fn role(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -
         if calls_model {
             return Role::Model;
         }
+        // An MCP request that runs no tool, such as `tools/list`, is no call.
         if record.kind == Kind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
             return Role::Other;
         }
@@ -224,6 +225,7 @@ fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement>
     match texts.into_iter().flatten().find_map(sql::classify)? {
         // A commit that failed may still have been applied.
         Statement::Transaction(Boundary::Commit) if record.has_failed => None,
+        // With `--effect`, only the spans that it names count as writes.
         Statement::Write(_) if !options.given.selection.effects.is_empty() => None,
         // A write that timed out or lost its connection may have been applied. After any other error, it wrote nothing.
         write @ Statement::Write(_) if record.has_failed => {

@@ -87,7 +87,7 @@ pub(in crate::import) fn is_understood(script: &str) -> bool {
 
 fn classify_one(tokens: &[&str]) -> Option<Statement> {
     let start = match *tokens.first()? {
-        // A common table expression may hold the write, or precede it.
+        // A common table expression may hold the write, or precede it. `FOR UPDATE` only locks rows.
         "with" => (1..tokens.len())
             .find(|index| words::lists("insert update delete", tokens[*index]) && tokens[index - 1] != "for")
             .or_else(|| tokens.iter().position(|token| *token == "select"))?,
@@ -101,6 +101,7 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
     }
 
     match (verb, &tokens[1..]) {
+        // `CREATE TABLE` changes the schema, whereas an operation that is only named `create` inserts.
         ("create", [object, ..]) if words::lists("table index unique temp temporary view or schema", object) => {
             return None;
         }

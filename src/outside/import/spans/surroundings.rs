@@ -94,6 +94,7 @@ impl<'a> Surroundings<'a> {
         self.tree.spans[self.conversations.at_or_above(span)?].annotations.as_ref()?.conversation
     }
 
+    /// Whether the span is in a run that retryscope exported with all its effects.
     pub(super) fn has_complete_ledger(&self, span: usize) -> bool {
         self.complete_ledgers.at_or_above(span).is_some()
     }
@@ -108,6 +109,7 @@ impl<'a> Surroundings<'a> {
 
         let tool = self.tree.spans[node.outermost].request().filter(|tool| tool.protocol == Protocol::Tool);
         let by_path = request.target.strip_prefix("POST ").map(|path| collection(span, Some(path)));
+        // A refund may undo a charge, but not an earlier refund.
         let by_tool = tool.filter(|tool| !access::undoes(&tool.operation)).map(|_| collection(span, None));
         let times = [by_path, by_tool].into_iter().flatten().filter_map(|collection| self.deletions.get(&collection));
         times.map(|times| times.partition_point(|at| *at <= node.call.sent_at)).sum()
@@ -149,6 +151,7 @@ impl<'a> Surroundings<'a> {
         for index in during {
             let span = &self.tree.spans[*index];
             let Some(request) = read_request(span) else { continue };
+            // A tool has no path to compare, so any tool that reads may be a lookup.
             let is_related = span.service == own.service
                 && (resource(request) == own.request().and_then(resource) || request.protocol == Protocol::Tool)
                 && self.task_name(*index) == self.task_name(first.span);

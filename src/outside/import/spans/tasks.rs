@@ -295,6 +295,7 @@ impl Builder<'_> {
     /// Some libraries record request headers only when a response arrives. A call without one may have had a key.
     fn doubt_absent_keys(&self, nodes: &mut [CallNode]) {
         let keyed = || nodes.iter().filter(|node| node.call.key.text().is_some());
+        // There is no doubt if no call has a key, or if a key was recorded even without a response.
         if keyed().next().is_none() || keyed().any(|node| node.call.status().is_none()) {
             return;
         }
@@ -302,6 +303,7 @@ impl Builder<'_> {
         let mut servers = nodes.iter().filter_map(|node| self.tree.spans[node.server?].request());
         let server_records_keys = servers.any(|request| request.key.text().is_some());
         for call in nodes.iter_mut().map(|node| &mut node.call) {
+            // If the call reached a server that records keys, that server would have shown its key.
             if call.has_client && call.status().is_none() && (call.deliveries.is_empty() || !server_records_keys) {
                 call.key.merge(&Key::Unknown);
             }

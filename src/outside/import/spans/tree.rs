@@ -82,6 +82,7 @@ fn place_untimed(spans: &mut [Span]) {
         let parent_start = span.parent.and_then(|parent| starts.get(&parent));
         let trace_start = starts.get(&Fingerprint::of(&span.trace));
         span.start = parent_start.or(trace_start).copied().unwrap_or_default();
+        // The span was read as starting at 0, so its end is its duration.
         span.end = span.end.map(|duration| span.start.saturating_add(duration).min(LATEST_NS));
     }
 }
@@ -135,6 +136,7 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<usize>]) {
             let mut running = recent.filter(|tool| spans[*tool].end >= span.end);
             let Some(tool) = running.next() else { continue };
             let is_only_tool = running.next().is_none();
+            // A tool may recover from a failed request, but a successful request does not explain a failed tool.
             let results_match = spans[tool].failure.is_none() || span.failure.is_some();
             if is_only_tool && results_match {
                 let adoption = Adoption { tool, request: index };

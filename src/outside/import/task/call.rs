@@ -210,6 +210,7 @@ impl Call {
     pub(in crate::import) fn client_view(&self) -> evidence::Response {
         let outcome = match self.outcome() {
             Some(Outcome::Status(status)) if is_success(status) => evidence::Outcome::Success,
+            // Such a redirect may follow a successful form post, or only say that the URL has moved.
             Some(Outcome::Status(301 | 302)) => evidence::Outcome::Unreadable,
             Some(outcome) if !outcome.is_ambiguous() => evidence::Outcome::Rejected,
             _ => evidence::Outcome::Ambiguous,

@@ -152,6 +152,7 @@ fn envelope_payload(output: &Value) -> Option<&Value> {
 fn exit_code_in(text: &str) -> Option<i64> {
     const PREFIXES: [&str; 5] =
         ["Exit code: ", "Exit code ", "Exit Code: ", "Process exited with code ", "<exit_code>"];
+    // Tools print it in a header or a footer. The lines in between are the command's own output.
     let lines = text.lines().filter(|line| !line.is_empty()).take(6).chain(text.lines().rev().take(4));
     lines
         .filter_map(|line| PREFIXES.iter().find_map(|prefix| line.strip_prefix(prefix)))

@@ -229,6 +229,7 @@ impl Conversation {
 
         // A call has several uses only if they are all writes, so the first decides. `--match` overrides the guess.
         let access = uses[0].access;
+        // A use's `step` is its place in a command line, so only a command or code has one.
         if access == Access::Read && uses[0].step.is_some() {
             self.command_steps.push(self.step);
         }
@@ -293,6 +294,7 @@ impl Conversation {
             },
             number,
             operation,
+            // A call that looks harmless gets here only if `--match` names it as a write.
             access: tool.access.max(Access::MayWrite),
             kind: tool.kind,
             command: tool.step,
@@ -310,6 +312,7 @@ impl Conversation {
 
     /// The writes of the running command that a tool's input names.
     fn polled_writes(&self, input: &Map<String, Value>) -> Option<Range<usize>> {
+        // An input with a command starts something new, even if it names a running session.
         if self.running.is_empty() || input.contains_key("command") || input.contains_key("cmd") {
             return None;
         }
@@ -365,6 +368,7 @@ impl Conversation {
 
     fn add_orphan(&mut self, result: &ToolResult, stamp: Stamp) {
         let is_ambiguous = failure::of_tool_result(&result.text, result.is_error).is_ambiguous();
+        // A summary replaces earlier messages, which explains the missing call. An unknown outcome still matters.
         if stamp.follows_summary && !is_ambiguous {
             return;
         }

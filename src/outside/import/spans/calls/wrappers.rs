@@ -80,6 +80,7 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper: usize, is_only_call: b
             node.call.key = Key::Absent;
         }
     }
+    // A tool that logs no arguments has an unknown key. That is ignored if the call's own payload was logged.
     if outer.key != Key::Unknown || outer.arguments.is_some() || !has_payload(&node.call) {
         node.call.key.merge(&outer.key);
     }
