@@ -130,6 +130,7 @@ impl<M: Clone> Coordinator<M> {
     fn advance(&mut self, store: &mut impl Store, mut pending: Pending<M>, now: Timestamp) -> Option<Action<M>> {
         let settings = self.settings;
         let step = match pending.binding {
+            // The server has this request, and `finish` will handle its response.
             Some(Binding { role: Role::Sender, .. }) => Ok(Step::Wait),
             _ => {
                 self.transaction(store, Durability::PowerLoss, |table| admission::step(table, &pending, settings, now))
@@ -138,6 +139,7 @@ impl<M: Clone> Coordinator<M> {
         let mut action = None;
         match step {
             Ok(Step::Reply(answer, content)) => return Some(pending.reply(answer, content)),
+            // The journal has failed. A request that already waits for a call goes on waiting instead.
             Err(error) if pending.binding.is_none() => {
                 return Some(pending.reply(Answer::Unavailable(error.to_string()), Content::Nothing));
             }

@@ -162,6 +162,8 @@ impl Case<'_> {
         let mut doubts = Vec::new();
         for earlier in earlier {
             let Some(doubt) = self.doubt(earlier) else { continue };
+            // The running call's result may remove the doubt, or the warning can quote it. A result from another
+            // directory is never quoted.
             if self.can_wait && earlier.state == State::Running && doubt.relation != Relation::OtherDirectory {
                 return Decision::Wait;
             }
@@ -193,6 +195,7 @@ impl Case<'_> {
         match (call.is_same_operation(record), record.is_from(self.client.directory)) {
             (true, true) => Some(Relation::SameOperation),
             (true, false) => Some(Relation::OtherDirectory),
+            // Other arguments may be a rewording, unless `--identity` has told the two calls apart.
             (false, true) if call.identity.is_none() || record.identity.is_none() => Some(Relation::SameTool),
             (false, _) => None,
         }
@@ -210,6 +213,7 @@ impl Case<'_> {
 
         // A client that never cancels shows by this call that it no longer waits for an earlier one.
         let is_overdue = self.call.arrived_at >= record.overdue_at;
+        // A client that has seen the result wants a new write, unless `--identity` allows only one.
         let needs_result = self.call.identity.is_some() || !self.has_seen(record);
         match earlier.state {
             State::Unknown => Some(if_unknown),
@@ -243,6 +247,7 @@ impl Case<'_> {
         let is_unseen_or_held = if self.has_seen(record) { self.is_held(record) } else { !self.is_foreign(record) };
         let needs_warning = is_in_doubt || (relation == Relation::SameOperation && is_unseen_or_held);
 
+        // `Applied` means that a person has confirmed the effect, so there is nothing left to resolve.
         let release = if breaks_identity && earlier.state == State::Applied {
             Release::Never
         } else if breaks_identity || (is_in_doubt && self.policy.is_strict && earlier.state != State::Applied) {
@@ -264,6 +269,7 @@ impl Case<'_> {
             State::NeedsInput | State::NotApplied if !self.is_foreign(record) => true,
             // A restart or an upgrade may have changed the environment, and the first request may still arrive.
             State::NotApplied => record.key.is_some(),
+            // A record without an environment may come from before an upgrade.
             State::NeedsInput => record.key.is_some() && record.environment.is_none(),
             _ => false,
         }

@@ -270,6 +270,7 @@ impl Record {
     /// A call that arrives later is unaffected by this one, unless its identity is equal.
     pub(super) fn relevant_until(&self) -> Timestamp {
         match self.state {
+            // It had no effect, so it matters to no call. `NEVER` below means that the relevance does not end.
             State::Rejected => 0,
             state if state.is_suspect() => NEVER,
             _ => self.held_until.or(self.seen_at).unwrap_or(NEVER),
@@ -280,6 +281,7 @@ impl Record {
     pub(super) fn expires_at(&self, now: Timestamp) -> Option<Timestamp> {
         let is_finished = self.state == State::Rejected || (self.seen_at.is_some() && self.identity.is_none());
         let end = if is_finished { self.held_until.unwrap_or(0).max(now + BRIEF_RETENTION) } else { now + RETENTION };
+        // `None` keeps the record until it is resolved.
         (!self.is_unresolved()).then_some(end)
     }
 

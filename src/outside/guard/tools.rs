@@ -40,6 +40,7 @@ pub(super) enum Output {
 impl Output {
     fn new(schema: &Value) -> Self {
         let Some(keywords) = schema.as_object() else { return Self::Unstructured };
+        // `minProperties`, `oneOf` and the like can reject `{}` although `required` lists nothing.
         let constrains = |name: &String| name.starts_with("min") || name.ends_with("Of") || name == "$ref";
         if schema["type"] != "object" || keywords.keys().any(constrains) {
             return Self::Fields;

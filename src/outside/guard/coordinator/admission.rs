@@ -188,6 +188,7 @@ impl<M> Admission<'_, M> {
     fn replay(&mut self, earlier: &Earlier) -> Result<Step> {
         let binding = self.join(earlier, Sharing::Allowed)?;
         let response = self.table.payload(earlier.record.id)?.response;
+        // If the stored response answers this request's own send, it must not be labelled as a replay.
         let was_sent =
             self.request.binding.is_some_and(|it| it.role == Role::FormerSender && it.ticket == binding.ticket);
         let answer = match response {
@@ -210,6 +211,7 @@ impl<M> Admission<'_, M> {
         let is_late = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
         for mut doubt in doubts.iter().rev().copied() {
+            // A warning after the client's timeout does not count as read, so the repeat will get another.
             if is_late && doubt.release == Release::Warning {
                 doubt.release = Release::NextWarning;
             }
@@ -269,6 +271,7 @@ fn inherit_key(record: &mut Record, first: &Record, call: &Call) {
         record.key.clone_from(&first.key);
         record.has_failed_key = was_not_applied || first.has_failed_key;
     } else if call.key == first.key && call.new_key.is_some() {
+        // The client itself has repeated the failed key, so the guard replaces it.
         record.key.clone_from(&call.new_key);
     }
 }

@@ -108,6 +108,7 @@ impl<M: Clone> Coordinator<M> {
     pub(in crate::guard) fn disconnect(&mut self, store: &mut impl Store, now: Timestamp) {
         self.pending.retain(|pending| pending.binding.is_some());
         let mut updates = Vec::new();
+        // A deadline of 0 marks a request whose client is already known to have left.
         for pending in self.pending.iter_mut().filter(|pending| pending.deadline != 0) {
             pending.deadline = 0;
             pending.is_past_deadline = true;

@@ -173,6 +173,7 @@ impl World {
             if self.guards[guard].pending_count() > 0 {
                 events.push(Event::Poll { guard });
             }
+            // Process ids start at 0 and 1, and a restart adds 2. So this crashes only a guard that has not restarted.
             if self.memory.alive[guard] < 2 && requests.iter().any(|request| request.guard == guard) {
                 events.push(Event::Crash { guard });
             }

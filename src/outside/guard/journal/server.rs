@@ -36,6 +36,7 @@ impl Server {
 
 /// Identifies the working directory. A server may act on it, even if its command line does not name it.
 pub(in crate::guard) fn directory() -> DirectoryId {
+    // These 60 bits always fit a positive `i64`.
     const HEX_DIGITS: usize = 15;
     let path = std::env::current_dir().unwrap_or_default();
     DirectoryId::from_str_radix(&digest(&path.to_string_lossy())[..HEX_DIGITS], 16).unwrap_or_default()
@@ -56,6 +57,7 @@ fn program(command: &[String]) -> &str {
 fn is_path(command: &[String], index: usize) -> bool {
     let word = &command[index];
     let path = Path::new(word);
+    // A bare program name, such as `node`, is found through `PATH`.
     if index == 0 {
         return path.components().count() > 1;
     }
@@ -68,6 +70,7 @@ fn is_path(command: &[String], index: usize) -> bool {
     }
     let has_suffix =
         path.extension().is_some_and(|it| it.as_encoded_bytes().first().is_some_and(u8::is_ascii_alphabetic));
+    // This excludes `--config=a.json`, `https://example.com` and `pkg@1.x`.
     let is_file_name = has_suffix && !word.starts_with('-') && !word.contains([':', '@']);
     is_file_name || (is_first_operand && path.components().count() > 1 && path.exists())
 }
@@ -85,6 +88,7 @@ fn runs_current_project(command: &[String]) -> bool {
 /// The program and its script or package. The rest of a command line may hold credentials.
 fn name(command: &[OsString]) -> String {
     let is_plain = |word: &&str| word.chars().all(|c| c.is_alphanumeric() || "@/\\._- ".contains(c));
+    // In `npx -y server`, the package follows `-y`.
     let mut words = command.iter().filter_map(|word| word.to_str()).filter(|word| *word != "-y");
     let program = words.next();
     let script = words.next().filter(|word| !word.starts_with('-')).filter(is_plain);

@@ -53,6 +53,7 @@ impl Dialect {
             Self::Python(draft) => draft,
         };
         match keyword {
+            // These hold schemas, but do not themselves constrain a value.
             "$defs" | "definitions" | "contentSchema" => false,
             "format" => self == Self::TypeScript,
             "const" | "contains" | "propertyNames" => draft >= Draft::V6,

@@ -96,10 +96,12 @@ impl Pattern {
             Ast::Empty(_) => {}
             Ast::Flags(_) | Ast::ClassUnicode(_) => return None,
             Ast::Literal(literal) => read_literal(literal)?,
+            // `.` matches these line breaks in Python, but not in JavaScript.
             Ast::Dot(_) => self.dispute(r"[\r\u2028\u2029]"),
             Ast::ClassPerl(class) => self.read_perl_class(class),
             Ast::Assertion(assertion) => match assertion.kind {
                 AssertionKind::StartLine => {}
+                // In Python, `$` also matches before a final newline.
                 AssertionKind::EndLine => self.dispute(r"\n$"),
                 AssertionKind::WordBoundary => self.dispute(NOT_ASCII),
                 _ => return None,
@@ -107,6 +109,7 @@ impl Pattern {
             Ast::ClassBracketed(class) => {
                 let ClassSet::Item(item) = &class.kind else { return None };
                 let text = text_at(source, class.span);
+                // `--` can be a set difference in Rust. A leading `]` ends the class in JavaScript, but not in Python.
                 if text.contains("--") || text.starts_with("[]") || text.starts_with("[^]") {
                     return None;
                 }
@@ -114,6 +117,7 @@ impl Pattern {
             }
             Ast::Repetition(repetition) => {
                 let has_space = text_at(source, repetition.op.span).contains(char::is_whitespace);
+                // `a{1, 2}` is a repetition only in Rust, and JavaScript rejects `a++` and `^*`.
                 if has_space || matches!(*repetition.ast, Ast::Repetition(_) | Ast::Assertion(_)) {
                     return None;
                 }
@@ -121,6 +125,7 @@ impl Pattern {
             }
             Ast::Group(group) => {
                 let has_flags = group.flags().is_some_and(|flags| !flags.items.is_empty());
+                // Support for flags varies. A named group is `(?P<a>x)` in Python, but `(?<a>x)` in JavaScript.
                 if has_flags || matches!(group.kind, GroupKind::CaptureName { .. }) {
                     return None;
                 }

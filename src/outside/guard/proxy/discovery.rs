@@ -50,6 +50,7 @@ impl Proxy<'_> {
                 self.request_list(&session, None);
                 self.discovery = Discovery::Listing { started: Instant::now(), session, held: vec![(call, at)] };
             }
+            // Too many calls are waiting, so all go ahead without the list.
             Discovery::Listing { .. } => {
                 self.end_discovery();
                 return Some(call);

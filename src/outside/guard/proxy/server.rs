@@ -46,6 +46,7 @@ impl Proxy<'_> {
             Some("notifications/tools/list_changed") => self.forget_tools(),
             Some("notifications/progress") if self.redirect_progress(&message) => return,
             Some("notifications/tasks" | "notifications/tasks/status") => return self.on_task_notification(message),
+            // A request from the server, such as a question to the user, may come from any tool that is running.
             Some(method) if method != "ping" && message.is_request() => {
                 self.sends.values_mut().for_each(|send| send.may_have_started = true);
             }

@@ -112,6 +112,7 @@ impl Proxy<'_> {
         let task = plain(&notification.json["params"]["taskId"]);
         if let Some(end) = member(&notification.text, "params").and_then(|status| self.read_task_status(&task, status))
         {
+            // A notification answers no request, so the request id is empty.
             let receipt = self.coordinator.finish_task(&mut self.journal, task, end, String::new(), now());
             let is_complete = true;
             self.deliver(notification.text, receipt, is_complete);

@@ -162,6 +162,7 @@ impl Record {
         }
         self.state = match outcome {
             Outcome::Success | Outcome::DisputedSuccess | Outcome::Accepted | Outcome::Task { .. } => outcome.state(),
+            // An error from a resend says nothing about the first send, which may have taken effect.
             _ if self.is_resent => State::Unknown,
             Outcome::Failed | Outcome::GuessedTimeout | Outcome::HiddenCause if self.needs_certainty() => {
                 State::Unknown
@@ -200,12 +201,14 @@ impl Record {
     /// A Stop must not take the call from a client of another process that still waits for it.
     fn can_stop(&self, process: ProcessId) -> bool {
         let sender_waits = self.sender != process && !self.was_abandoned;
+        // The waiter is the process with the latest request. Its deadline is 0 once that is answered or cancelled.
         let waiter_waits = self.waiter != process && self.deadline != 0;
         self.state == State::Running && !sender_waits && !waiter_waits
     }
 
     fn deliver(&mut self, state: State, is_late: bool, at: Timestamp) {
         self.deadline = 0;
+        // A person may have resolved the call as applied while its success was on the way to the client.
         let is_confirmed = state.is_success() && self.state == State::Applied;
         if self.state.has_result() && (state == self.state || is_confirmed) {
             self.seen_at = Some(at);

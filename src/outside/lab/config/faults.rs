@@ -78,6 +78,7 @@ pub fn for_reset(fault: &Fault) -> Option<Fault> {
             || entry.service == ServiceOutcome::Crash
     };
     let name = Text::new(&format!("{}{RESET_SUFFIX}", fault.name));
+    // A fault with a substitute, such as `gateway-502`, ignores `--lost`.
     let can_reset = fault.plan.calls.iter().any(loses_message) && substitute(fault).is_none();
     can_reset.then(|| Fault { name, ..fault.clone() })
 }
@@ -86,6 +87,7 @@ pub fn for_reset(fault: &Fault) -> Option<Fault> {
 /// find the first one in progress. With the presets' processing time of zero, they would get replays instead.
 pub(in crate::lab) fn with_overlapping_copies(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
+    // Only a contract that describes a real API, such as Stripe's, has a `source`. Any other is simulated as written.
     if scenario.contract.source.is_some() && named("concurrent").as_ref() == Some(&scenario.fault) {
         scenario.contract.processing = scenario.contract.processing.max(SimDuration::ms(1));
     }

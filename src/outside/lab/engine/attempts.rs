@@ -50,6 +50,7 @@ impl Ending {
         match status {
             Some(..=399) => Self::Succeeded,
             Some(401 | 407) => Self::Challenged,
+            // `None` means that the client got no response, or a broken one.
             None | Some(403 | 408 | 409 | 423 | 425 | 429 | 500..) => Self::Failed,
             Some(_) => Self::Refused,
         }
@@ -274,8 +275,8 @@ impl Attempts {
 
         let bytes = |entries: &[Entry]| entries.iter().map(|entry| entry.request.body.len()).sum::<usize>();
         while self.entries.len() > KEPT_MAX || (self.entries.len() > 2 && bytes(&self.entries) > KEPT_BYTES_MAX) {
-            let has_ended_well = |entry: &Entry| entry.ending.is_some() && !entry.awaits_retry();
-            self.entries.remove(self.entries.iter().position(has_ended_well).unwrap_or(0));
+            let needs_no_retry = |entry: &Entry| entry.ending.is_some() && !entry.awaits_retry();
+            self.entries.remove(self.entries.iter().position(needs_no_retry).unwrap_or(0));
         }
     }
 }

@@ -149,6 +149,7 @@ fn credentials(headers: &HeaderMap, key: Option<&str>) -> Vec<String> {
 /// The method of a JSON-RPC request, or the document of a GraphQL request.
 fn rpc_operation(payload: &Value) -> Option<&str> {
     let method = payload.get("jsonrpc").and(payload["method"].as_str());
+    // A GraphQL document has braces, unlike a search term in a field of the same name.
     method.or_else(|| payload["query"].as_str().filter(|document| document.contains('{')))
 }
 
@@ -159,6 +160,7 @@ fn decoded(headers: &HeaderMap, body: &Bytes) -> Bytes {
 
 /// The operation of a request in AWS's JSON or query protocol, or in SOAP, which put all operations on one route.
 fn action<'a>(headers: &'a HeaderMap, payload: &'a Value, query: &'a Value) -> Option<&'a str> {
+    // AWS's query protocol sends `Version` with `Action`. Alone, `Action` may be an ordinary field.
     let in_fields = |fields: &'a Value| fields.get("Version").and(fields["Action"].as_str());
     header_action(headers).or_else(|| in_fields(payload)).or_else(|| in_fields(query))
 }

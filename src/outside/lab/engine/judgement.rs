@@ -236,6 +236,8 @@ impl State {
         let fails_anyway = judgement.is_untested() || judgement.has_defective_retry() || self.live.calls() == 0;
         if options.at_most_once && !fails_anyway {
             judgement.violation = match (self.violation(&judgement.assessment, options), judgement.shortfall) {
+                // A client that outlasted the delay had no reason to resend, so the run does not show that it never
+                // does.
                 (None, Some(Shortfall::DelayOutlasted(_))) => Some(Violation::NothingProvoked),
                 (violation, _) => violation,
             };
@@ -265,6 +267,7 @@ impl State {
         }
 
         let has_retried = judgement.has_resent_task || judgement.has_stray_retry();
+        // A client that ignores a timeout may still resend after a reset, which this run has not tested.
         if self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none() {
             warnings.push(TRY_RESET.to_owned());
         }

@@ -89,6 +89,7 @@ impl KeyRule {
     }
 
     fn named(name: &str, matching: Matching) -> Self {
+        // `X-Request-Id` looks like a header, but `meta.request-id` is a path to a field.
         let is_header = name.contains('-') && !name.contains(['.', '[', '/']);
         // An SDK may put a usual header's own name into the body, where no service reads it.
         let kinds: &[fn(String) -> KeyPlace] = match (is_header, fields::is_key(name)) {

@@ -96,6 +96,7 @@ impl State {
             return Some(Shortfall::FailsAfterSuccess);
         }
         let would_pass = assessment.verdict == Some(Verdict::ExactlyOnce);
+        // Unless the user has named the write, the one effect that the mock counted may be a login.
         (would_pass && options.any_path_writes.is_empty()).then_some(Shortfall::WriteNotIdentified)
     }
 

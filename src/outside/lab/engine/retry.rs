@@ -144,6 +144,7 @@ fn compare_bodies(first: &SentRequest, retry: &SentRequest) -> BodyComparison {
     let first_body = decode(first).unwrap_or_else(|_| first.body.clone());
     let retry_body = match decode(retry) {
         Ok(body) => body,
+        // A compressed body that was cut short cannot be decoded, but the cut is the defect to report.
         Err(DecodeError::Corrupt) if is_piece(&first.body, &retry.body) => {
             return DefectDetail::Content { body: Sizes::of(&first.body, &retry.body), field: None }.into();
         }
@@ -167,9 +168,9 @@ fn whole_body_defect(
     if is_blank(first_body) {
         return None;
     }
-    let spent = DefectDetail::Content { body: Sizes::of(first_body, retry_body), field: None };
+    let lost_content = DefectDetail::Content { body: Sizes::of(first_body, retry_body), field: None };
     if is_blank(retry_body) {
-        return Some(spent);
+        return Some(lost_content);
     }
 
     // Decoding the retry gives the first attempt's compressed bytes. So the client has compressed them again, or has
@@ -186,10 +187,11 @@ fn whole_body_defect(
     let is_complete = |request: &SentRequest, body| Some(Multipart::read(request.headers(), body)?.is_complete);
     let is_unfinished = is_complete(first, first_body) == Some(true) && is_complete(retry, retry_body) == Some(false);
     let has_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
+    // The bytes are the same, so the header has changed: it names another multipart boundary or media type.
     if retry_body == first_body && (is_unfinished || has_other_type) {
         return Some(DefectDetail::Decoding(CONTENT_TYPE.to_string()));
     }
-    is_unfinished.then_some(spent)
+    is_unfinished.then_some(lost_content)
 }
 
 fn compare_contents(
@@ -206,11 +208,13 @@ fn compare_contents(
         return DefectDetail::EncodedTwice.into();
     }
     if repeats_content(first_body, retry_body) {
+        // Here and below, an empty field name stands for the whole body.
         return DefectDetail::RepeatedField(String::new()).into();
     }
 
     let is_json = |body: &[u8]| Node::of_json(body).is_some();
     let has_same_type = first.media_type() == retry.media_type();
+    // The first body was JSON and the retry claims the same type, but is neither JSON nor a piece of that body.
     if has_same_type && !is_piece(first_body, retry_body) && !is_json(retry_body) && is_json(first_body) {
         return DefectDetail::Decoding(CONTENT_TYPE.to_string()).into();
     }

@@ -165,6 +165,7 @@ impl State {
         self.run += 1;
         self.has_earlier_write |= self.live.calls() > 0;
         self.current = RunState::default();
+        // The upstream is the real service behind the proxy.
         if let Some(link) = &mut self.upstream {
             // `lag` is the longest time that an effect took to appear in the count. It is only an upper bound, so one
             // long pause must not slow down every later run.
@@ -225,6 +226,7 @@ impl State {
     pub(super) fn write_evidence(&self) -> WriteEvidence {
         match &self.upstream {
             Some(link) if link.counting == Counting::Total => WriteEvidence::Count,
+            // A mock with fixed routes knows which requests write. One that takes any path does not.
             None if !self.is_any_path => WriteEvidence::Known,
             _ => WriteEvidence::None,
         }
@@ -354,6 +356,7 @@ impl State {
                     }
                 }
                 Outgoing::Lost { call } => self.lose_response(call),
+                // With `--lost hold`, the connection stays open until the client times out.
                 Outgoing::LookupLost { .. } if self.setup.lost == LossMode::Hold => {}
                 Outgoing::LookupLost { lookup } => {
                     self.live.reset_lookup_connection(lookup);
@@ -443,6 +446,7 @@ impl State {
 
         let answer = match (answer, waiter.partial_answer) {
             (Response::Broken { .. }, Some(partial)) => partial,
+            // Nothing of the response is left to send. Dropping the waiter resets its connection.
             (Response::Broken { .. }, None) => return,
             (whole, _) => whole,
         };

@@ -186,6 +186,7 @@ fn refusal(response: &Response) -> Refusal {
         (Some(429), Some(retry_after_s)) => Refusal::RateLimited { retry_after_s },
         (Some(503), _) => Refusal::Unavailable,
         (Some(status @ 300..), _) => Refusal::Status { status },
+        // A refusal without an HTTP error status, such as a tool's error, appears in the trace as a 400.
         _ => Refusal::Status { status: 400 },
     }
 }

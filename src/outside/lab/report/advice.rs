@@ -381,12 +381,14 @@ fn defective_retry(kind: DefectKind, context: &Context<'_>) -> (&'static str, Fi
             ("The retry's URL is built on top of the first attempt's, and repeats a part of its path.", SAME_URL)
         }
     };
+    // The advice on telling tasks apart does not help here, because no correct second task looks like this.
     let is_garbled = matches!(kind, DefectKind::EncodedTwice | DefectKind::Decoding | DefectKind::Path);
     (cause, Fix::test(&[fix, if is_garbled { "" } else { context.separate_tasks() }]))
 }
 
 fn refused_key(refusal: Refusal, context: &Context<'_>) -> Fix {
     match refusal {
+        // `move_key` has a sentence only if the client did send a key, but in the wrong place.
         Refusal::KeyMissing if !context.move_key().is_empty() => Fix::test(&[context.move_key()]),
         Refusal::KeyNotTaken => Fix::client(&["Send no key to this API.", NEVER_RESEND, REPORT_UNKNOWN]),
         Refusal::AlreadyUsed => {

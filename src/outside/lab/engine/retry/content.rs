@@ -154,6 +154,7 @@ impl From<Value> for Node {
         match value {
             Value::Null => Self::Null,
             Value::Bool(flag) => Self::Scalar(flag.to_string()),
+            // `1.0` and `1` are the same value.
             Value::Number(number) => Self::Scalar(number.to_string().trim_end_matches(".0").to_owned()),
             Value::String(text) => Self::Text(text.into()),
             Value::Array(items) => Self::List(items.into_iter().map(Self::from).collect()),

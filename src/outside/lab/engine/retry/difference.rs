@@ -113,6 +113,7 @@ impl Differences {
             match (member, retry.get(name)) {
                 (_, Some(retry)) => self.compare(field, member, retry),
                 (Node::Null, None) if field.null == NullMeaning::Absent => self.change(field),
+                // A multipart file that has disappeared is reported as lost content, and not as a missing field.
                 (Node::List(items), None) if matches!(items.first(), Some(Node::File(_))) => {
                     self.add_defect(field, FieldDefect::Emptied);
                 }
@@ -135,6 +136,7 @@ impl Differences {
             self.repeat(field);
         }
         let [first_only, retry_only] = [unmatched(first, retry), unmatched(retry, first)];
+        // Items were added or only reordered, which the loop below would not notice.
         if retry.len() > first.len() || (retry.len() == first.len() && first_only.is_empty()) {
             self.change(field);
         }
@@ -157,6 +159,7 @@ impl Differences {
         }
 
         let sizes = Sizes::of(first, retry);
+        // A number that is a piece of another, as 1000000 is of 10000000, is just another value.
         let is_number = first.iter().all(|byte| byte.is_ascii_digit() || *byte == b'.');
         let may_be_cut = field.may_name_task() && !is_number && first.len() >= CUT_TEXT_BYTES_MIN;
         if may_be_cut && (is_piece(first, retry) || is_base64_piece(first, retry)) {
@@ -183,6 +186,7 @@ impl Differences {
     }
 
     fn change(&mut self, field: Field<'_>) {
+        // Idempotency keys are compared separately, so a new one is no change of content.
         if fields::is_key(field.last_name()) {
             return;
         }

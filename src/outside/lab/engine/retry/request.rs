@@ -123,6 +123,7 @@ impl SentRequest {
             return None;
         }
         let [first, retry] = [self, later].map(|request| request.features(hints));
+        // The name is the value of `--key`. For names and keys, `None` means that a request has none to compare.
         let has_same_name = first.identity.has_same_name(&retry.identity);
         let has_other_action = first.action.zip(retry.action).is_some_and(|(first, retry)| first != retry);
         if has_same_name == Some(false) || has_other_action {
