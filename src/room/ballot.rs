@@ -79,8 +79,10 @@ struct Round {
 impl Round {
     fn record(&mut self, device: Device, from: Option<IpAddr>, option: usize) {
         match (self.choices.insert(device, option), from) {
+            // A changed vote leaves its old option, and does not count for its address again.
             (Some(earlier), _) => *self.by_option.entry(earlier).or_default() -= 1,
             (None, Some(from)) => *self.by_address.entry(from).or_default() += 1,
+            // A vote that is restored after a restart has no address.
             (None, None) => {}
         }
         *self.by_option.entry(option).or_default() += 1;
@@ -186,8 +188,8 @@ impl Ballot {
             return Err(FULL);
         }
         // This map is bounded by the number of voters.
-        let crowd = self.new_voters.entry(from).or_insert(TokenBucket::full(NEW_OF_ADDRESS, now));
-        if crowd.take(NEW_OF_ADDRESS, now) { Ok(()) } else { Err(CROWDED) }
+        let limiter = self.new_voters.entry(from).or_insert(TokenBucket::full(NEW_OF_ADDRESS, now));
+        if limiter.take(NEW_OF_ADDRESS, now) { Ok(()) } else { Err(CROWDED) }
     }
 }
 

@@ -276,6 +276,7 @@ impl Comparison {
 
     fn add_texts(&mut self, first: &str, second: &str) {
         self.has_change = true;
+        // A changed single word, such as an id, means another task. In prose, only a replaced number does.
         let is_prose = [first, second].iter().any(|text| text.split_whitespace().nth(1).is_some());
         let has_other_number = !self.has_same_title && replaces_number(first, second);
 
@@ -357,6 +358,7 @@ fn vocabulary(text: &str) -> BTreeSet<String> {
 
 fn normalized_words(text: &str) -> impl Iterator<Item = String> {
     let words = text.split_whitespace().map(|word| word.trim_matches(|letter: char| ".,;:!?()\"'#".contains(letter)));
+    // `20.00`, `20.0` and `20` are the same amount.
     words.map(|word| word.trim_end_matches(".00").trim_end_matches(".0").to_lowercase())
 }
 

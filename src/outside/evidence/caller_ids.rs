@@ -113,6 +113,7 @@ impl Operation {
 
         let is_callers_own = match subject.as_slice() {
             [] => ending == "reference",
+            // `external_id` is made up, but `client_id` names the caller itself.
             [word] if ending == "id" || ending == "uuid" => words::lists(OWN, word),
             _ => words::lists_any(CALLERS, &subject) || words::lists_any(OWN, &subject),
         };

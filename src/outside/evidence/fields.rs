@@ -31,6 +31,7 @@ pub(crate) fn may_identify_request(name: &str) -> bool {
         "unique",
     ];
     const NOUNS: [&str; 6] = ["uuid", "guid", "id", "identifier", "key", "token"];
+    // `pull_request_id` ends like `request_id`, but names a stored object.
     const RECORDS: [&str; 2] = ["pullrequest", "mergerequest"];
 
     let letters = normalized(name);

@@ -197,6 +197,7 @@ impl History<'_> {
     }
 
     /// Whether a call failed and no retry of it has been found.
+    /// A call with a task name is left out here and in `may_be_retry`, because the name alone decides its task.
     fn awaits_retry(&self, index: usize) -> bool {
         !self.calls[index].succeeded && !self.is_retried[index] && self.calls[index].name.is_none()
     }
@@ -229,6 +230,7 @@ impl History<'_> {
         }
         for (index, call) in self.calls.iter().enumerate() {
             let Some(key) = call.key.filter(|key| uses[key] > 1) else { continue };
+            // One attempt may be logged by its client and another by its server, so a key is looked up for each side.
             let services = [("client", call.client), ("server", call.server)];
             for service in services.into_iter().filter(|(_, service)| service.is_some()) {
                 let entry = Fingerprint::of((service, call.route, call.name, key));
@@ -261,6 +263,7 @@ impl History<'_> {
         }
     }
 
+    /// Links a failed call to a later one that differs only in a made-up ID, such as a new `client_order_id`.
     fn link_despite_new_ids(&mut self) {
         let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
@@ -302,6 +305,7 @@ impl History<'_> {
 }
 
 /// How two calls in one scope relate if their payloads differ at most in volatile fields and free text.
+/// `None` if they are separate tasks.
 fn same_payload(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
     let has_new_key = conflict(earlier.key, later.key);
     let is_other_host = conflict(earlier.host, later.host);

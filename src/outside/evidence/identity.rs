@@ -152,6 +152,7 @@ fn operation(route: &str, payload: &Value) -> Fingerprint {
     let path = route.split('?').next().unwrap_or_default();
     let mut segments = path.split('/');
     let method_or_tool = segments.next();
+    // A segment with a digit is taken for an id.
     let fixed: Vec<&str> = segments.filter(|segment| !segment.bytes().any(|byte| byte.is_ascii_digit())).collect();
     // JSON-RPC and GraphQL put every operation on one path.
     let rpc_method = payload.get("jsonrpc").and(payload.get("method"));

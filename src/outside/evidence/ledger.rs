@@ -152,10 +152,12 @@ pub struct Ledger {
     has_dropped_write: bool,
     /// Whether the lab refused an invalid write, and no call has followed.
     has_invalid_write: bool,
+    /// How the lab itself may have kept a task from taking effect, such as by a slow count.
     interference: Option<Doubt>,
     has_client_failed: bool,
     /// Whether a request with a list has taken effect. Its other items may be counted later.
     has_bulk_effect: bool,
+    /// Whether the time of `--settle` has passed, so that no further effects are expected.
     is_settled: bool,
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
@@ -173,8 +175,8 @@ impl Ledger {
     /// An empty ledger for the next run against the same service, which still knows this run's keys.
     pub fn next_run(mut self) -> Self {
         let effective = self.tasks.all.iter().zip(&self.accounts).filter(|(_, account)| account.effects > 0);
-        let room = EARLIER_MAX.saturating_sub(self.earlier.len());
-        self.earlier.extend(effective.take(room).map(|(task, _)| across_runs(&task.identity)));
+        let free_slots = EARLIER_MAX.saturating_sub(self.earlier.len());
+        self.earlier.extend(effective.take(free_slots).map(|(task, _)| across_runs(&task.identity)));
         Self { earlier: self.earlier, ..Self::new(self.counting) }
     }
 

@@ -123,6 +123,7 @@ fn is_local_time(text: &str, now_unix_s: u64) -> bool {
     let parse = |format| NaiveDateTime::parse_and_remainder(text, format).ok();
     let Some((time, _)) = parse("%Y-%m-%dT%H:%M:%S").or_else(|| parse("%Y-%m-%d %H:%M:%S")) else { return false };
     let Ok(unix_s) = u64::try_from(time.and_utc().timestamp()) else { return false };
+    // Adding the skew turns "within the skew on either side of a zone's offset" into one range of remainders.
     let distance = unix_s.abs_diff(now_unix_s) + CLOCK_SKEW_S;
     unix_s % 60 != 0 && distance <= ZONE_OFFSET_MAX_S + 2 * CLOCK_SKEW_S && distance % ZONE_STEP_S <= 2 * CLOCK_SKEW_S
 }

@@ -63,6 +63,7 @@ pub(crate) fn repair_unicode(bytes: &[u8]) -> String {
         if at < next {
             continue;
         }
+        // Skip the escaped character, which may be a backslash itself.
         next = at + 2;
         match (unit(at), unit(at + 6)) {
             (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => next = at + 12,
@@ -121,6 +122,7 @@ fn hash_value(value: &Value, hashers: &mut [DefaultHasher]) {
                 hash_value(item, hashers);
             }
         }
+        // `20.0` and `20` are the same number.
         Value::Number(number) => feed(number.to_string().trim_end_matches(".0"), hashers),
         scalar => feed(scalar, hashers),
     }

@@ -218,18 +218,20 @@ pub(crate) fn read(input: Input<'_>, call: Call<'_>) -> Reading {
         Input::Rpc(response) => rpc::read(response, from(Origin::Service)),
         Input::Logged { text, is_error } => from(Origin::Log).flagged(is_error).read_text(text),
         Input::ClientError(message) => match from(Origin::Log).flagged(true).read_text(message) {
+            // The client's own connection failed. Unlike in a tool, no earlier step can have had an effect.
             reading if reading.rule == Rule::RelayedNotSent => Rule::NotSent.into(),
             reading => reading,
         },
     }
 }
 
-/// Who may have written a text. Only the wording of an SDK or a harness proves a rejection, so a tool must not be able
-/// to pass it on.
+/// Who may have written a text. "Invalid arguments for tool pay" proves that the tool never ran if it comes from an SDK
+/// or the *harness*, the program that runs an agent's tools. From a tool it proves nothing: the tool may have had an
+/// effect, and then passed on the error of another tool that it called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Origin {
     /// A service or a tool.
     Service,
-    /// Also the agent's harness and its SDK.
+    /// A text in a log, which the harness or its SDK may have written too.
     Log,
 }

@@ -77,6 +77,7 @@ impl Task {
         }
 
         // A new key is the right response to a rejection.
+        // Any name here is the mock's customer, which ties the calls together whatever their keys.
         let explains_new_key = call.name.is_some() || (self.was_rejected() && self.awaits_retry());
         match (is_identical, has_same_key) {
             (true, _) if has_new_key && !explains_new_key => Bond::Weak,
@@ -240,6 +241,7 @@ impl Tasks {
         }
     }
 
+    /// `failure` is `None` for a success.
     fn end(&mut self, call: usize, failure: Option<Failure>) {
         let call_count = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };

@@ -111,6 +111,7 @@ impl Registry {
 
         seat.is_busy = true;
         seat.last_turn = now;
+        // An open page asks for the screen by itself. That must not keep an abandoned seat from becoming idle.
         if purpose != Purpose::Watch {
             seat.last_input = now;
         }
@@ -151,6 +152,7 @@ impl Registry {
 
     /// Ends a turn, on which a worker has spent `work`.
     pub(super) fn finish(&mut self, ticket: &Ticket, work: Duration, standing: Standing) {
+        // During the turn, the device may have lost this seat and taken a new one.
         if let Some(seat) = self.seats.get_mut(&ticket.device).filter(|seat| seat.number == ticket.number) {
             seat.is_busy = false;
             seat.work.spend(u32::try_from(work.as_millis()).unwrap_or(u32::MAX));

@@ -3,6 +3,7 @@
 //! A *scope* is a conversation or a trace, and a *route* is a method and path, or a tool. A [`Link`] is the reason why
 //! two calls are one task. Links are ordered from the strongest, so `max` gives the weaker of two.
 //!
+//! A failed call's search is *incomplete* if a limit kept it from being compared with a call that may be its retry.
 //! A *label* is a logged attribute that helps to identify a task, such as `order.id`.
 
 use std::cmp::Reverse;
@@ -26,7 +27,10 @@ const SLOW_FACTOR: u64 = 5;
 
 impl History<'_> {
     /// Links retries within each scope, if the link is at least as strong as `weakest`.
+    /// This runs twice: for certain links, and then for uncertain ones too. Only the last pass tries reworded payloads,
+    /// which are never certain, and marks searches as incomplete, because it may still find what the first missed.
     pub(super) fn link_by_order_within_scope(&mut self, weakest: Link) {
+        let is_last_pass = !weakest.is_certain();
         let mut pending: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let entry = Fingerprint::of((call.route, call.scope));
@@ -36,7 +40,7 @@ impl History<'_> {
                 if let Some((position, link)) = self.best_predecessor(failed, index, weakest) {
                     self.link(failed[position], index, link);
                     failed.remove(position);
-                } else if !weakest.is_certain() {
+                } else if is_last_pass {
                     self.note_incomplete_comparisons(failed, index);
                 }
             }
@@ -44,7 +48,7 @@ impl History<'_> {
             if self.awaits_retry(index) {
                 let failed = pending.entry(entry).or_default();
                 for dropped in failed.drain(..failed.len().saturating_sub(PENDING_MAX - 1)) {
-                    self.is_search_incomplete[dropped] |= !weakest.is_certain();
+                    self.is_search_incomplete[dropped] |= is_last_pass;
                 }
                 failed.push_back(index);
             }
@@ -76,9 +80,11 @@ impl History<'_> {
         }
     }
 
+    /// Links retries that start a new trace, as when a failed job runs again.
     pub(super) fn link_by_order_across_scopes(&mut self) {
         let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
+            // A contained call is only retried in its own scope. One with a task name is already linked by that name.
             if call.origin != Origin::Contained && call.name.is_none() {
                 routes.entry(call.route).or_default().push(index);
             }
@@ -93,8 +99,9 @@ impl History<'_> {
                 let following = &route[position + 1..];
                 self.link_to_following(*index, &following[..following.len().min(PENDING_MAX)]);
 
-                // A retry with equal content is found without a limit.
                 let call = &self.calls[*index];
+                // A retry with equal content was already looked up by its hash, however many calls lay between. So the
+                // limit only matters if no content was logged, and the first call beyond it is still in time.
                 let is_in_window =
                     |later: &usize| self.calls[*later].sent_at <= call.ended_at.saturating_add(ORDER_WINDOW_NS);
                 self.is_search_incomplete[*index] |=
@@ -117,7 +124,11 @@ impl History<'_> {
     /// Links a call to its retry, if that is among the next calls on its route.
     fn link_to_following(&mut self, index: usize, following: &[usize]) {
         let call = &self.calls[index];
-        if self.is_retried[index] || (call.succeeded && call.client.is_some()) {
+        let is_logged_by_client = call.client.is_some();
+        // A success in the client's own log needs no retry. If only the server logged it, the client may have timed
+        // out.
+        let may_need_retry = !call.succeeded || !is_logged_by_client;
+        if self.is_retried[index] || !may_need_retry {
             return;
         }
 
@@ -131,6 +142,8 @@ impl History<'_> {
         // On a busy route, the next call may as well be somebody else's.
         let retry = &self.calls[later];
         let gap = retry.sent_at.saturating_sub(call.ended_at);
+        // Nothing retries a success, so a similar call soon after one shows other traffic. After a failed retry, such a
+        // call may just be the third attempt.
         let quiet_until = retry.sent_at.saturating_add(if retry.succeeded { gap.saturating_mul(2) } else { 0 });
         let is_busy = others.filter(|other| *other != later).any(|other| {
             let other = &self.calls[other];
@@ -138,11 +151,13 @@ impl History<'_> {
         });
         if !is_busy {
             self.link(index, later, link);
-        } else if call.client.is_some() {
+        } else if is_logged_by_client {
+            // The caller is known. A server's log alone mixes all its callers, so it gets no link on a busy route.
             self.link(index, later, Link::Possible);
         }
     }
 
+    /// The link between two calls that may be in different traces. `None` if `later` is no retry of `earlier`.
     fn relate_across(&self, earlier: usize, later: usize) -> Option<Link> {
         let first = &self.calls[earlier];
         let second = &self.calls[later];
@@ -150,6 +165,7 @@ impl History<'_> {
             return (was_abandoned(first, second) && compatibility(first, second).is_some()).then_some(Link::Possible);
         }
 
+        // A retry is expected in a new trace if each call starts its own, or if a failed job has run again.
         let by_origin = match (first.origin, second.origin) {
             (Origin::Root, Origin::Root) => Link::Order,
             (Origin::Job { name, has_failed }, Origin::Job { name: other, .. }) if name == other && has_failed => {
@@ -199,6 +215,7 @@ fn has_other_payload(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> bool {
 }
 
 /// Whether two calls could be one task, judged by their content alone.
+/// `None` if the content tells them apart, as another `order.id` does.
 fn compatibility(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> Option<Link> {
     if has_other_payload(first, second) || conflict(first.client, second.client) {
         return None;

@@ -20,6 +20,7 @@ const PAGE_SIZES: [u64; 8] = [12, 16, 24, 32, 48, 64, 128, 256];
 
 #[derive(Debug, Default)]
 pub(super) struct Attribution {
+    /// The latest count. `None` before the first.
     total: Option<u64>,
     /// Counted effects that no delivery has yet.
     unassigned: u64,
@@ -126,6 +127,7 @@ impl Ledger {
             self.update_total(total);
         }
 
+        // A clear cause is credited at once. Any other delivery competes for what is left when the batch closes.
         let is_first_success = response.outcome == Outcome::Success && self.claim(id) == Claim::Promised;
         let is_cause = (is_first_success && !self.may_be_bystander(task)) || self.is_lone_repeat(id);
         if is_cause && self.attribution.unassigned > 0 {
@@ -165,6 +167,7 @@ impl Ledger {
         if total < before {
             self.doubts.insert(Doubt::CountFell);
         }
+        // Growth before the first delivery cannot be this run's.
         if !self.deliveries.is_empty() {
             self.attribution.unassigned += total.saturating_sub(before).min(GROWTH_MAX);
         }
@@ -232,6 +235,7 @@ impl Ledger {
         if delivery.effects > 0 {
             return Claim::None;
         }
+        // It got another task's response under a shared key, so the service replayed instead of writing.
         let is_misdirected = delivery.relation == Relation::Foreign && self.tasks.shares_key(delivery.task);
         if !delivery.may_hide_effect() || is_misdirected {
             return if is_current { Claim::Coincident } else { Claim::None };
@@ -259,6 +263,7 @@ impl Ledger {
         let Delivery { task, response, .. } = self.deliveries[id];
         let operation = self.operation(task);
         let Attribution { batch_start, is_mixed, is_asynchronous, .. } = self.attribution;
+        // With so weak a claim, this task's first effect may really be another task's duplicate.
         let may_be_anothers_second = match self.claim(id) {
             Claim::Unproven => !self.writers.is_empty(),
             Claim::Coincident => is_mixed || is_asynchronous,

@@ -48,6 +48,7 @@ impl Coverage {
 
     /// Whether an uncounted task may be a write that was lost or repeated.
     pub(super) fn is_doubtful(&self, ledger: &Ledger, task: usize) -> bool {
+        // It shares at least two of its three features with tasks that did change the count.
         let resembles_counted = features(ledger, task).filter(|feature| self.counted.contains(feature)).count() > 1;
         let may_write = self.apparent_writers.contains(&ledger.operation(task));
         ledger.tasks.all[task].identity.is_declared_write

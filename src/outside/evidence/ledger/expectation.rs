@@ -146,7 +146,9 @@ impl Judge<'_> {
             | Doubt::CountDiffers => false,
             Doubt::Attribution => !is_stated || self.has_second_job(),
             Doubt::UncountedWrite | Doubt::Refused => !is_stated,
+            // Queued work may still add a missing effect or, until `--settle` has passed, a duplicate.
             Doubt::Unsettled => !(is_total_reached && self.ledger.is_settled),
+            // A replay from an earlier run can only explain a total that is too low.
             Doubt::StaleKey => !is_total_reached,
             Doubt::Uncounted
             | Doubt::CountFell

@@ -34,6 +34,8 @@ impl Judge<'_> {
                     let key = Link::CallerAndKey.of(&tasks.all[call.task].identity);
                     key.is_some_and(|key| shared_keys.contains(&key))
                 }
+                // Such as the same payload under a new key. A success needs no retry, and if the first call was never
+                // served, the one effect may be a second task's.
                 Bond::Weak => call.follows_success || !self.first_call_was_served(call.task),
                 Bond::Guess => true,
             };
@@ -120,6 +122,7 @@ impl Judge<'_> {
             let identity = &task.identity;
             let request = (identity.caller, identity.payload.stable);
 
+            // `None` finds the earlier tasks that kept no key, whose retry may have any.
             for key in [None, identity.key] {
                 let is_between_attempts = last_calls.get(&(request, key)).is_some_and(|last| *last > task.first_call);
                 if task.follows_failure && is_between_attempts {

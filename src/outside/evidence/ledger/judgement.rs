@@ -166,6 +166,7 @@ impl<'a> Judge<'a> {
         let account = &self.ledger.accounts[index];
         if account.effects > 0 {
             assessment.effective += 1;
+            // A guessed effect may really be that of a task which no fault touched.
             assessment.has_tested_effect |= self.is_tested(index) && !(account.is_guessed && self.has_untested_rival);
             assessment.doubts.extend(self.doubt_about_effects(index));
             if account.is_duplicated && task.is_repeated_after_success {
@@ -250,6 +251,7 @@ impl<'a> Judge<'a> {
         let further_objects = self.deliveries(task).filter(|delivery| {
             delivery.relation == Relation::NewObject && delivery.response.same_object(first) == Some(false)
         });
+        // The responses name the first object and the further ones. Each needs a counted effect.
         if further_objects.count() < account.effects as usize {
             None
         } else if self.has_outcome(task, Outcome::Accepted) {
@@ -272,6 +274,7 @@ impl<'a> Judge<'a> {
             && matches!(first.response.status, Some(400 | 409 | 422));
         let rejected = &tasks.calls[first.call];
         let accepted = &tasks.calls[success.call];
+        // A service that requires a key rightly rejects a request without one, and then accepts it with one.
         let has_added_key = rejected.key.is_none() && accepted.key.is_some();
         let is_unchanged = rejected.has_same_payload && accepted.has_same_payload && !has_added_key;
         is_invalid && first.call != success.call && is_unchanged
@@ -286,6 +289,8 @@ impl<'a> Judge<'a> {
         if self.has_outcome(index, Outcome::Accepted) {
             return Absence::Unknown(Doubt::Unsettled);
         }
+        // Another task with this key took effect without its client learning of it, so this may be its deduplicated
+        // retry.
         if self.links.has_unseen_effect(index, Link::Key) {
             return self.explain_key_link(index);
         }
@@ -309,6 +314,7 @@ impl<'a> Judge<'a> {
     fn is_uncounted(&self, task: usize) -> bool {
         let Ledger { counting, writers, .. } = self.ledger;
         let operation = self.ledger.operation(task);
+        // Even if nothing has changed the count, the field of `--key` shows which requests are the writes.
         let lacks_name = self.has_named_task && !self.ledger.tasks.all[task].identity.is_named_by_user();
         *counting == Counting::Total
             && (!writers.is_empty() || lacks_name)
@@ -338,14 +344,18 @@ impl<'a> Judge<'a> {
         } else if self.is_uncounted(task) && !is_only_replayed && !is_foreign {
             Absence::Uncounted
         } else if self.ledger.counting == Counting::PerCall {
+            // Each effect is reported with its call, so none can have been overlooked.
             if shares_key { Absence::Swallowed } else { Absence::Missing }
         } else if (shares_key || is_foreign) && !self.ledger.writers.is_empty() {
+            // The count works, and the service took this task for another. It is lost, unless they really are one.
             self.doubt_about_replay(task).map_or(Absence::Swallowed, Absence::Unknown)
         } else if is_only_replayed && self.effective_steps.contains(&self.ledger.tasks.all[task].identity.step()) {
             Absence::Unknown(Doubt::PossibleRepeat)
         } else if is_only_replayed && !(shares_key && self.has_original_response) {
+            // No response of this run can be the original of the replay.
             Absence::Unknown(Doubt::StaleKey)
         } else {
+            // Nothing else explains the success, so the count may have missed its write.
             Absence::Unknown(Doubt::CountIncomplete)
         }
     }

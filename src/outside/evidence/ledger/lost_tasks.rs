@@ -47,6 +47,7 @@ impl Judge<'_> {
         if self.may_hide_lost_caller() {
             return MatchingTotal::Doubtful(Doubt::IdenticalTasks);
         }
+        // A duplicate takes two effects, so a smaller total cannot hide one.
         if self.ledger.total_effects > 1
             && let Some(doubt) = self.doubt_about_hidden_loss(may_have_surplus)
         {
@@ -146,6 +147,7 @@ impl Judge<'_> {
                 continue;
             }
 
+            // If the client has resent another task almost unchanged, only a reused key still suggests a rewording.
             let rules_out_rewording = repeats_verbatim || (has_resent_task && !self.ledger.tasks.reuses_key(task));
             if rules_out_rewording || !self.may_be_reworded_attempt(task, has_constant_key) {
                 lost.push(task);

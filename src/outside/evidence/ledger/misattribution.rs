@@ -86,6 +86,7 @@ impl Judge<'_> {
         let rival_operations: HashSet<Fingerprint> = rivals.iter().map(|task| ledger.operation(*task)).collect();
 
         for (task, account) in ledger.accounts.iter().enumerate().filter(|(_, account)| account.is_guessed) {
+            // Under a shared key, a success confirms nothing, because it may be a replay of another task's response.
             let is_unconfirmed = !account.is_confirmed || ledger.tasks.shares_key(task);
             if is_unconfirmed && rivals.iter().any(|rival| *rival != task) {
                 return true;

@@ -40,7 +40,7 @@ impl Ledger {
         let is_foreign = first_recipient != task
             && (self.tasks.shares_key(task) || self.operation(first_recipient) == self.operation(task));
 
-        let is_unseen = response.object().is_some_and(|object| self.objects.insert((task, object)));
+        let is_first_mention = response.object().is_some_and(|object| self.objects.insert((task, object)));
         let first_id = *self.accounts[task].first_success.get_or_insert(id);
         let first = &self.deliveries[first_id].response;
 
@@ -50,7 +50,7 @@ impl Ledger {
             Relation::Repeat
         } else if first_id == id {
             Relation::Unknown
-        } else if is_unseen && response.is_distinct_from(first) {
+        } else if is_first_mention && response.is_distinct_from(first) {
             Relation::NewObject
         } else if response.same_object(first).is_some() {
             Relation::Repeat
@@ -67,10 +67,12 @@ impl Ledger {
         }
 
         if self.accounts[task].effects == 0 {
+            // Under a shared key, a success without an id may be a replay of the other task's response.
             let may_be_foreign = self.tasks.shares_key(task) && response.identified_body().is_none();
             if may_be_foreign || (relation == Relation::Foreign && !response.is_execution) {
                 self.doubts.insert(Doubt::Uncounted);
             }
+            // Another task's response under that task's key is a replay, and so no effect.
             if relation != Relation::Foreign || !self.tasks.shares_key(task) {
                 let is_earlier = false;
                 self.commit(id, is_earlier);
@@ -96,15 +98,18 @@ impl Ledger {
         let account = &self.accounts[task];
         let is_first = account.deliveries[0] == id;
         let reveals_effect = if self.counting == Counting::Total {
+            // The count shows this run's effects, so only one from an earlier run can be unseen.
             account.effects == 0 && self.took_effect_earlier(task)
         } else if let Some(first) = account.first_success
             && first != id
             && account.effects > 0
         {
+            // The task has an effect already. A replay of another object under another key reveals a second.
             let is_new_key = self.tasks.calls[call].key.is_some_and(|key| !self.effective_keys.contains(&(task, key)));
             is_new_key && response.same_object(&self.deliveries[first].response) == Some(false)
         } else {
             // With another delivery in flight, the original response may still arrive.
+            // A replayed 202 only shows that the work was queued.
             account.effects == 0 && response.status != Some(202) && (self.is_idle() || account.deliveries.len() == 1)
         };
 

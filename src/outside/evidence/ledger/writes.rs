@@ -44,6 +44,7 @@ impl Ledger {
         let Some(first_write) = self.deliveries.iter().find(|delivery| delivery.effects > 0) else {
             return Prelude::default();
         };
+        // A late effect is always a guess, but a response such as 202 says which request queued the work.
         if self.accounts[first_write.task].is_guessed && first_write.response.outcome != Outcome::Accepted {
             return Prelude::default();
         }

@@ -14,6 +14,7 @@ pub(super) fn read(status: u16, body: Option<&Value>, content: Content<'_>) -> R
         (200..=299, Some(body)) => match read_body(body, content) {
             reading if reading.kind.is_error() => reading,
             _ if status == 202 => Rule::Accepted.into(),
+            // 201 says that the object exists, so "pending" is that object's state, and not the call's.
             reading if status == 201 && reading.kind == Kind::Pending => Rule::UnfinishedObject.into(),
             reading => reading,
         },
@@ -21,12 +22,14 @@ pub(super) fn read(status: u16, body: Option<&Value>, content: Content<'_>) -> R
         (303, _) => Rule::NoError.into(),
         // MCP 2026-07-28 sends every "invalid params" error under status 400, even one that a tool raised halfway.
         (400, Some(body)) if body["error"]["code"] == rpc::INVALID_PARAMS => rpc::read(body, content),
+        // These statuses usually mean that another request is running, but this body says that the conflict is final.
         (409 | 423 | 425, Some(body)) if names_settled_conflict(&plain(body)) => Rule::RefusalStatus(status).into(),
         _ => read_error_status(status).into(),
     }
 }
 
 fn read_body(body: &Value, content: Content<'_>) -> Reading {
+    // JSON-RPC's own codes are negative. Other APIs put an HTTP status in the same place.
     let is_rpc_error = body["error"]["code"].as_i64().is_some_and(i64::is_negative);
     if is_rpc_error { rpc::read(body, content) } else { content.read(body) }
 }

@@ -55,6 +55,7 @@ impl<'a> Content<'a> {
             _ => {
                 let reading = self.read_members(value, 0).max(self.least());
                 match reading.rule {
+                    // In `{"id": 7, "status": "pending"}`, the call has finished: it made an object that is pending.
                     Rule::StillRunning if object_id(value).is_some() => Rule::UnfinishedObject.into(),
                     Rule::NoError if object_id(value).is_some() => Rule::Confirmed.into(),
                     _ => reading,
@@ -210,10 +211,11 @@ impl<'a> Content<'a> {
     /// What one member reports, if its name gives it a meaning.
     fn read_member(self, member: &Member<'_>) -> Option<Reading> {
         let value = member.value;
-        let is_denied = || value.as_str().is_some_and(|text| text.eq_ignore_ascii_case("none"));
-        if member.is(List::ErrorMember) && is_set(value) && !is_denied() {
+        let says_none = || value.as_str().is_some_and(|text| text.eq_ignore_ascii_case("none"));
+        if member.is(List::ErrorMember) && is_set(value) && !says_none() {
             Some(self.read_error(value))
         } else if member.is(List::FailureFlag) && *value == true {
+            // A flag has no message, so its name is read as one.
             Some(self.flagged(true).read_text(member.name))
         } else if member.is(List::RunningFlag) && *value == true {
             Some(Rule::StillRunning.into())

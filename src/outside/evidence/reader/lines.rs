@@ -59,10 +59,12 @@ pub(super) fn without_names(line: &str) -> String {
     let keep = |token: &'_ str| -> String {
         let bare = token.trim_matches(|letter: char| "\"'`()[]{}<>,.:;".contains(letter));
         if bare.starts_with("HTTP/") {
+            // `HTTP/1.1` looks like a path, but shows that the next number is a status.
             "HTTP".to_owned()
         } else if is_path(bare) || bare.starts_with("--") || bare.contains("test_") {
             token.replacen(bare, "_", 1)
         } else {
+            // `timeout=30` is a setting, and reports no timeout.
             token.replace("timeout=", "")
         }
     };

@@ -59,6 +59,7 @@ fn is_row(line: &str) -> bool {
     has_columns || label.starts_with("[{") || label.starts_with("[(") || has_timestamp(label.trim_start_matches('['))
 }
 
+/// Whether a line starts with a year or a Unix time. It looks at four digits, so `503 Unavailable` does not count.
 fn has_timestamp(line: &str) -> bool {
     line.bytes().take(4).all(|byte| byte.is_ascii_digit())
 }
@@ -140,8 +141,10 @@ fn opening(line: &str) -> Option<List> {
     // The words after the label may deny it, as in `error: null`.
     let found = Matches::new(&line);
     let first = |list| found.all(list).next().map(|at| at.start).filter(|start| *start < length);
+    // "Not created" confirms nothing.
     let confirmation = first(List::Confirmation).filter(|at| first(List::Negation).is_none_or(|not| not > *at));
     match (first(List::ErrorOpening), confirmation) {
+        // "Created error report" is a confirmation, but "Created, but failed" is an error.
         (Some(error), Some(confirmation)) if confirmation < error && !is_later_clause(&found, confirmation, error) => {
             Some(List::Confirmation)
         }

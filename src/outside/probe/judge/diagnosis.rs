@@ -21,6 +21,7 @@ use crate::probe::trial::{Exchange, Role, Trial};
 enum Repeats {
     NoneRuns,
     /// A few run, once each, and their results then exist side by side.
+    /// That happens if each of several workers keeps its own *store* of keys.
     OnePerStore,
     /// All run, unless another is running.
     AllRunInTurn,
@@ -48,6 +49,7 @@ pub(in crate::probe) fn has_general_cause(defect: Defect, observations: &Observa
 
 /// Whether a plain retry and all simultaneous copies have run, which leaves nothing to diagnose.
 pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
+    // The trial also has a retry after the copies, so more runs than copies means that every request ran.
     let has_run_all = |trial: &Trial| executions(trial, observations, |_| true) > COPIES as u64;
     check(Check::Replay, observations).defect == Some(Defect::Duplicate)
         && observations.of(Check::Concurrent).iter().any(has_run_all)
@@ -82,6 +84,7 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
         return (has_run_again && second.success().is_some()).then_some(Cause::ClaimNotAtomic);
     }
 
+    // The third request only tests the refusal if it was sent after it.
     if third.sent < second.ended {
         None
     } else if is_error(third) {
@@ -286,6 +289,7 @@ fn repeats(observations: &Observations) -> Option<Repeats> {
 fn executions(trial: &Trial, observations: &Observations, select: impl Fn(&Exchange) -> bool) -> u64 {
     let selected = trial.exchanges.iter().enumerate().filter(|(_, exchange)| select(exchange));
     if observations.effects(trial).is_some() {
+        // One run of the handler may write several rows. `unit` is how many.
         return selected.filter_map(|(_, exchange)| exchange.counted).sum::<u64>().div_ceil(observations.unit());
     }
 

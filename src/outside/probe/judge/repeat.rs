@@ -110,6 +110,7 @@ impl Judge<'_> {
         self.no_duplicate()?;
         self.completed_retry_is_answered(circumstances)?;
         self.one_effect_is_proven()?;
+        // If even a plain retry gets another id, `replay` reports that, and the circumstances are not to blame.
         let mut plain_retries = self.observations.of(Check::Replay).iter();
         if plain_retries.all(|trial| Judge { trial, ..*self }.keeps_its_id().is_ok()) {
             self.keeps_its_id()?;
@@ -130,6 +131,7 @@ impl Judge<'_> {
         self.later_retry("with reordered JSON")
     }
 
+    /// `control` sends a new key to the second instance, to show that it works and that its effects are counted.
     pub(super) fn second_instance(&self, control: Option<&Trial>) -> Rule<Finding> {
         if self.trial.first().role == Role::Copy {
             return self.concurrent();
