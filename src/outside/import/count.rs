@@ -37,9 +37,11 @@ impl Default for Coverage {
 pub(super) fn count_effects(task: &mut Task, coverage: Coverage) -> bool {
     let is_observed =
         coverage.is_complete || task.deliveries().any(|delivery| delivery.source == Some(Source::Observed));
+    // A call that looks like a read still counts if the log shows that it wrote.
     if task.access == Access::Read && !(is_observed && task.deliveries().any(has_effects)) {
         return false;
     }
+    // GraphQL sends queries with `POST` too. A request for which the service only read is taken for one.
     let only_reads = !is_observed && task.deliveries().all(|delivery| delivery.has_reads && delivery.source.is_none());
     if only_reads && task.deliveries().next().is_some() && task.operation.ends_with("graphql") {
         return false;
@@ -105,6 +107,7 @@ fn count_from_client(task: &mut Task) {
         responses.iter().filter(|response| response.outcome == Outcome::Success).collect();
     let repeats = successes.windows(2).filter(|pair| pair[0].same_object(pair[1]) == Some(true)).count();
     task.uncertain_effects = range.max as usize - repeats;
+    // Effects are recorded only if the responses prove a duplicate. Otherwise all of them stay uncertain.
     if range.min < 2 || task.access == Access::Idempotent {
         return;
     }
@@ -143,6 +146,7 @@ fn count_from_client(task: &mut Task) {
 fn discount_bookkeeping(task: &mut Task) {
     let strongest = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
     for delivery in task.deliveries_mut() {
+        // A response that is marked as a replay overrules a guessed effect, but not a span that `--effect` names.
         let is_marked_replay = delivery.is_replay && !delivery.has_own_effects && delivery.consumer.is_none();
         let is_guessed = delivery.write_kind.is_some() || delivery.source == Some(Source::Inferred);
         if delivery.write_kind < strongest || (is_marked_replay && is_guessed) {
@@ -169,6 +173,7 @@ fn discount_bookkeeping(task: &mut Task) {
         };
         let dropped = delivery.effects.split_off(kept).len();
         has_effect |= kept > 0;
+        // A repeated `PUT` is meant to overwrite the same row, so that raises no doubt.
         if is_idempotent && strongest == Some(WriteKind::Overwrite) {
             delivery.is_replay |= kept == 0;
         } else {
@@ -231,6 +236,7 @@ fn count_from_service(task: &mut Task, is_observed: bool, coverage: Coverage) {
                 continue;
             }
 
+            // With several deliveries, the log does not say which one sent the status that the client received.
             let status = delivery.status.or(if is_only_delivery { received } else { None });
             if !status.is_some_and(is_success) {
                 let may_have_effect = match status {

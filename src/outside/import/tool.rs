@@ -153,6 +153,7 @@ impl ToolUse {
             (Some(source), _) => {
                 let mut found = if is_declared_read { Writes::default() } else { source.writes() };
                 limits.extend(found.limits);
+                // Every call has at least one use, so a source without a known write becomes a single read.
                 if found.writes.is_empty() {
                     found.writes.push(shell::Write { access: Access::Read, ..source.as_one_write() });
                 }
@@ -171,6 +172,7 @@ impl ToolUse {
 
     fn in_source(tool: &str, write: shell::Write, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
         let arguments = Arguments::from_payload(input.clone()).identified_by(&write.operation, &write.identity);
+        // `write.key` was found by the usual names, which `--key-attribute` replaces.
         let found_key = if options.given.selection.key.is_some() { None } else { write.key };
         let key = match found_key {
             // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
@@ -284,6 +286,7 @@ fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
     match (field, &input[field]) {
         // In Codex's code mode, `exec` takes JavaScript.
         ("input", Value::String(code)) if code.contains("tools.") || is_interpreter => Some(Source::Code(code.clone())),
+        // For a tool that is not certainly a shell, `input` may be any data.
         ("input", _) if !is_shell => None,
         // Redis, a game or a device has commands too.
         (_, Value::String(line)) if !is_shell && line.split(' ').next().is_some_and(is_upper_case) => None,
@@ -306,6 +309,7 @@ fn source_in_code_field(name: &[String], input: &Map<String, Value>) -> Option<S
     let is_shell = if let Some(language) = first_text(input, &["language", "lang"]) {
         language.to_lowercase().contains("sh")
     } else {
+        // `exec` alone names no language, as in `exec_code`.
         let names_shell = words::lists_any(SHELL_WORDS, name) && !words::lists_any("exec", name);
         names_shell || (words::lists_any("script", name) && starts_like_command(code))
     };

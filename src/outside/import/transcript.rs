@@ -89,6 +89,7 @@ struct ToolResult {
 impl ToolCall {
     /// What identifies the call in a copy of its session. `None` if another call could look the same.
     fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
+        // A random id is unique by itself. A counter such as `call_1` also needs the id of its line.
         let is_random = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.is_in_session;
         let line = if is_random { None } else { Some(stamp.uuid?) };
         Some(Fingerprint::of((line, &self.id, &self.name, &self.input)))
@@ -205,6 +206,7 @@ impl Transcripts {
         }
 
         let conversation = &mut self.conversations[position];
+        // A new conversation starts with some usage, which counts towards this record.
         let before = if position < known_conversations { conversation.usage } else { Usage::default() };
         for entry in entries {
             conversation.add(entry, stamp, format, options);
@@ -229,6 +231,7 @@ impl Transcripts {
     /// The index of a record's conversation, which is added if it is new.
     fn position(&mut self, record: &Value, place: Place<'_>) -> usize {
         let session = self.session(record);
+        // A *sidechain* is Claude Code's name for a subagent's messages.
         let is_sidechain = record["isSidechain"] == true;
         // A subagent has a conversation of its own.
         let key = Fingerprint::of((

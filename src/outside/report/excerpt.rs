@@ -70,6 +70,8 @@ fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     let effects =
         events.iter().filter(|event| matches!(event.what, EventKind::Committed { task, .. } if task == own_task));
     let mut proof: Vec<&Event> = effects.take(2).collect();
+    // Two effects prove a duplicate. With fewer, the proof is the agent's report, after the only effect or after the
+    // event that made the agent believe in one.
     if proof.is_empty() {
         proof.extend(events.iter().rfind(|event| event.agent == agent && suggests_effect(event)));
     }
@@ -139,6 +141,7 @@ fn decisions(run: &Trace) -> impl Iterator<Item = &steps::HarnessStep> {
 
 fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
     let decision = decisions(run).find(|step| step.at == at).and_then(|step| step.clause(run));
+    // A person's decision takes the place of all events but those of the proof.
     let events_max = if decision.is_some() { 0 } else { EVENTS_MAX };
 
     let mut main = Vec::new();

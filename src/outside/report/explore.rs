@@ -79,7 +79,7 @@ fn is_complete(search: &Exploration<'_>) -> bool {
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
     let assumed = Assumptions::of(search);
     if let Some(failure) = failure {
-        let problem = if is_idle(failure) { NEVER_WORKS.to_owned() } else { format!("it can {}", harm_of(failure)) };
+        let problem = if never_takes_effect(failure) { NEVER_WORKS.to_owned() } else { format!("it can {}", harm_of(failure)) };
         report.line(format!("FAIL {subject}: {problem}."));
         assumptions::add_failed(report, &assumed);
         if search.bounds().faults == 0 {
@@ -104,7 +104,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
 }
 
 /// Whether the run shows a client that never takes effect. No other witness fails with an honest outcome.
-fn is_idle(failure: &Failure) -> bool {
+fn never_takes_effect(failure: &Failure) -> bool {
     failure.trigger == Trigger::Witness && !is_wrong(failure.counterexample.kind)
 }
 
@@ -112,7 +112,7 @@ fn is_idle(failure: &Failure) -> bool {
 fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> bool {
     excerpt::add_example(report, failure);
     // A user can also forbid an honest outcome, which needs no fix.
-    if !is_wrong(failure.counterexample.kind) && !is_idle(failure) {
+    if !is_wrong(failure.counterexample.kind) && !never_takes_effect(failure) {
         return false;
     }
     let changes = Changes::for_check(search.spec());
@@ -211,7 +211,7 @@ fn forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> String {
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
     let found = search.findings();
     let judged = match search.failure() {
-        Some(failure) if is_idle(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
+        Some(failure) if never_takes_effect(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
         None if !search.is_done() => Found::Error("interrupted before all plans were searched".to_owned()),
         None if found.too_long > 0 => {

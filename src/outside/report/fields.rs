@@ -31,6 +31,7 @@ fn is_selected(place: &str, name: &str) -> bool {
 
 /// The allowed values at a path such as `fault[0].call`, if that is a field.
 pub fn allowed(place: &str) -> Option<String> {
+    // `fault[0].call` is listed as `fault[].call`.
     let place: String = place.chars().filter(|c| !c.is_ascii_digit()).collect();
     fields().into_iter().find(|field| field.place == place).map(|field| field.values)
 }

@@ -150,12 +150,14 @@ impl Step {
         if is_cut_short || output.exit_code == Some(TIMED_OUT) || output.running_handle().is_some() {
             return Outcome::TimedOut;
         }
+        // The line failed before the write, as when `cd app && curl ...` finds no such directory.
         if output.is_whole
             && output.exit_code.is_some_and(|code| code != 0)
             && self.preconditions.are_unmet(output.text)
         {
             return Outcome::NotSent;
         }
+        // After `curl ... &`, success only means that curl started. As after a timeout, its result is unknown.
         if self.is_detached && !output.is_error {
             return Outcome::TimedOut;
         }
@@ -196,6 +198,7 @@ impl Step {
 
     fn failure(&self, output: Output<'_>) -> Outcome {
         let printed = output.printed();
+        // The harness refused to run the line. With an exit code, the same words would be a command's output.
         if output.exit_code.is_none() && read_logged(printed, true).rule == Rule::NotRun {
             return Outcome::REJECTED;
         }

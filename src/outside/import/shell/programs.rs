@@ -123,6 +123,7 @@ pub(super) fn action(command: &Command) -> Option<Action> {
     }
 
     let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::lists(clients, program));
+    // `kcat -P` produces messages. The same program can also consume them.
     let is_sender = words::lists(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P"));
     let mut action = if is_sender {
         Action::new(program, Access::Create, Identity::of_arguments(arguments))
@@ -301,10 +302,12 @@ fn statement(program: &str, arguments: &[String], input: Option<&str>) -> Option
     let writes = |text: &&str| matches!(sql::classify(text), Some(Statement::Write(_)));
     let position = arguments.iter().position(|word| writes(&option_value(word)));
     let text = match position {
+        // A Redis command is several arguments, as in `redis-cli RPUSH jobs 1`.
         Some(position) if program == "redis-cli" => arguments[position..].join(" "),
         Some(position) => option_value(&arguments[position]).to_owned(),
         None => input.filter(writes)?.to_owned(),
     };
+    // `RETURNING id` changes only the output, so a retry that adds it is the same write.
     let text = text.split(" RETURNING ").next().unwrap_or(&text);
     let mut identity = Identity::default();
     // Without its spaces, a changed statement does not pass for reworded prose.

@@ -187,6 +187,7 @@ impl Parser {
         }
         match command.words.as_slice() {
             [] => {}
+            // After `for id in 1 2`, `$id` becomes `${1,2}`, so loops over different values give different commands.
             [keyword, name, _, values @ ..] if keyword == "for" => {
                 self.variables.insert(name.clone(), format!("${{{}}}", values.join(",")));
             }

@@ -107,6 +107,7 @@ impl<'a> Tokenizer<'a> {
 
             if self.eat("\n") {
                 for (index, PendingDocument { delimiter, token }) in documents.drain(..).enumerate() {
+                    // In `cat <<A <<B`, the line break after the first document's delimiter has not been consumed yet.
                     if index > 0 {
                         self.take_until('\n')?;
                     }
@@ -144,6 +145,7 @@ impl<'a> Tokenizer<'a> {
     }
 
     fn operator(&mut self) -> Option<&'static str> {
+        // The `2` in `2>log` belongs to the operator.
         let after_descriptor = self.rest.trim_start_matches(|letter: char| letter.is_ascii_digit());
         if after_descriptor.starts_with(['<', '>']) {
             self.rest = after_descriptor;
