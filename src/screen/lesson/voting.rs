@@ -156,13 +156,14 @@ impl Phones {
         // Turning back to a question reopens it, in case the speaker advanced too early.
         let page = lesson.page();
         let quiz = lesson.workshop_quiz;
-        let count = lesson.poll().count;
+        // The round of voting is 0 before the discussion, and 1 after it.
+        let round = lesson.poll().count;
         let question = if page.kind == PageKind::Question && is_shown { lesson.beat().question.as_ref() } else { None };
         let asked = question.map(|question| Question {
-            number: round_number(quiz, page.beat, count),
+            number: round_number(quiz, page.beat, round),
             ask: question.ask.to_string(),
             options: question.options.iter().map(|option| option.text.to_string()).collect(),
-            is_second: count == 1,
+            is_second: round == 1,
         });
         // Close the question before reading the votes, so that every accepted vote is counted.
         if self.asked != asked {
@@ -173,8 +174,8 @@ impl Phones {
         if quiz.is_none() {
             self.sync_handout(lesson);
         }
-        lesson.take_votes(|beat, count, options| self.ballot.votes(round_number(quiz, beat, count), options));
-        self.most_of_one_address = self.ballot.most_of_one_address(round_number(quiz, page.beat, count));
+        lesson.take_votes(|beat, round, options| self.ballot.votes(round_number(quiz, beat, round), options));
+        self.most_of_one_address = self.ballot.most_of_one_address(round_number(quiz, page.beat, round));
     }
 
     /// Tells the server whether it may offer the lesson as a file yet, and tells the lesson whether that file is ready.

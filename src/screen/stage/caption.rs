@@ -33,7 +33,8 @@ pub(crate) struct Caption {
 pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     let Scene { trace, world, .. } = scene;
     let history = History { trace, world };
-    if world.at == Time::ZERO && !world.ended && !is_recorded(scene) && scene.page_end.is_none() {
+    let is_lesson_page = scene.page_end.is_some();
+    if world.at == Time::ZERO && !world.ended && !is_recorded(scene) && !is_lesson_page {
         let headline = [opening::job(trace), opening::fault(trace)].join(" ").trim_end().to_owned();
         return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy(trace)] };
     }
@@ -42,9 +43,10 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     // contradicts, a duplicate at such an end, a request that outlives the report, and else the current moment.
     let (role, text) = if world.ended && trace.incomplete_outcome().is_none() {
         let Explanation { headline, detail, .. } = history.explain();
-        let is_about_keys = world.is_duplicate() && !scene.mentions_keys;
+        // The reason for a duplicate is about keys, so a lesson omits it until it has introduced them.
+        let omits_reason = world.is_duplicate() && !scene.mentions_keys;
         let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
-        (style.role, vec![headline, if is_about_keys { String::new() } else { closing(scene, detail) }])
+        (style.role, vec![headline, if omits_reason { String::new() } else { closing(scene, detail) }])
     } else if world.ended && !world.is_duplicate() {
         (StyleRole::Unknown, vec![history.explain().headline, event(scene)])
     } else if let Some(agent) = turned_wrong(scene) {
@@ -78,6 +80,7 @@ fn closing(scene: &Scene<'_>, reason: String) -> String {
     let noun = &trace.task_of(duplicate.agent).effect().noun;
     let result = if duplicate.nth == 2 { format!("a second {noun}") } else { format!("another {noun}") };
 
+    // A missing or different key is to blame only if the service is known to store keys.
     let keys_decide = !is_recorded(scene) && trace.scenario().contract.stores_keys();
     match (original.key, duplicate.key) {
         (None, None) if keys_decide => format!("Without an idempotency key, {name} made {result}."),
@@ -96,6 +99,7 @@ fn turning_point(scene: &Scene<'_>) -> Option<String> {
     let noun = &trace.scenario().task.effect().noun;
     let has_commit = events.iter().any(|event| matches!(event.what, EventKind::Committed { .. }));
 
+    // If another request takes effect at the same instant, "makes no new charge" would contradict the ledger.
     for event in events {
         if !has_commit && let EventKind::Replayed { charge: Some(charge), request } = event.what {
             let name = message_name(trace, trace.message(request));
@@ -190,7 +194,8 @@ fn is_recorded(scene: &Scene<'_>) -> bool {
     scene.trace.observed().is_some()
 }
 
-/// An agent whose belief has just become wrong, or is still wrong at the end.
+/// An agent whose belief has just become wrong, or is still wrong at the end. In a recorded run, it counts for as long
+/// as it is wrong. A `Gap` says how an agent's belief differs from the ledger.
 fn turned_wrong(scene: &Scene<'_>) -> Option<AgentId> {
     let world = &scene.world;
     let before = world.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(scene.trace, Time::from_ms(ms)));

@@ -138,6 +138,7 @@ fn farthest_from_a_change(lines: &[&CodeLine]) -> Option<usize> {
     let changes: Vec<usize> = (0..lines.len()).filter(|index| lines[*index].change != Change::Same).collect();
     let context = lines.iter().enumerate().filter(|(_, line)| line.change == Change::Same && !is_notable(line));
     let ranked = context.filter_map(|(index, line)| {
+        // A listing that is not a diff has no changes, so no line is chosen.
         let distance = changes.iter().map(|change| change.abs_diff(index)).min()?;
         let is_structure = line.text.ends_with(':') || line.text.contains("return");
         Some((distance, Reverse(is_structure), index))
@@ -202,6 +203,7 @@ fn highlight(mut words: LineBuilder, line: &CodeLine) -> LineBuilder {
         let is_outside_string = quotes.is_multiple_of(2);
         quotes += token.matches('"').count();
 
+        // In generated code, `op` is the record that holds a pinned key.
         let is_key = is_outside_string && matches!(token, "key " | "key, " | "op ");
         let style = if line.is_marked || is_key {
             appearance.code()

@@ -32,6 +32,7 @@ impl<'a> History<'a> {
             let count = trace.scenario().task.effect().counted(self.world.charged());
             return Explanation::of(format!("The ledger holds {count}, and no report was observed."));
         }
+        // Kinds of outcome are ordered from the best to the worst.
         let worst = trace.agents().zip(trace.kinds()).max_by_key(|(_, kind)| *kind);
         let Some((agent, kind)) = worst else { return Explanation::of(NOTHING_WRONG.to_owned()) };
         if let Some(caveat) = caveat::of_run(trace) {
@@ -110,6 +111,7 @@ impl<'a> History<'a> {
     }
 
     fn requests_since(self, agent: AgentId, at: Time) -> impl Iterator<Item = &'a Message> {
+        // A request with `copy_of` was made by the network, and not sent by the agent.
         let is_own = move |message: &&Message| {
             message.agent == agent && matches!(message.payload, Payload::Request { copy_of: None, .. })
         };
@@ -185,6 +187,7 @@ impl<'a> History<'a> {
             EventKind::Replayed { charge: Some(charge), .. } if is_own(charge) => {
                 format!("the service recognised the key, so there is no second {noun}")
             }
+            // This replay returned another operation's effect, or none. It is a cause only if the agent believed it.
             EventKind::Replayed { request, charge, .. } if self.is_convinced_by(agent, kind, request) => match charge {
                 Some(charge) if *trace.spec().key_of(agent) == KeySource::Hashed => {
                     format!("equal arguments gave an equal hash, so the service returned {}", trace.effect_id(charge))
@@ -223,6 +226,7 @@ impl<'a> History<'a> {
         let effect = self.trace.task_of(agent).effect();
         let noun = &effect.noun;
         let has_several_tasks = self.world.charged_each().len() > 1 || self.trace.has_more_tasks();
+        // `has_more_tasks` means that a real client was charged for more operations than the scenario lists.
         let of_task = if self.trace.has_more_tasks() {
             " for one operation"
         } else if has_several_tasks {

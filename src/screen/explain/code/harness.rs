@@ -153,12 +153,15 @@ const fn after_last_attempt(strategy: &Strategy) -> Reaction {
 fn first_changed_attempt(run: &RunSpec) -> Option<u32> {
     let drift = run.settings().strategy.drift.as_ref().filter(|drift| !drift.args.is_empty());
     let sends_new_words = run.rewording().is_some() && run.key().pin().is_none();
+    // A rewording starts with the first retry. A `drift` is a strategy's setting that names its own attempt.
     if sends_new_words { Some(2) } else { drift.map(|drift| drift.from_attempt.get()) }
 }
 
+/// The line that makes the key. `None` if the strategy sends no key.
 fn key_line(run: &RunSpec, task: &Task) -> Option<String> {
     let id = fit(&task.id, ID_COLUMNS, "…");
     Some(match run.key() {
+        // The default lifetime of a key is left out.
         KeySource::Pinned(pin) if pin.key_lifetime == Pin::KEY_LIFETIME => format!("op = pin(\"{id}\", args)"),
         KeySource::Pinned(pin) => format!("op = pin(\"{id}\", args, {})", pin.key_lifetime),
         KeySource::Hashed => "key = hash(args)".to_owned(),
@@ -181,6 +184,7 @@ pub(super) fn key_step(run: &RunSpec) -> Step {
 fn call(run: &RunSpec) -> String {
     let Scenario { strategy, contract, .. } = &**run.settings();
     let arguments = match run.key().pin() {
+        // The service takes no keys, and the harness knows that.
         Some(pin) if pin.sends_once() && !contract.stores_keys() => "op.args",
         Some(_) => "op.key, op.args",
         None if strategy.key == KeyPolicy::None => "args",

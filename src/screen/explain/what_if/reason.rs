@@ -6,6 +6,9 @@
 //!
 //! Each question has a function, which returns `None` if none of its sentences fits. In those, `before` is the original
 //! run, and `after` or `run` is the changed one. Their field `.0` is the trace.
+//!
+//! Checks such as `key_prevents_effect` and `retry_adds_effect` simulate the run without that cause. `lacks_one_key`
+//! means that one key for all requests would have made fewer effects. An *effective* attempt is one that took effect.
 
 use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::names;
@@ -79,6 +82,7 @@ fn restart(before: Facts<'_>, run: Facts<'_>) -> Option<String> {
     let attempts = run.effective_attempts();
     let is_resent = run.first_initiator() == Some(Initiator::Restart);
     let is_repeated = is_resent && attempts.contains(&1) && attempts.contains(&2);
+    // The original run has at least as many effects, so the restart alone cannot be blamed.
     if is_repeated && run.effects() <= before.effects() {
         let is_retried = before.is_duplicated_by_retry() && before.first_initiator() == Some(Initiator::Agent);
         let other_cause = if is_retried { "its retry does the same" } else { "there is a duplicate too" };
@@ -119,6 +123,7 @@ fn fix_of_harness(run: Facts<'_>) -> Option<String> {
 }
 
 fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+    // A service that required a key stops doing so once it ignores keys, which affects even a strategy without one.
     if before.has_received(|response| response == Response::Refused(Refusal::KeyMissing)) {
         return Some(format!("The service no longer refuses a request without a key. {}", after.explanation()));
     }
@@ -228,10 +233,12 @@ fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     if is_same && !after.has_effects_with_same_key() {
         return Some("The retry has a new key, so it makes no difference how long the first key is kept.".to_owned());
     }
+    // The expiry is to blame only if the duplicate is new, and the service acted twice on the same key.
     if before.is_duplicate() || !after.has_effects_with_same_key() {
         return None;
     }
 
+    // Request 1 was so slow that it took effect after its retry.
     let is_overtaken = after.effective_attempts().last() == Some(&1);
     let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
     let forgets = format!("The service forgets the key after {retention}, so {repeat} looks new.");
@@ -245,6 +252,7 @@ fn second_operation(run: Facts<'_>) -> Option<String> {
     let second = run.0.agents().last()?;
     let id = &run.0.task_of(second).id;
     let first_id = &run.0.scenario().task.id;
+    // An effect without a request was in the ledger before the run.
     let effects = run.0.ledger().iter().filter(|effect| effect.agent == second && effect.request.is_some()).count();
     if run.has_hashed_key() && run.key_swallows_effect_of(second) {
         return Some(format!(
@@ -305,6 +313,7 @@ fn error_after_effect(run: Facts<'_>) -> Option<String> {
     let has_error = run.has_received(|response| matches!(response, Response::Error { .. }));
     let is_found = run.has_event(|event| matches!(event, EventKind::Read { found: Some(_), .. }));
 
+    // The ledger is empty, or holds only effects from before the run, which have no request.
     if run.0.ledger().iter().all(|effect| effect.request.is_none()) {
         return Some(format!(
             "No request takes effect in this run, so no 500 follows {}.",
@@ -334,6 +343,7 @@ fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
         if is_same {
             return Some("Nothing times out in this run, so the length of the timeout does not matter.".to_owned());
         }
+        // Nothing timed out, but the timeout also sets how long a harness waits for another attempt in its record.
         if after.has_step(|step| matches!(step, StepKind::Waits(_))) {
             return Some(format!("The harness now waits longer for an attempt in flight. {}", after.explanation()));
         }
@@ -406,6 +416,8 @@ fn lost_request(run: Facts<'_>) -> Option<String> {
     }
     let retry = format!("Request 1 never arrives, so the retry {} the only {}.", run.verb(), run.noun());
     let verifies = run.0.scenario().strategy.verify != Verify::None;
+    // Add a warning if the service could not have recognised the retry, had request 1 arrived: the retry has no key, a
+    // new key, or the hash of other words.
     Some(if run.has_no_key() && verifies {
         format!("{retry} But to the lookup, a late request looks the same.")
     } else if run.has_no_key()

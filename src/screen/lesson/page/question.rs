@@ -189,6 +189,7 @@ fn visible_votes(lesson: &LessonState) -> Option<Vec<[u16; 2]>> {
     let poll = lesson.poll();
     let votes: Vec<[u16; 2]> = poll.counted().collect();
     let is_secret = lesson.phones && lesson.page().kind == PageKind::Question && !poll.is_shown;
+    // A room that counts hands shows its bars from the start. Otherwise they appear with the first vote.
     let is_unused = votes.iter().flatten().all(|count| *count == 0) && (!lesson.room || lesson.phones);
     (!is_secret && !is_unused).then_some(votes)
 }
@@ -198,6 +199,7 @@ fn with_votes(words: LineBuilder, lesson: &LessonState, option: usize, columns: 
     let Some(votes) = visible_votes(lesson) else { return words.line() };
     let most = votes.iter().flatten().copied().max().unwrap_or(0);
     let options = lesson.beat().question.iter().flat_map(|question| &question.options);
+    // The bars start after the longest option, with five columns for its marker, its number and their spaces.
     let start = options.map(|option| width(&option.text) + 5).max().unwrap_or(0).max(words.width());
     let has_second_round = lesson.poll().count == 1 || votes.iter().any(|counts| counts[1] > 0);
     let rounds = if has_second_round { 2 } else { 1 };

@@ -2,6 +2,8 @@
 //!
 //! Typical rows are `attempt 1`, `waits 30 s` and `timed out`. Each text is a [`Label`] with several *forms*, of which
 //! the longest that fits is drawn. A *chip* is a short text on a solid background, such as `key 25D8`.
+//!
+//! A trace is *observed* if it was recorded from a real client, and not simulated.
 
 use ratatui::Frame;
 use ratatui::style::Style;
@@ -87,6 +89,8 @@ impl Stage<'_> {
     /// The label of a row's own entry.
     fn agent_label(&self, index: usize, row: &Row) -> Option<Label> {
         let cell = row.agent.filter(|cell| cell.at <= self.scene.revealed())?;
+        // An entry that is a cause of the outcome carries that cause's number, so it stays even if it repeats the
+        // arrow.
         let is_numbered = self.number_in(index, Pane::Agent).is_some();
         if self.only_repeats_arrow(cell) && !is_numbered { None } else { self.entry_label(row, cell) }
     }
@@ -95,6 +99,7 @@ impl Stage<'_> {
     fn only_repeats_arrow(&self, cell: Cell<AgentEntry>) -> bool {
         let AgentEntry::Received(id) = cell.entry else { return false };
         let trace = self.scene.trace;
+        // With `more`, the entry adds `and more`, which the arrow does not say.
         let arrow_says_all =
             matches!(trace.message(id).payload, Payload::Finding { more: false, .. } | Payload::Notice { .. });
         // With several agents, the entry also says who receives the message.
@@ -167,7 +172,7 @@ impl Stage<'_> {
 
     fn entry_label(&self, row: &Row, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
         let label = self.label_of(agent);
-        let has_key = !self.has_key_on_arrow(row);
+        let shows_key = !self.has_key_on_arrow(row);
         Some(match entry {
             AgentEntry::Call { call, previous } if self.scene.trace.observed().is_some() => {
                 self.call_label(label, agent, call.args, previous)
@@ -182,14 +187,16 @@ impl Stage<'_> {
             AgentEntry::SkippedOperation => self.operation_label(agent, entry),
             AgentEntry::Attempt { .. } if self.is_operation(entry) => self.operation_label(agent, entry),
             AgentEntry::Attempt { origin: Origin::Record { is_new, .. }, key, .. } => {
-                self.with_key(self.sending_label(label, is_new), key, has_key && !is_new && key.is_some())
+                // A new record is drawn just above this row, and already shows the key.
+                self.with_key(self.sending_label(label, is_new), key, shows_key && !is_new && key.is_some())
             }
             AgentEntry::Attempt { number, key, origin } => {
                 // The words of a pinned attempt say if it has no key.
-                let has_key = has_key && (key.is_some() || !matches!(origin, Origin::Pinned { .. }));
-                self.with_operation(self.with_key(self.attempt_label(label, number, key, origin), key, has_key), agent)
+                let shows_key = shows_key && (key.is_some() || !matches!(origin, Origin::Pinned { .. }));
+                let label = self.with_key(self.attempt_label(label, number, key, origin), key, shows_key);
+                self.with_operation(label, agent)
             }
-            AgentEntry::Sent(id) => self.sent_label(label, id, has_key),
+            AgentEntry::Sent(id) => self.sent_label(label, id, shows_key),
             AgentEntry::Received(id) => self.received_label(label, id),
             AgentEntry::Event(event @ EventKind::TimedOut { attempt, .. })
                 if self.model_retries_after(agent, attempt) && !self.is_about_record() =>
@@ -218,6 +225,7 @@ impl Stage<'_> {
             Origin::SavedCall => {
                 label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["resends"])
             }
+            // Words such as `makes a key` are added below, in place of `sends it`.
             _ if self.source_of_key(number, key).is_some() => label.with(StyleRole::Title, ["harness"]),
             _ => label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["sends it"]),
         };
@@ -236,13 +244,13 @@ impl Stage<'_> {
         }
     }
 
-    fn sent_label(&self, label: Label, id: MessageId, has_key: bool) -> Label {
+    fn sent_label(&self, label: Label, id: MessageId, shows_key: bool) -> Label {
         let trace = self.scene.trace;
         let message = trace.message(id);
         match message.payload {
             Payload::Request { key, .. } => {
                 let retry = self.with_glyph(Glyph::More, ["the SDK retries", "SDK retry", "SDK"]);
-                self.with_key(label.with(StyleRole::Title, retry), key, has_key)
+                self.with_key(label.with(StyleRole::Title, retry), key, shows_key)
             }
             Payload::Lookup { .. } => {
                 let noun = &trace.task_of(message.agent).effect().noun;

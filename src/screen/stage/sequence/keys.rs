@@ -8,6 +8,8 @@
 //!
 //! A key is drawn as a *chip*, a short text on a solid background, or if there is room as a *card* in large type. If a
 //! question stops the run just as a request leaves, its key would be the answer. It is then *withheld*: `[ key ? ]`.
+//!
+//! A *lane* is the vertical line down which a slow message runs. A *copy* is a request that the network duplicated.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -35,7 +37,7 @@ use crate::widgets::pane::{Border, fill};
 const CARD_COLUMNS: u16 = 27;
 /// The width of an In flight column in which a request's name fits on the arrow beside its key.
 const NAME_BESIDE_KEY_FROM: u16 = 30;
-/// The width of an In flight column that holds `req 1 no key` beside a lane.
+/// The narrowest In flight column whose arrows usually show keys. It holds `req 1 no key` beside one lane.
 const KEYS_FROM: u16 = 19;
 const WITHHELD: &str = "just leaving";
 
@@ -65,9 +67,11 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let is_resend =
             matches!(message.payload, Payload::Request { copy_of: None, .. }) && names::is_repeat(trace, message.id);
-        let has_other_words =
+        // These leave less room for the key: the longer name of a lost or resent request, the name of its agent, and a
+        // second lane.
+        let needs_more_room =
             message.arrives_at().is_none() || is_resend || trace.agents().len() > 1 || self.diagram.lanes.len() > 1;
-        let needed = if has_other_words { NAME_BESIDE_KEY_FROM } else { KEYS_FROM };
+        let needed = if needs_more_room { NAME_BESIDE_KEY_FROM } else { KEYS_FROM };
         // A real client's key is too long for an arrow.
         let has_room = self.columns.in_flight.width >= needed && trace.observed().is_none();
         let is_drawn = matches!(message.payload, Payload::Request { .. }) && self.shows(Pane::Wire);
@@ -108,10 +112,12 @@ impl Stage<'_> {
     /// The label of a request's arrow with its key. A card covers the arrow instead, and names the request itself.
     pub(super) fn keyed_label(&self, label: Label, message: &Message, key: Key, role: StyleRole) -> Label {
         if self.highlight == Highlight::LargeKeys {
+            // An empty label.
             return self.label();
         }
-        let is_crowded = self.compares_keys() && self.columns.in_flight.width < KEYS_FROM;
-        let mut name = if is_crowded { Vec::new() } else { self.message_words(message) };
+        // A page that compares keys shows them even in a column that has no room for the name as well.
+        let is_key_alone = self.compares_keys() && self.columns.in_flight.width < KEYS_FROM;
+        let mut name = if is_key_alone { Vec::new() } else { self.message_words(message) };
         if !name.is_empty() && matches!(message.payload, Payload::Request { copy_of: Some(_), .. }) {
             // An abbreviation such as `1c` means nothing to an audience.
             name.retain(|form| form.contains("copy"));
@@ -123,24 +129,27 @@ impl Stage<'_> {
         name.retain(|form| width(form) >= name_columns);
         let label = label.with_optional(Rank::High, role, name);
 
-        // The key gets its columns before the name. In a tight column, skip its longest form to leave some for the
-        // name.
-        let has_room = is_crowded || self.columns.in_flight.width >= NAME_BESIDE_KEY_FROM;
-        let forms = self.chip_forms(key).skip(usize::from(!has_room));
+        // The key gets its columns before the name. If the two share a tight column, skip the key's longest form,
+        // `key 6E9C`, to leave some for the name.
+        let allows_longest = is_key_alone || self.columns.in_flight.width >= NAME_BESIDE_KEY_FROM;
+        let forms = self.chip_forms(key).skip(usize::from(!allows_longest));
         label.with_styled(Rank::Required, self.chip_style(key), forms)
     }
 
     /// Whether the page has several keys to compare, and its whole picture is in view.
     pub(super) fn has_room_for_cards(&self) -> bool {
         let is_wide = self.columns.in_flight.width >= CARD_LANE_COLUMNS;
-        is_wide && self.top == 0 && self.rows_with_cards().is_some_and(|rows| rows <= self.in_view().len())
+        let is_scrolled = self.top > 0;
+        is_wide && !is_scrolled && self.rows_with_cards().is_some_and(|rows| rows <= self.in_view().len())
     }
 
-    /// The rows of the picture with its cards. `None` if there are no keys to compare, or cards would hide a lane.
+    /// The height of the picture with its cards, up to the end of the lesson page or else of the run. `None` if it gets
+    /// no cards: there are fewer than two keys to compare, cards would hide a lane, or a request is a copy.
     fn rows_with_cards(&self) -> Option<usize> {
         let end = self.scene.page_end.unwrap_or(self.scene.until);
         let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
         let is_copy = |row: &KeyRow<'_>| matches!(row.message.payload, Payload::Request { copy_of: Some(_), .. });
+        // A card extends `CARD_MARGIN` rows below its arrow, so the last one may end below the last event.
         let below_cards = rows.last().map_or(0, |row| row.index + CARD_MARGIN + 1);
         let has_cards = rows.len() > 1 && self.diagram.lanes.is_empty() && !rows.iter().any(is_copy);
         has_cards.then(|| self.diagram.rows_until(end).max(below_cards))
@@ -259,7 +268,8 @@ impl Stage<'_> {
             key_type::draw(frame, sign_area, appearance, &sign, style);
             put(frame, (words.x, words.y + 1), forms[0], usize::from(self.columns.in_flight.right() - words.x), style);
         } else if let Some(mut line) = middle(free.iter().copied()) {
-            // A copy's arrow branches off on the left.
+            // A copy's arrow branches off its original about an eighth of the way across. Skipping a sixth keeps the
+            // words clear of that branch. A resend by the SDK counts as a repeat too, and gets the same indent.
             if names::is_repeat(self.scene.trace, second.message.id) {
                 [_, line] = split(line, line.width / 6 + 1);
             }

@@ -90,7 +90,8 @@ impl Stage<'_> {
         self.line_of(self.columns.ledger_text(self.effects_until(index)), index)
     }
 
-    /// Draws a time at the right end of a line, and returns the columns that remain before it.
+    /// Draws a time at the right end of a line, and returns the columns that remain before it. The time is shortened if
+    /// it would leave the entry's words fewer than `needed` columns.
     fn draw_own_time(&self, frame: &mut Frame<'_>, line: Rect, time: Option<String>, needed: usize) -> u16 {
         let Some(time) = time else { return line.width };
         let is_too_long = needed + 1 + time.len() > usize::from(line.width);
@@ -123,7 +124,7 @@ impl Stage<'_> {
         row.effect().is_some_and(|effect| self.scene.trace.ledger()[effect.index()].nth > 1)
     }
 
-    /// The second line of the entry in a row.
+    /// The second line of the entry in a row. The label is empty if that line holds only the entry's own time.
     pub(super) fn second_line(&self, index: usize) -> Option<Label> {
         let entry = self.ledger_entry(index)?;
         entry.second.or_else(|| entry.is_time_below.then(|| self.label()))
@@ -145,6 +146,7 @@ impl Stage<'_> {
         let columns = self.columns.ledger_text(self.effects_until(index)).width.saturating_sub(number_columns);
         let time_columns = self.own_time(index).map_or(0, |time| capped_u16(time.len()) + 1);
         match cell.entry {
+            // `Stood` is an effect that was in the ledger before the run.
             LedgerEntry::Event(EventKind::Stood { charge } | EventKind::Committed { charge, .. }) => {
                 let charge = self.scene.trace.ledger().get(charge.index())?;
                 Some(self.effect_entry(index, charge, columns, time_columns))
@@ -175,6 +177,7 @@ impl Stage<'_> {
         let label = self.label();
         Some(match entry {
             LedgerEntry::Event(event) => self.decision_label(event),
+            // `Seen` is a person's look at the ledger, with the effect that they found, if any.
             LedgerEntry::Seen(Some(id)) => {
                 let id = self.scene.trace.effect_id(id);
                 label.with(StyleRole::Text, [format!("shows {id}"), id])
@@ -197,11 +200,13 @@ impl Stage<'_> {
     /// Marks a request whose effect a log does not record.
     fn unobserved_label(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
+        // A slow request has two rows, and is marked only in the one where it lands.
         if matches!(row.wire?, Wire::Departure(_)) {
             return None;
         }
         let id = self.diagram.message_in(row)?;
         let message = trace.message(id);
+        // Either the log has only one end of the message, or the message arrived and the log has no ledger.
         let is_unobserved = trace.is_unseen(id) || (message.arrives_at().is_some() && !trace.knows_ledger());
         let is_shown_request = row.at <= self.scene.revealed() && matches!(message.payload, Payload::Request { .. });
         if !is_unobserved || !is_shown_request {
@@ -246,6 +251,7 @@ impl Stage<'_> {
                 let forms: &[&str] = if is_tiny { &["seen before", "seen"] } else { &["seen before"] };
                 self.label_with_key(request).with(self.replay_role(request, charge), forms.iter().copied())
             }
+            // The service had saved the key without an effect.
             EventKind::Replayed { charge: None, request } => self.with_fault(
                 self.label_with_key(request),
                 Glyph::Trouble,

@@ -19,6 +19,7 @@ pub(super) const fn is_connection_refusal(message: &Message) -> bool {
 
 /// Whether a message vanishes on its way. A request whose connection is refused never arrives either, but is not lost.
 pub(super) fn is_lost(trace: &Trace, message: &Message) -> bool {
+    // A message is *unseen* if a log recorded only one of its ends, so it may have arrived.
     if message.arrives_at().is_some() || trace.is_unseen(message.id) {
         return false;
     }
@@ -66,6 +67,7 @@ impl Stage<'_> {
         let role = if is_marked { StyleRole::Cursor } else { role };
         // Each agent counts its own requests, so only the agent's name makes the name of one unique.
         let label = match self.operation_name(message.agent) {
+            // The agent that receives this message is named in the same row, so the label starts empty.
             _ if has_sender && !message.is_outbound() => self.label(),
             // The same row of the Agent column has the ID too.
             Some(id) if has_sender => self.label().with_optional(Rank::High, StyleRole::Text, [id]),
@@ -88,6 +90,7 @@ impl Stage<'_> {
         };
         let is_keyless = matches!(message.payload, Payload::Request { key: None, copy_of: None, .. });
         let lacks_key = is_keyless && self.scene.mentions_keys && self.carries_key(message);
+        // A slow request has already said `no key` in the row where it left.
         let remark = (lacks_key && !matches!(wire, Wire::Landing(_))).then_some("no key");
         let remark_role = if role == StyleRole::Dim { role } else { StyleRole::Text };
         label.with(role, words).with_optional(Rank::High, remark_role, remark)

@@ -55,7 +55,9 @@ struct Argument {
     name: Text,
     /// `None` if the call lacks it.
     value: Option<String>,
+    /// The value in the other call. `None` if that call lacks it.
     other: Option<String>,
+    /// Whether the value means nothing without its name, as with a bare `2`. Text and money need none.
     needs_name: bool,
 }
 
@@ -251,6 +253,7 @@ pub(super) fn split_call(words: &str) -> Option<(&str, &str)> {
     tool_of(words)?;
     let call = words.strip_suffix(')')?;
     let mut splits = call.match_indices(", ").map(|(index, comma)| (&call[..index], &call[index + comma.len()..]));
+    // After an odd number of quotes, the comma is inside a string.
     splits.find(|(start, rest)| start.matches('"').count().is_multiple_of(2) && name_and_value(rest).0.is_some())
 }
 

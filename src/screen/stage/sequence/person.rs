@@ -158,7 +158,8 @@ impl Stage<'_> {
         })
     }
 
-    /// Draws an arrow from the person's border to the start of `span`. It passes behind the lanes and the borders.
+    /// Draws an arrow from the person's border to the start of `span`. It passes behind the borders, and behind the
+    /// vertical lines of slow messages.
     fn draw_arrow_of_person(&self, frame: &mut Frame<'_>, span: Rect) {
         let appearance = self.scene.appearance;
         let style = appearance.line_style(ROLE);

@@ -77,6 +77,7 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(Step, String)> {
         let either = changed.map_or_else(|| expired.to_owned(), |changed| format!("{changed} or {expired}"));
         lines.push((Step::Expired, format!("if {either}: {stop}")));
     }
+    // A strategy that fails on a refusal has returned by now, so it needs no such line.
     if run.settings().strategy.on_refused != Reaction::Fail {
         lines.push((Step::RecordFailed, format!("if op was always refused: {}", statement(Reaction::Fail))));
     }
@@ -128,6 +129,7 @@ fn in_doubt(reaction: Reaction) -> Reaction {
 /// A material argument that stands for them all: one that this run changes, or else the amount. `None` if there is
 /// none.
 fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
+    // Without a list of material arguments, all of them are material.
     let Some(material) = &pin.material else { return Some("args".to_owned()) };
     // A retry's arguments can change in two ways: by the strategy's `drift` setting, or by the model's rewording.
     let drift = run.settings().strategy.drift.as_ref().map(|drift| &drift.args);

@@ -161,6 +161,7 @@ impl Stage<'_> {
                 segment.tail = appearance.glyph(Glyph::More);
             }
         } else {
+            // A message that never arrives travels for half the usual latency, and stops short of its receiver.
             let halfway = SimDuration::ms(trace.scenario().network.latency.as_ms() / 2);
             segment.progress = self.progress(message.sent_at, (message.sent_at + halfway).min(self.scene.until));
             segment.head = appearance.glyph(if is_unseen { Glyph::Unsure } else { Glyph::Lost });
@@ -184,6 +185,7 @@ impl Stage<'_> {
                 .buffer_mut()
                 .cell((copy.from, span.y))
                 .is_some_and(|cell| cell.symbol() == appearance.junction(LEFT | RIGHT));
+            // In the original's row, the branch is left out if it would overwrite the label.
             if row > top || is_on_line {
                 let symbol = if row == top { appearance.branch(copy.stroke) } else { appearance.junction(UP | DOWN) };
                 put(frame, (copy.from, span.y), symbol, span.width.into(), appearance.line_style(copy.role));
@@ -236,6 +238,7 @@ impl Stage<'_> {
         if self.is_unread(message) { appearance.glyph(Glyph::Never) } else { appearance.arrowhead(direction(message)) }
     }
 
+    /// How much of this period has been revealed, in thousandths. A period of no length is complete.
     fn progress(&self, from: Time, until: Time) -> u64 {
         (self.scene.revealed_smoothly().since(from).as_ms() * COMPLETE)
             .checked_div(until.since(from).as_ms())
@@ -247,6 +250,7 @@ impl Stage<'_> {
     fn draw_labelled(&self, frame: &mut Frame<'_>, area: Rect, segment: &Segment, label: LineBuilder) {
         let length = if label.width() == 0 { 0 } else { capped_u16(label.width()) + 2 };
         let covered = |cells: u16| u16::try_from(u64::from(cells) * segment.progress / COMPLETE).unwrap_or(cells);
+        // `tip` is the cell of the head, which starts at `nearest`. The label is centred between `left` and `right`.
         let (tip, left, right) = if segment.from < segment.to {
             let left = area.x.max(segment.from + 1);
             let nearest = (left + length).min(area.right() - 1);

@@ -185,6 +185,7 @@ fn on_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period: &Range
         row.agents = agents_after(&diagram, row.at);
     }
 
+    // A lane is the vertical line of a slow message. Its `bottom` is the row in which it lands.
     for lane in &mut diagram.lanes {
         let has_landed = lane.bottom.is_some_and(|bottom| diagram.rows[bottom].at < *period.start());
         let has_not_left = lane.top.is_some_and(|top| diagram.rows[top].at > *period.end());

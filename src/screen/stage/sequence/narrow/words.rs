@@ -26,7 +26,8 @@ use crate::widgets::outcome::reported;
 /// The width inside the borders from which a request's name fits beside its key.
 const NAMED_FROM: u16 = 28;
 
-/// The agent's side of a row: a symbol at the left edge, and words to the right of the lanes.
+/// The agent's side of a row: a symbol at the left edge, and words to the right of the lanes, which are the vertical
+/// lines of slow messages.
 pub(super) struct Words {
     pub(super) symbol: &'static str,
     pub(super) role: StyleRole,

@@ -28,6 +28,7 @@ pub(super) struct Caller {
     written: Option<ArgsId>,
     /// Whether the harness has saved a new record for the current call.
     has_saved: bool,
+    /// Whether the harness's latest step made the call wait for an attempt in flight.
     is_waiting: bool,
 }
 
@@ -93,6 +94,7 @@ impl Builder<'_> {
                     self.rows.set_activity(step.agent, Activity::Waiting { since: step.at });
                 }
             }
+            // If a person decides in this run, their rows take the place of the blocked call's.
             StepKind::Blocks if self.request.script.has_person => state.written = None,
             StepKind::PersonDecides { found, .. } => self.add_decision(step, found),
             StepKind::Refuses(_) | StepKind::Answers(_) | StepKind::Blocks => self.add_unsent_call(step),
@@ -143,6 +145,7 @@ impl Builder<'_> {
 
     /// Whether a call is quoted: if it is scripted, or if arguments can change in this run and it is not a mere repeat.
     fn shows_words(&self, agent: AgentId, call: ModelCall, previous: Option<ArgsId>) -> bool {
+        // A script is only about the first agent, and has one text for each of its first `calls` attempts.
         let is_scripted = agent.index() == 0 && (1..=self.request.script.calls).contains(&(call.attempt as usize));
         let can_change = self.trace.observed().is_some() || changes_arguments(self.trace, agent);
         is_scripted || (can_change && previous != Some(call.args))
@@ -194,8 +197,8 @@ impl Builder<'_> {
                 self.rows.push_actions(rows.map(|row| place(AgentEntry::Record(row))));
                 return Origin::Record { args: sent, is_new };
             }
-            let has_room = trace.agents().len() == 1 && !self.request.script.has_person;
-            if call.is_none() && is_new && pin.sends_once() && has_room {
+            let acts_alone = trace.agents().len() == 1 && !self.request.script.has_person;
+            if call.is_none() && is_new && pin.sends_once() && acts_alone {
                 self.rows.push_action(place(AgentEntry::Asks { is_repeat: false }));
             }
         }
@@ -216,6 +219,7 @@ impl Builder<'_> {
                 self.rows.continue_action(place(AgentEntry::RestOfCall));
             }
         } else if trace.args(sent).map().keys().any(|name| name != "tool") {
+            // A real client's arguments include the tool's name as `tool`, which alone gets no row of arguments.
             self.rows.continue_action(place(AgentEntry::Arguments { args: sent, previous }));
         }
 
