@@ -159,6 +159,7 @@ pub(crate) fn run_with<P: Program>(
 }
 
 fn status_after(signal: i32) -> u8 {
+    // Shells report a process that a signal has ended as 128 plus the signal's number.
     u8::try_from(128 + signal).unwrap_or(u8::MAX)
 }
 

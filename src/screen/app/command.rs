@@ -57,6 +57,7 @@ impl App {
     /// `action` is `None` for an unbound key. A cover that passes the action on is closed here.
     pub(super) fn resolve(&mut self, action: Option<Action>) -> Command {
         let Some(action) = action else { return Command::Nothing };
+        // Quitting, interrupting and suspending work under any cover, and during autoplay (`is_kiosk`).
         if action.control_flow() != ControlFlow::Continue {
             return Command::Act(action);
         }
@@ -68,6 +69,7 @@ impl App {
         }
 
         match self.layer() {
+            // The join screen, which shows the room's address, has up to three keys of its own. Any other closes it.
             Layer::Join if action == Action::Menu && self.workshop.is_some() => {
                 self.overlay = None;
                 Command::Act(action)

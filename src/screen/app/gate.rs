@@ -149,6 +149,7 @@ impl App {
             };
         }
 
+        // A step past the end of a run opens another screen, so a held key has to stop at that end.
         let is_held = source.repeats_within(HELD_WITHIN);
         match command {
             Command::Act(Action::PageForward | Action::Chapter(Forward)) => self.holds_page(),

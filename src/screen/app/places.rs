@@ -300,6 +300,7 @@ impl App {
             return;
         }
         let place = Place::new(view, self.place.grid.clone(), self.place.at);
+        // Changing the stack replaces `why` and pauses the player, but the program may have set both for this screen.
         let why = self.analysis.why.take();
         let player = self.player;
         match self.depth_of(view) {

@@ -75,6 +75,7 @@ impl App {
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
         let quiz = &self.talk.lesson;
         if quiz.workshop_quiz.is_none() {
+            // `is_quiz` holds only while the answers are hidden, so this is the end of their review.
             let is_finished = !quiz.is_quiz() && quiz.is_at_end();
             return (quiz.has_answers() && !is_finished).then_some(Risk::DiscardsQuiz);
         }
@@ -104,6 +105,7 @@ impl App {
             // These stay among the questions of a quiz.
             Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_quiz(),
             Action::Lesson => self.is_on_screen_of(action),
+            // The speaker's note may state the answer. Hiding it is safe, and so is a page without one.
             Action::Notes => self.notes || lesson.note().is_none(),
             _ => action.keeps_answer_hidden(),
         };

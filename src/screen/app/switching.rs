@@ -31,6 +31,7 @@ impl App {
     pub(super) fn switch_run(&mut self, cell: Cell) {
         let was_playing = self.player.playing;
         self.choose(cell);
+        // `choose` has refused a run with too many events.
         if self.grid().chosen != cell {
             return;
         }

@@ -215,6 +215,7 @@ impl App {
             None => Some(self.still()),
         };
 
+        // The lesson would give a quiz's answers away. Only the results of the second quiz release it.
         let withholds_lesson = match lesson.workshop_quiz {
             Some(WorkshopQuiz::Before) => true,
             Some(WorkshopQuiz::After) => lesson.page().kind != PageKind::Results,

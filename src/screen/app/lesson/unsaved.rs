@@ -85,7 +85,10 @@ impl App {
         }
 
         let is_asking = lesson.is_quiz() && lesson.page().kind == PageKind::Question;
+        // `room` means that an audience votes. A single user's answers matter only during a quiz, or if there is a file
+        // for the results (`quiz_out`).
         let answers_matter = lesson.room || is_asking || self.analysis.quiz_out.is_some();
+        // During a quiz from the menu, `lesson` is that quiz, and the talk below it may have votes too.
         let talk = self.main_lesson();
         let has_answers = (answers_matter && lesson.has_answers()) || (talk.room && talk.has_answers());
         // A workshop keeps its answers and its page for the next start.

@@ -18,6 +18,7 @@ pub(super) struct Column {
 impl Column {
     pub(super) fn of_run(run: &RunSpec) -> Self {
         let Policy { strategy, key } = run.policy();
+        // The recipe with another timeout is still the recipe. One with other settings for its key is not.
         let with_usual_timeout = Strategy { timeout: Policy::recipe().strategy.timeout, ..strategy.clone() };
         let is_recipe = Policy::stands_for_recipe(&with_usual_timeout) && *run.with(Parts::pin_key).key() == key;
         Self { strategy, key: (!is_recipe).then_some(key) }

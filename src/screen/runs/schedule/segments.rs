@@ -174,6 +174,7 @@ fn fit(segments: &mut [Segment], pace: &Pace) {
     // Holds give way first, but keep a fifth of the time, so that a long run still has a rhythm.
     let available = pace.longest.saturating_sub(fixed);
     let fitted_holding = holding.min(available.saturating_sub(moving).max(available / 5));
+    // A short run is slowed towards the pace's shortest time, but to no less than half its speed.
     let stretched = pace.shortest.saturating_sub(fixed + holding).clamp(moving, moving * 2);
     let fitted_moving = stretched.min(available.saturating_sub(fitted_holding));
 

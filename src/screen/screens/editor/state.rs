@@ -45,6 +45,7 @@ pub struct Edit {
     custom_values: Vec<(String, Value)>,
     rows: Vec<Row>,
     pub cursor: usize,
+    /// The text of the field, while the user is typing it.
     pub typed: Option<String>,
     /// Whether `typed` is still the old value, which the next character replaces.
     pub(crate) is_selected: bool,
@@ -265,6 +266,7 @@ impl Edit {
     /// another timeout becomes `naive-retry-edited`, and gets its name back if the timeout is restored.
     fn read(&self, mut document: Value) -> Result<RunSpec, EditError> {
         key_options::adapt(&mut document, self.spec());
+        // A challenge edits only one `part`, which keeps its name.
         let renamable: &[&str] = if self.part.is_empty() { &NAMED } else { &[] };
         for &part in renamable {
             let now = &mut document[part];

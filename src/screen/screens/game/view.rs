@@ -51,6 +51,7 @@ pub(crate) struct GameInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
     pub(crate) state: &'a GameState,
     pub(crate) title: String,
+    /// The fewest tricks that win.
     /// `None` until it is known, and if the goal is impossible.
     pub(crate) par: Option<usize>,
     pub(crate) grade: Option<&'a Grade>,

@@ -152,6 +152,7 @@ pub(super) fn cause(trace: &Trace) -> String {
         }
     }
 
+    // If a slow request made the last duplicate, say how slow, unless the explanation already points at that request.
     let duplicate = world.ledger.iter().rfind(|charge| charge.nth > 1);
     if let Some(request) = duplicate.and_then(|charge| charge.request).map(|id| trace.message(id))
         && let Some(arrival) = request.arrives_at()
@@ -191,6 +192,7 @@ fn margin(fixed: &RunSpec) -> Option<String> {
 
 fn is_safe_if_sent_once(run: &RunSpec) -> bool {
     let once = run.with(|parts| {
+        // A key with no lifetime is never resent.
         let pin = Pin { key_lifetime: SimDuration::ZERO, ..Pin::for_run(parts) };
         parts.set_key(KeySource::Pinned(pin));
     });

@@ -50,6 +50,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
         Layout::vertical([Constraint::Fill(1), Constraint::Length(capped_u16(legend.len()))]).areas(body);
     write_all(frame, below, &legend);
     let [left, right] = chrome::list_and_description(frame, body, appearance);
+    // The list is beside the description, and not above it.
     if left.y == right.y {
         draw_tall_list(frame, left, appearance, &listed, cases.choice);
     } else {

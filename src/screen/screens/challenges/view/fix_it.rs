@@ -57,6 +57,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     view.announce(Topic::Goal, &format!("{title}. {}", challenge.ask));
 
     let scene = scene(view);
+    // A grade has a score only if the challenge is solved.
     if let Some(grade) = open.judged.as_ref().filter(|grade| grade.score.is_some()) {
         return result::win(input, grade).draw(frame, body, view, &scene);
     }

@@ -71,6 +71,7 @@ fn fields(schema: &'static Value, object: Option<&Map<String, Value>>, pointer: 
         .sort_by_key(|(name, _)| LEADING_FIELDS.split(' ').position(|first| first == *name).unwrap_or(usize::MAX));
 
     for (name, property) in properties {
+        // A JSON pointer escapes these two characters.
         let pointer = format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"));
         if METADATA_FIELDS.contains(&pointer.as_str()) {
             continue;

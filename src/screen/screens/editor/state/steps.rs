@@ -55,6 +55,7 @@ pub(super) fn ahead(row: &Row, way: StepDirection) -> Vec<Value> {
 
 fn next(row: &Row, now: &Value, way: StepDirection) -> Option<Value> {
     let may_be_absent = row.kind == RowKind::Optional && row.default.is_none();
+    // Several remembered objects can be of one kind, so look for the exact value first.
     let is_it = |kind: &ValueKind| matches!(kind, ValueKind::Composite(custom) if custom == now);
     let index =
         row.accepts.iter().position(is_it).or_else(|| row.accepts.iter().position(|kind| is_of_kind(kind, now)));

@@ -49,6 +49,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
     let area = skip_rows(area, Setting::ALL.len());
     let columns = columns_in(area);
 
+    // `latest` is `None` before the first result, and `Some(None)` if the search is too large to start.
     let findings = search.task.latest.as_ref().and_then(Option::as_ref);
     let notes = notes(search, input, columns);
     let SearchStatus { headline, mut lines } = status(appearance, search, &target, columns);
@@ -232,6 +233,7 @@ fn other_harm(findings: &Findings, conclusion: &Conclusion) -> impl Iterator<Ite
 
 fn progress_bar(appearance: Appearance, (done, of): (usize, usize), label: &str, columns: usize) -> Line<'static> {
     let room = columns.saturating_sub(width(label) + 8).min(60);
+    // In thousandths.
     let part = (done * 1_000).checked_div(of).unwrap_or(0) as u64;
     let words = LineBuilder::new(appearance).bar(StyleRole::Request, room, part, Glyph::TimerFull, Glyph::TimerEmpty);
     words.text(StyleRole::Text, format!(" {:>3} % {label}", part / 10)).line()

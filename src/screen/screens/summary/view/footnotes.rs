@@ -43,6 +43,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
         text.add(priority, wrapped(appearance, StyleRole::Title, &totals(input, columns), columns));
     }
 
+    // The *final pane* is the lesson's last summary.
     if !input.view.is_lesson_page() || input.is_final_pane() {
         text.add(Priority::High, other_outcomes(input, columns));
         let score = page::score(appearance, input.lesson, columns);
@@ -62,6 +63,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     }
 
     text.add(Priority::Required, page::notes(input, columns, page::NOTE_ROWS));
+    // The first row is the blank one above. If nothing follows it, a second blank row is not needed.
     if text.rows() > 1 {
         text.add(Priority::Low, [Line::default()]);
     }
