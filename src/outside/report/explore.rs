@@ -79,7 +79,8 @@ fn is_complete(search: &Exploration<'_>) -> bool {
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
     let assumed = Assumptions::of(search);
     if let Some(failure) = failure {
-        let problem = if never_takes_effect(failure) { NEVER_WORKS.to_owned() } else { format!("it can {}", harm_of(failure)) };
+        let problem =
+            if never_takes_effect(failure) { NEVER_WORKS.to_owned() } else { format!("it can {}", harm_of(failure)) };
         report.line(format!("FAIL {subject}: {problem}."));
         assumptions::add_failed(report, &assumed);
         if search.bounds().faults == 0 {
