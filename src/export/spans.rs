@@ -72,6 +72,7 @@ pub fn spans(trace: &Trace) -> Vec<Span> {
 fn task_spans(trace: &Trace) -> Vec<Span> {
     let mut spans = Vec::new();
     for (id, agent) in trace.agents().zip(trace.agent_results()) {
+        // In a run that was observed instead of simulated, the client may have reported somewhere else.
         let is_unheard = agent.report.is_none() && trace.misses_report();
         let report = if is_unheard { "not known".to_owned() } else { agent.said() };
         let outcome = match agent.kind {
@@ -185,6 +186,7 @@ impl SpanBuilder<'_> {
             Some((at, AttemptEnd::Answered(answer))) => (at, answer.status(), error(answer)),
             Some((at, AttemptEnd::TimedOut)) => (at, None, Some(format!("attempt {attempt} timed out"))),
             Some((at, AttemptEnd::Abandoned)) => (at, None, Some(CRASHED.to_owned())),
+            // The trace has no end for this attempt.
             None => (times_out_at.unwrap_or(task_end).min(task_end), None, None),
         };
 
@@ -252,6 +254,7 @@ impl SpanBuilder<'_> {
         }
         self.spans[span].facts = vec![("message", id.number().to_string())];
         self.spans[span].error = match message.delivery {
+            // A message is *unseen* if only one of its ends was observed, which does not prove that it was lost.
             Delivery::Lost if !self.trace.is_unseen(id) => Some("lost on the way".to_owned()),
             Delivery::Arrives(arrives) if arrives > end => Some("never landed".to_owned()),
             Delivery::Lost | Delivery::Arrives(_) => None,

@@ -218,6 +218,7 @@ impl ChallengeSpec {
     fn judge_fix(&self, spec: &RunSpec) -> Submission {
         let crash = |of: &Scenario| of.strategy.crash.as_ref().map(|crash| (crash.at, crash.resume_after));
         let given = crash(self.spec.settings());
+        // Otherwise the player could pass by removing the crash, or by moving it to a harmless moment.
         if given.is_some() && crash(spec.settings()) != given {
             return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
         }
@@ -349,6 +350,7 @@ impl ChallengeSpec {
 
     /// The score of a policy, as the predicate of a sentence.
     fn describe(&self, score: Score) -> String {
+        // If the rules offer circumstances or key lifetimes, the score counts *cases*: combinations of moves.
         let unit = if self.rules.has_choices() { "case" } else { "run" };
         let asks = match score.escalations {
             0 => "never asks a person".to_owned(),

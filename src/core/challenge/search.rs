@@ -32,6 +32,7 @@ impl Moves {
     /// One clause for each move.
     pub(super) fn describe(&self, task: &Task) -> String {
         let mut clauses: Vec<String> = self.circumstances.iter().map(|one| one.describe(task)).collect();
+        // Mention the absence of faults only if there is nothing else to say.
         if clauses.is_empty() || !self.plan.is_empty() {
             clauses.push(self.plan.describe());
         }

@@ -82,7 +82,8 @@ pub fn fails_over_key(trace: &Trace) -> bool {
 /// Whether a task is left undone only because the service replays a stored error.
 pub fn fails_over_stored_error(trace: &Trace) -> bool {
     let forgetful = trace.spec().with(|parts| parts.plain.contract.stores = StoredOutcomes::Successes);
-    trace.observed().is_none() && trace.worst() != OutcomeKind::Right && is_at_worst(&forgetful, OutcomeKind::Right)
+    let is_simulated = trace.observed().is_none();
+    is_simulated && trace.worst() != OutcomeKind::Right && is_at_worst(&forgetful, OutcomeKind::Right)
 }
 
 /// Separates the changes without which the run stays wrong from the others.

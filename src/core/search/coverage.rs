@@ -174,6 +174,7 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
     let has_crash = was_tried(|trigger| matches!(trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
         || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
         || bounds.kinds.contains(&FaultKind::Crash);
+    // A `drift` lists the arguments that change in a retry. An empty one only says that the key is hashed.
     let has_new_words = strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty())
         || spec.rewording().is_some()
         || was_tried(|trigger| trigger == Trigger::Rewording);
@@ -218,6 +219,7 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
         CircumstanceKind::SecondWorker => Some("a second worker"),
         CircumstanceKind::TurnRepeats => Some("a repeated turn"),
         CircumstanceKind::Rejected => Some("rejections"),
+        // A person decides about a record, which only a pinned key has.
         CircumstanceKind::PersonDecides => spec.key().pin().map(|_| "a person's decision"),
         // The first four describe another client or service. The others are crashes, rewordings or more faults.
         CircumstanceKind::LongerTimeout

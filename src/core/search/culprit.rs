@@ -65,6 +65,7 @@ impl Culprit {
     pub(super) fn is_circumstance(self, spec: &RunSpec) -> bool {
         match self {
             Self::Lease(_) => false,
+            // An agent that a circumstance adds is numbered after the file's own.
             Self::Agents(one, other) => one.max(other).index() > spec.plain().others.len(),
             Self::Timeout(agent) => round_trip(spec.plain()) <= timeout_of(spec.settings(), agent),
         }

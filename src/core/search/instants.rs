@@ -80,6 +80,7 @@ impl Sweep {
                 self.here.clear();
                 run(at, &mut self.here);
             }
+            // A crossing need not change the events, for example if it is that of a cancelled timer.
             let extends_range = !is_known && same_shape(&self.before, &self.here);
             let mut last = at;
             if at < until {

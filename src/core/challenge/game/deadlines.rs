@@ -124,6 +124,7 @@ fn of_agents(trace: &Trace, past: &[Event]) -> BTreeMap<AgentId, Deadline> {
                 (until, DeadlineKind::BackoffEnds(agent))
             }
             EventKind::HarnessCrashed { until } => (until, DeadlineKind::Restart(agent)),
+            // An arrival at the service leaves the agent waiting. Only an arrival at the agent ends its timer.
             EventKind::Arrived(id) if trace.message(id).is_outbound() => continue,
             any_event!(Arrived | TimedOut | LookupTimedOut | Reported) => {
                 timers.remove(&agent);

@@ -63,10 +63,11 @@ impl Game {
         Ok(game)
     }
 
+    /// The moves that turn a circumstance on or off before the run. Turning one off needs no trick.
     fn switches(&self) -> impl Iterator<Item = Move> {
         let rules = self.challenge.rules();
-        let has_room = self.tricks() < rules.moves as usize;
-        (0..rules.circumstances.len()).map(Move::Switch).filter(move |switch| has_room || self.has_played(*switch))
+        let can_turn_on = self.tricks() < rules.moves as usize;
+        (0..rules.circumstances.len()).map(Move::Switch).filter(move |switch| can_turn_on || self.has_played(*switch))
     }
 
     /// Whether the rules offer a trick, and the player has one left.
@@ -80,6 +81,7 @@ impl Game {
         }
         let is_fault = |played: &&Played| matches!(played.made, Move::Trick(trick) if trick.is_fault());
         let faults = self.played.iter().filter(is_fault).count();
+        // With less latency, a message has no halfway point at which the game could stop for a fault.
         faults < self.challenge.challenge().faults.get() as usize && self.latency() >= LATENCY_MIN
     }
 
@@ -119,7 +121,9 @@ impl Game {
         // released at the same instant, would arrive first, although it was let through second.
         let would_overtake =
             |other: &Message| other.id > held.id && other.arrives_at() == Some(arrival) && self.is_decided(other);
+        // A message is held halfway. If it were released at that same instant, it would arrive on time.
         let is_late = held.sent_at + self.first_half() < self.now;
+        // At `Idle`, nothing else happens until a message is released, so that must always be possible.
         self.stop == Stop::Idle || (is_late && !self.trace.messages().any(would_overtake))
     }
 
@@ -167,6 +171,7 @@ impl Game {
     /// The circumstance of a trick, as early as it can happen without changing what the player has seen.
     fn circumstance_now(&self, trick: Trick) -> Option<Circumstance> {
         let now = self.now.since(Time::ZERO);
+        // `second_half` is half the latency: the time from a message's stop to its arrival.
         let soon = now + self.second_half();
         let mut circumstance = self.challenge.rules().circumstance_of(trick)?.clone();
         match &mut circumstance {

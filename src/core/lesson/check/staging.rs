@@ -211,7 +211,7 @@ impl Resolver {
         }
         let texts = beat.title.iter().chain(paragraphs).chain(&beat.link);
         let limit = limits::TEXT_PAGE;
-        // A bar has a row for its label.
+        // A bar takes two rows, one of them for its label.
         let rows = texts.map(|text| limit.rows_of(text)).sum::<usize>() + 2 * beat.bars.len();
         if rows > limit.rows {
             let message = format!("{rows} lines of {} columns, but only {} fit", limit.columns, limit.rows);

@@ -63,7 +63,8 @@ impl Changes {
         changes
     }
 
-    /// The changes after which the file passes the safety check, whose requests may be slower than the file's own.
+    /// The changes after which the file passes the safety check. That tries the policy under many faults, so its
+    /// requests may be slower than the file's own.
     pub fn for_check(file: &RunSpec) -> Self {
         Self { client: client::recipe_for_check(file), ..Self::of(file) }
     }
@@ -171,6 +172,7 @@ impl Changes {
         self.reason_to_send_once()?;
         let service = self.service.iter().copied().map(FixChange::Service);
         let changed = applied(&self.run, &self.of_client().chain(service).collect::<Vec<_>>());
+        // `longest` is `None` if keys never expire. The default lifetime then applies.
         let lifetime = lifetime::longest(&changed).unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
         if lifetime.is_zero() { None } else { Some(FixChange::Client(ClientChange::Resend(lifetime))) }
     }

@@ -30,7 +30,8 @@ pub(crate) enum ClientChange {
     Resend(SimDuration),
     /// Even a request without faults outlasts the timeout.
     RaiseTimeout(SimDuration),
-    /// A retry changes the amount or the like. If no earlier request was sent, even a record lets that through.
+    /// Stops a retry from changing a material argument. A record is not enough: if the first attempt cannot connect, it
+    /// had no effect, so the record accepts a retry for another amount as a correction.
     KeepArguments,
     /// The key is pinned already, but the model's words count as material.
     StateMaterial,
@@ -68,7 +69,8 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     changes
 }
 
-/// Like [`recipe`], with the changes that only the runs of the safety check need.
+/// Like [`recipe`], for the *safety check*, which tries the policy under many faults besides the file's own. There, a
+/// changed retry may be the first to take effect, and a slower request may need a person to wait longer.
 pub(super) fn recipe_for_check(run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe(run);
     changes.extend(lacking(run, vec![ClientChange::KeepArguments]));
@@ -90,10 +92,12 @@ fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
     };
 
     let timeout = LONG_TIMEOUT.max(processing + processing).max(round_trip);
+    // A file cannot state a timeout above `MAX`, so none would help with a longer round trip.
     let is_needed = round_trip <= SimDuration::MAX && strategies(run).any(is_impatient);
     is_needed.then(|| timeout.min(SimDuration::MAX))
 }
 
+/// The recipe for a service that keeps keys long enough for a resend. `lifetime` is `None` if they never expire.
 fn with_keys(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> {
     use ClientChange::{EscalateAtEnd, PinKey, RepeatKeyInSdk, StateLifetime, StateMaterial, StopIfRefused};
     let mut changes = vec![PinKey];
@@ -121,6 +125,7 @@ fn beside_sending_once(run: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{DropLookupByKey, EscalateFailedLookup, TurnOffSdk};
     let mut changes = vec![TurnOffSdk, DropLookupByKey];
     let pinned = run.with(|parts| ClientChange::SendOnce.apply(parts));
+    // `EscalateFailedLookup` applies only to a lookup by key, which `DropLookupByKey` has removed.
     changes.extend(honest_reports(&pinned).into_iter().filter(|change| *change != EscalateFailedLookup));
     lacking(run, changes)
 }
@@ -170,17 +175,19 @@ impl ClientChange {
     }
 
     fn change_each_agent(self, parts: &mut Parts) {
-        let recipe = Pin::for_run(parts);
+        let advised_pin = Pin::for_run(parts);
+        // The arguments that hold only the model's words, such as a description. An amount is never among them.
         let mut wording = reworded_arguments(parts);
-        wording.retain(|name| !recipe.is_material(name));
+        wording.retain(|name| !advised_pin.is_material(name));
 
         parts.change_policies(|strategy, key| {
             if matches!(self, Self::PinKey | Self::SendOnce) && key.pin().is_none() {
                 pin_key(strategy);
+                // The sentence of `SendOnce` already says to ask a person, so that is part of this change.
                 if self == Self::SendOnce {
                     strategy.on_exhausted = OnExhausted::Escalate;
                 }
-                *key = KeySource::Pinned(recipe.clone());
+                *key = KeySource::Pinned(advised_pin.clone());
             }
             match (self, key) {
                 (Self::SendOnce, KeySource::Pinned(pin)) => pin.key_lifetime = SimDuration::ZERO,
@@ -191,7 +198,8 @@ impl ClientChange {
                 (Self::StateMaterial, KeySource::Pinned(pin)) if wording.iter().any(|name| pin.is_material(name)) => {
                     match &mut pin.material {
                         Some(names) => names.retain(|name| !wording.contains(name)),
-                        None => pin.material.clone_from(&recipe.material),
+                        // Without a list, every argument is material, including the model's words.
+                        None => pin.material.clone_from(&advised_pin.material),
                     }
                 }
                 _ => self.change_retries(strategy),
@@ -277,8 +285,9 @@ fn reworded_arguments(parts: &Parts) -> Vec<String> {
     if let Some(own) = parts.rewording() {
         names.extend(own.retry().keys().cloned());
     }
-    // If an SDK's resend cannot connect, the record concludes that the attempt had no effect. A reworded material
-    // argument then gets a new key. So with an SDK, allow for a rewording even if the file has none.
+    // Suppose that a request charges, its response is lost, and the SDK's resend cannot connect. The record sees only
+    // that last error, and concludes that nothing has happened. If the model's words are material, a reworded retry
+    // then gets a new key and charges again. So with an SDK, allow for a rewording even if the file has none.
     if parts.policies().any(|(strategy, _)| strategy.transport.is_some()) {
         names.extend(Rewording::of(&parts.plain.task).retry().keys().cloned());
     }
@@ -297,6 +306,7 @@ fn with_changes(run: &RunSpec, changes: &[ClientChange]) -> RunSpec {
 /// Prepares a strategy for a record. The model may still change the arguments, but the key no longer follows them.
 fn pin_key(strategy: &mut Strategy) {
     strategy.key = KeyPolicy::PerIntent;
+    // A drift without arguments serves only to say that the key is hashed, which it no longer is.
     strategy.drift.take_if(|drift| drift.args.is_empty());
     if let Some(drift) = &mut strategy.drift {
         drift.key_follows = false;
@@ -309,14 +319,15 @@ fn pin_key(strategy: &mut Strategy) {
 /// Removes every material argument from the drift of each strategy.
 fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.plain.tasks().into_iter().cloned().collect();
-    let is_material = |name: &str, value: &Value| {
+    let is_material_change = |name: &str, value: &Value| {
         tasks.iter().any(|task| task.is_material(name) && task.args.map().get(name).is_some_and(|own| own != value))
     };
     for strategy in parts.plain.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
-        let before = drift.args.len();
-        drift.args.retain(|name, value| !is_material(name, value));
-        strategy.drift.take_if(|drift| drift.args.is_empty() && before > 0);
+        let had_arguments = !drift.args.is_empty();
+        drift.args.retain(|name, value| !is_material_change(name, value));
+        // Keep a drift that was empty from the start, because that is how a strategy says that its key is hashed.
+        strategy.drift.take_if(|drift| drift.args.is_empty() && had_arguments);
     }
 }
 

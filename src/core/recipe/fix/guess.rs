@@ -61,7 +61,9 @@ impl Unsettled {
         }
 
         let response_is_final = match self {
+            // If a conflict can also mean "still in progress", the first request may yet fail and free the key.
             Self::Conflict => contract.repeat == Repeat::Conflict && contract.in_progress != InProgress::Conflict,
+            // A service that stores errors under the key replays the same error to every retry.
             Self::ServerError => contract.stores == StoredOutcomes::Everything,
             Self::Timeout | Self::BrokenConnection | Self::Unavailable => false,
         };

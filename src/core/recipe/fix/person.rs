@@ -19,6 +19,7 @@ pub(super) fn needed_wait(run: &RunSpec) -> Option<SimDuration> {
         .any(|step| matches!(step.what, StepKind::PersonDecides { found: None, is_accepted: true }));
     let duration = |message: &Message| {
         let Payload::Request { copy_of, .. } = message.payload else { return None };
+        // A copy counts from the time at which the client sent its original.
         let sent_at = copy_of.map_or(message.sent_at, |original| trace.message(original).sent_at);
         Some(message.arrives_at()?.since(sent_at) + run.settings().contract.processing)
     };

@@ -32,9 +32,9 @@ pub(crate) fn lacking(run: &RunSpec) -> impl Iterator<Item = ServiceChange> {
 
 /// Whether a delayed request can arrive after the first key has expired. Messages can arrive until the `horizon` after
 /// the last report, so a run of 90 s with a horizon of 10 min outlasts a retention of 5 min.
-fn outlasts(recipe: &RunSpec, retention: SimDuration) -> bool {
+fn outlasts(fixed: &RunSpec, retention: SimDuration) -> bool {
     // No run lasts longer than the one in which every attempt waits in vain.
-    let longest = without_faults(recipe).with(|parts| {
+    let longest = without_faults(fixed).with(|parts| {
         ClientChange::Resend(Pin::KEY_LIFETIME).apply(parts);
         parts.add(Circumstance::NoResponses);
         for strategy in parts.plain.strategies_mut() {
@@ -43,7 +43,8 @@ fn outlasts(recipe: &RunSpec, retention: SimDuration) -> bool {
             strategy.backoff.jitter = Jitter::None;
         }
     });
-    longest.simulate().ok().is_none_or(|run| run.end().since(Time::ZERO) + recipe.settings().horizon >= retention)
+    // A run with too many events to simulate counts as outlasting the retention.
+    longest.simulate().ok().is_none_or(|run| run.end().since(Time::ZERO) + fixed.settings().horizon >= retention)
 }
 
 fn without_faults(run: &RunSpec) -> RunSpec {
@@ -52,23 +53,25 @@ fn without_faults(run: &RunSpec) -> RunSpec {
 
 impl ServiceChange {
     /// Whether a fault can turn the lack of this guarantee into harm, although the client follows the recipe.
-    pub(super) fn removes_a_risk(self, recipe: &RunSpec) -> bool {
-        let contract = &recipe.settings().contract;
+    /// `fixed` is the run with that client.
+    pub(super) fn removes_a_risk(self, fixed: &RunSpec) -> bool {
+        let contract = &fixed.settings().contract;
         match self {
             Self::HonourKeys | Self::LockKey => true,
-            Self::KeepKeys => contract.retention.limit().is_some_and(|retention| outlasts(recipe, retention)),
+            Self::KeepKeys => contract.retention.limit().is_some_and(|retention| outlasts(fixed, retention)),
             Self::HoldLock => {
                 let assumed = if contract.in_progress == InProgress::BothRun { OVERLAP } else { SimDuration::ZERO };
-                !contract.lock.holds(slow_processing(recipe.settings()).max(assumed))
+                !contract.lock.holds(slow_processing(fixed.settings()).max(assumed))
             }
             // A crash can leave an effect without its key (`After`), or a key without its effect. The second does harm
             // only if the service answers a retry of that key with a success.
             Self::SaveAtomically => {
                 contract.recorded == KeyRecording::After || contract.unfinished == UnfinishedKey::Success
             }
+            // This counts only if the client needs the replay to complete even without a fault.
             Self::ReplayResponse => {
                 let completes = |run: &RunSpec| run.simulate().is_ok_and(|run| run.worst() == OutcomeKind::Right);
-                let faultless = without_faults(recipe);
+                let faultless = without_faults(fixed);
                 !completes(&faultless) && completes(&faultless.with(|parts| self.apply(parts)))
             }
         }

@@ -96,6 +96,7 @@ struct Trial<'a> {
 
 impl Trial<'_> {
     fn causes(&self) -> Vec<AssumptionKind> {
+        // Nothing is left to explain, for example because the origin of each duplicate already does.
         if self.is_cured_by(&[]) {
             return Vec::new();
         }
@@ -122,6 +123,7 @@ impl Trial<'_> {
         let changed = self.run.with(|parts| holding.iter().for_each(|kind| kind.enforce(parts)));
         let Ok(run) = changed.simulate() else { return false };
         if is_duplicate(self.harm) {
+            // A duplicate that its origin explains may remain, because the trial is only about the others.
             duplicate::all_in(&run).into_iter().all(|duplicate| !explanations(duplicate, self.assumptions).is_empty())
         } else {
             !JudgedRun::with_arguments(run).kinds.contains(&self.harm)
@@ -154,6 +156,7 @@ impl AssumptionKind {
 
     /// Whether the policy broke in a `witness`: a run that was built so that this assumption does not hold.
     pub(super) fn is_broken_in(self, witness: &JudgedRun) -> bool {
+        // Only a client that never takes effect has `RequestsAccepted`, so it is broken without any harm.
         self == Self::RequestsAccepted || witness.kinds.iter().any(|kind| self.can_cause(*kind))
     }
 
@@ -175,11 +178,13 @@ impl AssumptionKind {
             }),
             Self::CompletedIsTrue => change_strategies(parts, |strategy| escalate(strategy, Reaction::Completed)),
             Self::FailedIsTrue => change_strategies(parts, |strategy| {
+                // This assumption does not cover "failed" after a refusal, so that reaction stays.
                 let on_refused = strategy.on_refused;
                 escalate(strategy, Reaction::Fail);
                 strategy.on_refused = on_refused;
             }),
             Self::ResendsConnect => {
+                // A record takes a refused connection as proof of no effect, but a reset leaves the outcome open.
                 let faults = parts.plain.fault.plan.calls.iter_mut();
                 for fault in faults.filter(|fault| fault.request == RequestDelivery::Refused) {
                     fault.request = RequestDelivery::Once(MessageDelivery::Reset);
@@ -210,7 +215,8 @@ fn remove(parts: &mut Parts, kinds: &[CircumstanceKind]) {
 /// agents would give the rest the wrong keys.
 fn remove_workers(parts: &mut Parts) {
     let plain = &mut parts.plain;
-    if plain.tasks().len() <= plain.others.len() {
+    let agents_share_task = plain.tasks().len() <= plain.others.len();
+    if agents_share_task {
         plain.others.clear();
     }
 }

@@ -70,6 +70,7 @@ pub(super) struct Client {
     pub(super) compares_arguments: bool,
     /// The reaction to each setback that can occur.
     pub(super) reactions: Vec<(Setback, Reaction)>,
+    /// The report after an unsuccessful last attempt.
     pub(super) at_end: Reaction,
 }
 
@@ -83,6 +84,7 @@ pub(super) struct Sdk {
 
 #[derive(Debug)]
 pub(super) struct Service {
+    /// How long it keeps a key. `None` if keys never expire.
     pub(super) retention: Option<SimDuration>,
     pub(super) locking: Locking,
     pub(super) refuses_other_arguments: bool,
@@ -90,6 +92,7 @@ pub(super) struct Service {
     pub(super) is_hurt_by_crash: bool,
     pub(super) processing: SimDuration,
     pub(super) lookups_work: bool,
+    /// How long an effect stays invisible to lookups.
     pub(super) lag: SimDuration,
 }
 
@@ -157,6 +160,7 @@ impl Profile {
     /// Whether changed arguments get another key.
     pub(super) fn key_follows_arguments(&self) -> bool {
         let follows_drift = self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
+        // A `per-intent` key that follows the drift counts as hashed already. An `after-first` key does not.
         self.source().is_hashed() || (follows_drift && *self.source() == KeySource::AfterFirst)
     }
 
@@ -286,6 +290,7 @@ impl Client {
         Self {
             attempts,
             timeout: *timeout,
+            // One timeout is for the request, and one for the lookup.
             longest_attempt: *timeout + *timeout + longest_pause + *verify_after + service.lag,
             sdk: transport.as_ref().and_then(|transport| Sdk::of(transport, *timeout)),
             drift: drift.clone().filter(is_reached),
@@ -310,6 +315,7 @@ impl Sdk {
     fn of(transport: &Transport, attempt_timeout: SimDuration) -> Option<Self> {
         let Transport { retries, timeout, backoff, repeats_key, retry_on } = transport;
         let may_hide_effect = |trigger| match trigger {
+            // The SDK's timeout causes a resend only if it fires before the attempt ends.
             RetryTrigger::Timeout => *timeout < attempt_timeout,
             RetryTrigger::Reset | RetryTrigger::Conflict | RetryTrigger::ServerError => true,
             RetryTrigger::TooMany => false,

@@ -58,6 +58,7 @@ pub(super) fn rows(agent: &Profile) -> Vec<Row> {
 }
 
 fn no_hidden_effect(agent: &Profile) -> Option<Row> {
+    // A repeat is *new* if the service cannot recognise it, so it duplicates an effect that the client has missed.
     let retry_is_new = agent.client.attempts > 1 && !agent.sends_once() && agent.key < KeyScope::Run;
     let resend_is_new = agent.client.sdk.is_some_and(|sdk| !sdk.repeats_key || agent.key < KeyScope::Attempt);
     (retry_is_new || resend_is_new)
@@ -65,6 +66,7 @@ fn no_hidden_effect(agent: &Profile) -> Option<Row> {
 }
 
 fn started_once(agent: &Profile) -> Option<Row> {
+    // A client that sends once needs no key for this, because its record blocks the second start.
     let clause = "no second worker, repeated turn or restart without saved state starts the operation again";
     (agent.key < KeyScope::Operation && !agent.sends_once()).then(|| Row::new(AssumptionKind::StartedOnce, clause))
 }
@@ -79,6 +81,7 @@ fn same_arguments(agent: &Profile) -> Option<Row> {
     let trusts_refusal =
         agent.service.refuses_other_arguments && agent.client.reactions.contains(&(Setback::Refusal, Reaction::Fail));
     let is_needed = match agent.source() {
+        // The first two share no key between attempts anyway, and a record resends the first arguments.
         KeySource::None | KeySource::PerAttempt | KeySource::Pinned(_) => false,
         // Without a record, `per-intent` may be computed from the arguments.
         KeySource::PerIntent | KeySource::Hashed | KeySource::HashedWithId => true,

@@ -78,6 +78,7 @@ fn changed_retries(agent: &Profile) -> Vec<Witness> {
     }
 
     let is_hashed = agent.source().is_hashed();
+    // The trigger names the run in a report: "a reworded retry", or just "a test of an assumption".
     let trigger = if is_hashed && agent.rewording.is_none() { Trigger::Rewording } else { Trigger::Witness };
     let is_ordinary = agent.key_follows_arguments() || agent.rewording.is_some();
     all.extend(reworded(agent, &agent.alone).map(|run| run.reported_as(trigger).ordinary_if(is_ordinary)));
@@ -122,6 +123,7 @@ fn changed_first_effects(agent: &Profile) -> Vec<Witness> {
 /// The number of calls with the first arguments, if an SDK resends none and if it resends all.
 fn calls_before_change(agent: &Profile) -> Vec<u32> {
     let drifts_after = agent.client.drift.as_ref().map(|drift| drift.from_attempt.get() - 1);
+    // A rewording changes the arguments after one attempt.
     let attempts = agent.rewording.as_ref().map(|_| 1).into_iter().chain(drifts_after);
     let mut counts: Vec<u32> =
         attempts.flat_map(|count| [count, count * agent.client.requests_per_attempt()]).collect();
@@ -139,9 +141,11 @@ fn second_operations(agent: &Profile) -> Vec<Witness> {
     let mut all = Vec::from(starts.map(|at| starting(at).reported_as(trigger)));
 
     // One operation has no effect, and then finds the other's. Call 2 is the second operation's first.
+    // A lookup can see the first operation's effect from `visible_at` on.
     let visible_at = round_trip + agent.service.lag + SECOND;
     let is_soon = visible_at <= agent.alone.settings().horizon;
     let last_call = 1 + agent.client.requests_per_attempt();
+    // Calls 3 to `last_call` are the SDK's resends of call 1, which have to fail too.
     let first_fails = |fault| starting(MOMENT).on(1, fault).on_each(3..=last_call, fault);
     all.extend(NO_EFFECT.map(first_fails));
     all.push(first_fails(RateLimit(visible_at)).ordinary_if(is_soon));
@@ -180,10 +184,12 @@ fn refused_resends(agent: &Profile) -> Vec<Witness> {
             all.push(first.clone().on_all_from(2, refusal).without_lookups());
             for last_call in first_and_last(2, agent.client.requests_per_attempt()) {
                 let refused = first.clone().on_each(2..=last_call, refusal);
+                // The record now holds that nothing has happened, so a reworded call may get a new key.
                 all.extend([refused.clone(), refused.clone().with(rewording.clone())]);
                 all.push(with_worker(refused.with(rewording.clone()), agent.client.timeout + MOMENT));
             }
 
+            // Such a record also restarts the key's lifetime, so a late worker sends a key that has expired.
             let Some(retention) = agent.service.retention else { continue };
             for last_call in first_and_last(agent.client.attempts + 1, most_calls(agent)) {
                 all.push(with_worker(first.clone().on_each(2..=last_call, refusal), retention + agent.client.timeout));
@@ -193,7 +199,9 @@ fn refused_resends(agent: &Profile) -> Vec<Witness> {
     all
 }
 
+/// The runs in which the agent is refused until it reports "failed", and a later worker makes that report false.
 fn workers_after_failure(agent: &Profile) -> Vec<Witness> {
+    // The agent may give up after one attempt or after all, each with or without the SDK's resends.
     let counts = [1, agent.client.requests_per_attempt(), agent.client.attempts, most_calls(agent)];
     let mut all = Vec::new();
     for refusal in refusals(agent) {
@@ -208,6 +216,7 @@ fn refusals(agent: &Profile) -> impl Iterator<Item = Injection> {
     std::iter::once(RefusedConnection).chain(agent.sends_once().then_some(RateLimit(SECOND)))
 }
 
+/// The runs with all of the file's agents, two of which make different keys for one operation.
 fn rival_workers(agent: &Profile) -> Vec<Witness> {
     let file = Witness::of_spec(agent.file.clone());
     vec![file.clone(), file.on(1, LostResponse)]
@@ -248,6 +257,7 @@ fn expired_keys(agent: &Profile) -> Vec<Witness> {
     all
 }
 
+/// The run in which a copy arrives as the lock on its key expires, while the original is still being processed.
 fn long_work(agent: &Profile) -> Vec<Witness> {
     let Locking::For(lock) = agent.service.locking else { return Vec::new() };
     vec![slow(agent, lock + SECOND).on(1, Copy(lock)).ordinary_if(usual_work(agent) > lock)]

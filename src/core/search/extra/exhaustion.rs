@@ -50,6 +50,7 @@ pub(in crate::search) fn describe(plan: &FaultPlan) -> String {
     if !is_abridged(plan) {
         return plan.describe();
     }
+    // Call 1 has its own fault, and call 2 shows the fault of all later calls.
     let start = FaultPlan { calls: plan.calls[..2].to_vec(), ..FaultPlan::default() };
     let lookups = if plan.lookups.is_empty() { "" } else { "; every lookup is lost" };
     let last = plan.calls.iter().map(|fault| fault.call.get()).max().unwrap_or(0);

@@ -58,6 +58,7 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
             coverage.hazards.extend(Hazard::all_in(plan));
 
             let known = results.len();
+            // Keep separate examples of harm that the client can prevent, and of harm that only the service can.
             let needs_service = priority::needs_service(settings, plan);
             results.extend(tally.kinds(&participants).map(|kind| (kind, needs_service)));
             if results.len() > known {
@@ -114,6 +115,7 @@ fn single_faults(spec: &RunSpec, bounds: &Bounds, target: Call) -> Vec<FaultPlan
     let mut plans = Vec::new();
     for hazard in Hazard::VARIANTS {
         let delays = match hazard {
+            // The bounds can rule these two out, as `--no-copies` does for the first.
             Hazard::Copy if !bounds.kinds.contains(&FaultKind::Copied) => continue,
             Hazard::LateRequest if !bounds.kinds.contains(&FaultKind::RequestLate) => continue,
             Hazard::Copy => delays(COPY_DELAY),
