@@ -303,6 +303,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             }
         }
 
+        // The run has waited for those messages, so it ends at the horizon and not at its last event.
         if never_landed > 0 {
             self.now = self.now.max(self.reported_at + self.scenario.horizon);
         }

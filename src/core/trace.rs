@@ -459,6 +459,7 @@ impl Trace {
     pub fn learn_args(&mut self, args: Args) -> ArgsId {
         let id = ArgsId(self.args_known());
         let task = (self.scenario().task.id.clone(), self.scenario().task.tool.clone());
+        // This is always `Some`, because `args_known` has just filled it.
         if let Some(names) = self.names.get_mut() {
             names.args.push(NamedArgs::new(args, task));
         }

@@ -98,7 +98,7 @@ impl Question {
 
         let circumstance = match (kind, rewording, time_to_retry(run)) {
             (CircumstanceKind::Rewording, Some(rewording), _) => Circumstance::Rewording(rewording.clone()),
-            // The key has to expire before the retry arrives.
+            // The key has to expire before the retry arrives, so it lasts two thirds of that time at most.
             (CircumstanceKind::KeyExpiry, _, Some(time)) => {
                 Circumstance::KeyExpiry(time.min(scenario.strategy.timeout).scaled(2, 3))
             }
@@ -167,7 +167,9 @@ fn is_already_so(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) ->
     let task = &run.scenario().task;
 
     match circumstance {
+        // A file can also state a rewording as its strategy's `drift`, which changes the arguments of a retry.
         Circumstance::Rewording(_) => rewording_in(spec.plain()).is_some(),
+        // A fault may cause the 500 already, but this circumstance also makes the service store and replay it.
         Circumstance::ErrorAfterEffect => has_same_settings && has_error_after_first_effect(run),
         Circumstance::NoResponses => loses_every_response(run),
         Circumstance::TurnRepeats(_) | Circumstance::Rejected | Circumstance::PersonDecides(_) => {
@@ -175,6 +177,7 @@ fn is_already_so(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) ->
         }
         Circumstance::SecondWorker(_) => other_tasks.any(|other| other.id == task.id),
         Circumstance::SecondOperation(_) => other_tasks.any(|other| other.is_second_operation_of(task)),
+        // A crash at another time is a different case, to which the restart would be added.
         Circumstance::Restart { crash, .. } => {
             has_restart(run) && run.scenario().strategy.crash.as_ref().is_some_and(|own| own.overlaps(crash))
         }
@@ -191,7 +194,7 @@ fn has_error_after_first_effect(run: &Trace) -> bool {
     run.events().iter().any(|event| matches!(event.what, EventKind::Failed { request, .. } if Some(request) == first))
 }
 
-/// Whether the fault plan has lost each response of a run that has several.
+/// Whether the fault plan has lost each response of a run that has several. A single one is only `lost-ack`.
 fn loses_every_response(run: &Trace) -> bool {
     let responses = || run.messages().filter(|message| message.answers().is_some());
     responses().count() > 1 && responses().all(|response| response.arrives_at().is_none())

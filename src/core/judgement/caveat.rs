@@ -33,7 +33,8 @@ pub struct LateRequest {
     pub outcome: Option<OutcomeKind>,
 }
 
-/// The caveat of a simulated run, if it has one. A run that is wrong anyway has none.
+/// The caveat of a simulated run, if it has one. A run that is wrong anyway has none, and nor has an *observed* run,
+/// which was recorded from a real client.
 pub fn of_run(trace: &Trace) -> Option<Caveat> {
     if trace.observed().is_some() || Judgement::of(trace.worst()) == Judgement::Wrong {
         return None;
@@ -63,6 +64,7 @@ pub fn late_request(trace: &Trace) -> Option<LateRequest> {
         return None;
     }
 
+    // `whole` is the same run, continued until every message has arrived.
     let Ok(whole) = trace.spec().with_horizon_for(ENDLESS).simulate() else {
         return Some(LateRequest { horizon, outcome: None });
     };
@@ -98,6 +100,7 @@ pub fn other_arguments(trace: &Trace) -> Option<ChargeId> {
     if trace.observed().is_some() {
         return None;
     }
+    // A charge without a task was in the ledger before the run.
     let mut own = trace.ledger().iter().filter(|charge| charge.task.is_some());
     let other = own.find(|charge| is_beyond_rewording(trace.task_of(charge.agent), trace.args_of(charge)));
     other.map(|charge| charge.id)

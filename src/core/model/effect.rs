@@ -201,6 +201,7 @@ impl Effect {
             [] if usual.iter().all(|name| map.contains_key(*name)) => usual.to_vec(),
             names => names.iter().map(|name| &**name).collect(),
         };
+        // Without any names, all arguments are compared.
         map.iter().filter(|(name, _)| names.is_empty() || names.contains(&name.as_str())).collect()
     }
 

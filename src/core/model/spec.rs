@@ -105,6 +105,8 @@ impl RunSpec {
             flat.set_key_of(agent, parts.key_of(agent).clone());
         }
 
+        // Two kinds are not in the settings, and so must stay: those that no field can hold, such as `no-responses`,
+        // and those whose agent did not fit into the run.
         let left_out = self.left_out();
         let stays = |one: &&Circumstance| one.is_rule(&self.settings) || left_out.contains(one);
         flat.circumstances = parts.circumstances.iter().filter(stays).cloned().collect();
@@ -212,6 +214,7 @@ pub(crate) fn rename_changed_presets(scenario: &mut Scenario) {
     }
 
     for strategy in scenario.strategies_mut().filter(|strategy| is_changed_preset(&**strategy)) {
+        // A name without hyphens, such as `guard`, equals its title, and so needs a prefix.
         let title = strategy.title();
         strategy.name = Text::new(&if title == *strategy.name { format!("changed {title}") } else { title });
     }

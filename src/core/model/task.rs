@@ -108,6 +108,7 @@ impl Task {
     /// The operation after this one. It has the next ID, also in each argument that holds the ID.
     pub(crate) fn next_operation(&self) -> Self {
         let id = Name::new(&successor(&self.id)).or_else(|_| Name::new("next-operation")).expect("a short name");
+        // An amount of 4900 is not the ID, even in the operation `invoice-4900`.
         let arguments = self.args.map().iter().filter(|(name, _)| *name != "amountCents");
         let changes = arguments.filter_map(|(name, value)| Some((name.clone(), self.with_next_id(value)?))).collect();
         Self { args: self.args.patched(&changes).unwrap_or_else(|_| self.args.clone()), id, ..self.clone() }

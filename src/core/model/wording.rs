@@ -69,6 +69,7 @@ impl Wordings {
     fn added(task: &Task, is_payment: bool) -> Self {
         let noun = last_word(&task.effect().noun);
         let values = texts(task).filter(|(name, text)| !text.is_empty() && *name != "currency");
+        // The subject is a name or a title if the task has one (`false` sorts first), and else its first text.
         let (first, retry) = match values.min_by_key(|(name, _)| !ends_with_any(name, &["name", "title"])) {
             _ if is_payment => ("March invoice".to_owned(), "Bill for March".to_owned()),
             Some((_, subject)) => (format!("{subject} {noun}"), format!("{} for {subject}", capital(noun))),
@@ -140,6 +141,7 @@ pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
     if ends_with_any(name, &MESSAGES) || ends_with_any(name, &HEADINGS) {
         return true;
     }
+    // "3 March" and "4 March" have spaces like prose, but other digits give another meaning.
     let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
     let is_prose = old.contains(' ') || new.contains(' ');
     is_prose && digits(old) == digits(new) && !["customer", "currency"].contains(&name)

@@ -74,6 +74,7 @@ pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative
     });
     let mut all = changed.collect::<Result<Vec<Alternative>, AlternativesError>>()?;
 
+    // The current run needs an entry even if no alternative matches it. A copy, for example, can only be lost.
     if !all.iter().any(Alternative::is_present) {
         all.push(Alternative::present(trace, "is unchanged".to_owned()));
     }

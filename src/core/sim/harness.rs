@@ -85,6 +85,7 @@ impl<R: Recorder> Run<'_, R> {
         match strategy.key {
             KeyPolicy::None => None,
             KeyPolicy::PerAttempt => Some(Key::Attempt(self.id, agent.attempt + 1)),
+            // `nth` counts the attempts that the agent remembers, so at 0 the next one is its first.
             KeyPolicy::AfterFirst if agent.nth() == 0 => None,
             KeyPolicy::PerIntent | KeyPolicy::AfterFirst => Some(intent),
             KeyPolicy::PerRun => Some(Key::Run(self.id, agent.run)),
@@ -137,6 +138,7 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     pub(super) fn on_response(&mut self, message: MessageId, call: u32, answer: Response) {
+        // The agent no longer waits for this call, as after a timeout or a crash.
         if self.agent.phase != Phase::Attempting(call) {
             return self.record(self.id, EventKind::ArrivedToNobody(message));
         }
@@ -242,6 +244,7 @@ impl<R: Recorder> Run<'_, R> {
             Verify::None => return self.next_attempt(),
             Verify::LookAlike => look_alike(None),
             Verify::LookAlikeSince => look_alike(Some(began_at)),
+            // An attempt without a key leaves nothing to look up.
             Verify::ByKey => key.map(LookupQuery::Key),
         };
 
@@ -415,7 +418,8 @@ impl<R: Recorder> Run<'_, R> {
             return self.start_attempt();
         }
 
-        // Waits that were pending before the crash still apply.
+        // Waits that were pending before the crash still apply. `pauses_until` is `None` if the crash came during an
+        // attempt, before its backoff had begun.
         let until = self.agent.pauses_until.unwrap_or_else(|| self.earliest_lookup(now.max(self.agent.resends_at)));
         if until > now && !strategy.ends_after(nth) { self.pause_until(until) } else { self.verify_or_retry() }
     }

@@ -375,6 +375,7 @@ impl Live {
 
         let Some(open) = self.open.get_mut(&call) else { return };
         open.lost = self.journal.lost_answer.or(open.lost);
+        // After one lost response, a copy of the request may still bring another.
         if self.journal.lost && !self.is_in_flight(call) {
             self.outgoing.push_back(Outgoing::Lost { call });
         }
@@ -411,6 +412,7 @@ impl Live {
         let names = if let Some(Some(task)) = self.assigned_tasks.get(index) {
             [Some(TaskName::Assigned(*task)), None]
         } else if self.upstream.is_some() {
+            // Here, `Key::Intent` only serves as a name for the arguments.
             [key.map(TaskName::Key), Some(TaskName::Key(Key::Intent(args)))]
         } else {
             [Some(TaskName::Customer(payee(self.journal.trace.args(args).map()))), None]

@@ -39,6 +39,7 @@ impl<R: Recorder> Run<'_, R> {
     /// A response acknowledges a leased request and stops its redelivery. A connection error does not.
     #[inline]
     pub(super) fn acknowledge(&mut self, call: u32, answer: Response) {
+        // The empty queue is only a shortcut: it holds no lease to end.
         if self.state.queue.is_empty() || matches!(answer, Response::Broken { .. }) {
             return;
         }

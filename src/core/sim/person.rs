@@ -17,6 +17,7 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn ask_person(&mut self) {
         let Some(rules) = self.rules else { return };
         let Some(wait) = rules.person_waits else { return };
+        // Only a pinned key has a record to resolve.
         if rules.of(self.id).key.pin().is_none() {
             return;
         }
@@ -60,6 +61,7 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     fn run_again(&mut self) {
+        // An agent with a crash or a repeated turn ahead of it still counts as active.
         if self.agent.wakes_at == Agent::NEVER {
             self.active_agents += 1;
         }

@@ -103,6 +103,7 @@ impl Record {
     /// the service may refuse it. `is_same_write` means that the call has the record's material arguments.
     pub(super) fn needs_new_key(&self, call: OnceCall, is_same_write: bool) -> bool {
         match self.state {
+            // A call that has sent or waited for this key is not new, and gets the failure as its answer.
             RecordState::Failed => call.known_key != Some(self.key),
             RecordState::Ready => !is_same_write,
             RecordState::Sending | RecordState::Unknown | RecordState::Completed => false,
@@ -195,6 +196,7 @@ impl Record {
         if self.state == RecordState::Completed || is_in_flight || listed != self.version(now) {
             return false; // R3, R4: an attempt has taken effect, or may do so unseen by the person.
         }
+        // A ready record already says that nothing has taken effect, so it stays as it is.
         if self.state != RecordState::Ready {
             *self = Self { state: RecordState::Failed, ..Self::new(self.key, self.args) }; // R5
         }

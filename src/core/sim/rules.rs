@@ -78,6 +78,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// When the current agent, which is reporting now, runs its operation again.
     #[cold]
     pub(super) fn time_of_repeated_turn(&self) -> Option<Time> {
+        // Only the first agent repeats its turn, and only once.
         let is_due = self.id == AgentId::default() && !self.state.shared.has_repeated_turn;
         if is_due { Some(self.rules?.turn_repeats_at?.max(self.now)) } else { None }
     }
@@ -92,6 +93,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.agent.wait(Phase::Down, self.now);
         self.record(self.id, EventKind::HarnessCrashed { until: self.now });
 
+        // A repeated turn is a new run of the agent, so it generates a new `per-run` key.
         let key_kept = self.spec.strategy.key != KeyPolicy::PerRun;
         let progress_kept = false;
         self.resume_with(key_kept, progress_kept);

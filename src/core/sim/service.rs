@@ -73,6 +73,7 @@ impl<R: Recorder> Run<'_, R> {
             }
             StoreDecision::Refuse(refusal) => self.refuse(agent, request, call, refusal),
             StoreDecision::Hold(until) => {
+                // `None` if the earlier request has crashed and its lock never expires. This one then waits forever.
                 if let Some(at) = until {
                     self.state.queue.push(ScheduledEvent { at, agent, message: request, what: Step::Again(call) });
                 }
@@ -95,6 +96,8 @@ impl<R: Recorder> Run<'_, R> {
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(pending);
         let charge = self.state.store.commit(LedgerRow { look_alike: Some(look_alike), at: Some(self.now), key });
+        // Note the first effect for a person who may look later. The list is empty in a run that has neither a
+        // circumstance nor a pinned or hashed key.
         if let Some(operation) = self.state.shared.operations.get_mut(task.index()) {
             operation.effect.get_or_insert(charge);
         }

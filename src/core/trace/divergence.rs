@@ -192,6 +192,7 @@ pub(crate) type Observable = (AgentId, EventKind, Option<Payload>);
 /// event with no observable effect.
 pub(crate) fn observable(event: &Event, payload: impl Fn(MessageId) -> Payload) -> Option<Observable> {
     let mut what = event.what;
+    // A copy of a request is left out when it is sent, because nobody can notice it before it arrives.
     let carried = match &mut what {
         EventKind::Sent(Message {
             payload: Payload::Request { copy_of: Some(_), .. } | Payload::Notice { .. },

@@ -138,6 +138,7 @@ impl State {
             service_event!() | EventKind::Replayed { .. } | EventKind::NothingToRead { .. } => {}
         }
 
+        // A lost message never arrives, so it leaves the list when its agent stops waiting for it.
         if !self.lost.is_empty() {
             let lost = std::mem::take(&mut self.lost);
             self.lost = lost.into_iter().filter(|id| self.awaits(log.message(*id))).collect();

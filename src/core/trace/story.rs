@@ -201,6 +201,7 @@ fn duplicate_note(trace: &Trace, event: &Event, charge: ChargeId) -> String {
 
     let task = trace.task_of(event.agent);
     let for_task = match trace.scenario().tasks().len() {
+        // A real client can have tasks that the scenario does not list, so there is no ID to show.
         1 if trace.has_more_tasks() => " for its task".to_owned(),
         1 => String::new(),
         _ => format!(" for {}", task.id),
@@ -215,18 +216,18 @@ fn attempt_started(
     timeout: Option<SimDuration>,
     vocabulary: &impl Vocabulary,
 ) -> String {
-    let mut equipment = Vec::new();
+    let mut details = Vec::new();
     if let Some(name) = key.and_then(|key| vocabulary.key(key)) {
-        equipment.push(format!("idempotency key {name}"));
+        details.push(format!("idempotency key {name}"));
     } else if key.is_some() || vocabulary.mentions_missing_key() {
-        equipment.push(with_key(trace, key));
+        details.push(with_key(trace, key));
     }
-    equipment.extend(timeout.map(|timeout| format!("a {} timeout", timeout.human())));
+    details.extend(timeout.map(|timeout| format!("a {} timeout", timeout.human())));
 
-    if equipment.is_empty() {
+    if details.is_empty() {
         return format!("Attempt {attempt} starts.");
     }
-    format!("Attempt {attempt} starts with {}.", equipment.join(" and "))
+    format!("Attempt {attempt} starts with {}.", details.join(" and "))
 }
 
 /// Narrates a lookup's read, including any charge that it missed.
@@ -239,6 +240,7 @@ fn read(trace: &Trace, event: &Event, found: Option<ChargeId>, lag: SimDuration)
     } else if lag <= event.at.since(Time::ZERO) {
         format!("The lookup reads the ledger as it was {} earlier (at {})", lag.human(), event.at.back(lag))
     } else {
+        // That was before the start of the run, for which the clock has no time.
         format!("The lookup reads the ledger as it was {} earlier", lag.human())
     };
 
@@ -290,6 +292,7 @@ fn crashed(trace: &Trace, event: &Event, request: MessageId, key_recorded: bool)
     format!("The service crashes on {}. {left} No response is sent.", trace.message_label(request))
 }
 
+/// Narrates a success without a request. It comes from the record of a pinned key, or else from the client's cache.
 fn remembered(trace: &Trace, event: &Event) -> String {
     if let Some(clause) = steps::unsent_call(trace, event.agent, event.at).and_then(|step| step.clause(trace)) {
         return capital(&clause) + ".";

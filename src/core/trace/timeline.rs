@@ -145,6 +145,7 @@ impl Timeline {
         self.attempts.reserve(attempts);
         self.ledger.reserve(attempts);
         self.service_actions.reserve(attempts);
+        // Each attempt is two actions: its start and its backoff.
         if let [only] = &mut self.agent_actions[..] {
             only.reserve(2 * attempts);
         }
@@ -207,12 +208,14 @@ impl Timeline {
             EventKind::Failed { request, replayed } => {
                 self.add_service_action(at, place, Prominence::Major);
                 self.unlock(at, request);
+                // Such a service stores a new error under its key. A replay does not extend the retention.
                 if !replayed && contract.stores == StoredOutcomes::Everything {
                     self.keep_key(log, at, request, contract);
                 }
             }
             EventKind::ServiceCrashed { request, key_recorded } => {
                 self.add_service_action(at, place, Prominence::Major);
+                // The crash has left a key that looks like a request in progress, so its lock stays.
                 if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
                     self.lock(log, at, request, contract);
                 } else {

@@ -20,6 +20,7 @@ impl Trace {
             return warnings;
         }
 
+        // A charge without a task was in the ledger before the run.
         let mut new_charges = self.ledger().iter().filter(|charge| charge.task.is_some());
         if let Some(charge) = new_charges.find(|charge| *self.args(charge.args) != self.task_of(charge.agent).args) {
             warnings.push(format!("The arguments of {} differ from those of its task.", self.effect_id(charge.id)));
@@ -98,6 +99,7 @@ impl Trace {
 
         // Only for simulated runs: an unobserved response may have been lost.
         if has_response_fault && self.observed().is_none() {
+            // The trace logs a connection error as a response, but the response's fault does not apply to it.
             let gets_connection_error =
                 matches!(fault.request, RequestDelivery::Refused | RequestDelivery::Once(MessageDelivery::Reset));
             if gets_connection_error || !self.is_answered(is_target) {
@@ -137,6 +139,7 @@ impl Trace {
             let is_partly_injected = has_request_fault || (has_response_fault && self.is_answered(is_target));
             return Some(warning(subject(is_partly_injected), "it never reaches a running service"));
         }
+        // A reset lookup is answered by a connection error, to which the response's fault does not apply.
         if has_response_fault && (fault.request == MessageDelivery::Reset || !self.is_answered(is_target)) {
             return Some(warning(subject(has_request_fault || has_service_fault), "there is no response to it"));
         }

@@ -23,7 +23,8 @@ impl Rewording {
         let is_payment = task.effect().is_charge() && task.args.customer().is_some();
         let words = Wordings::of(task, is_payment);
         let mut rewording = Self::to(task, words.patch(&words.retry));
-        // `Wordings` trims the text, but an argument that the task has must stay as it is.
+        // `first` is empty if the task lacks the argument, which then gets generated words. Otherwise, the task's own
+        // text must stay, because `words.first` is a trimmed copy of it.
         if rewording.first.is_empty() {
             rewording.first = words.patch(&words.first);
         }

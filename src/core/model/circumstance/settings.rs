@@ -2,6 +2,9 @@
 //!
 //! Some change a value: `key-expires` shortens the contract's retention. Others add to what the file has:
 //! `second-worker` adds an agent, unless the file has the very same one already.
+//!
+//! Agent 0 is the first agent, and agent 1 is `others[0]`. If the `strategy` or `task` of another agent is `None`, it
+//! inherits that of the first. A crash is a field of a strategy, so it is inherited too.
 
 use super::Circumstance;
 use crate::model::contract::{Keys, Retention, StoredOutcomes};
@@ -13,7 +16,8 @@ use crate::model::{Scenario, SimDuration, Strategy, Task};
 pub(in crate::model) struct TooManyAgents;
 
 impl Circumstance {
-    /// Whether the simulator evaluates it as it runs, because the `settings` of its run do not say it all.
+    /// Whether it is a *rule*: a circumstance that the simulator must apply as it runs, because no field of `settings`
+    /// can hold it. For example, no field says "lose every response", but `key-expires` is only a short retention.
     pub(in crate::model) fn is_rule(&self, settings: &Scenario) -> bool {
         match self {
             Self::Rewording(_)
@@ -22,6 +26,7 @@ impl Circumstance {
             | Self::Rejected
             | Self::NoResponses
             | Self::PersonDecides(_) => true,
+            // A restart normally becomes the strategy's `crash`. It is a rule only if another crash has that field.
             Self::Restart { .. } => self.second_crash_of(0, settings).is_some(),
             Self::LongerTimeout(_)
             | Self::NoRetry
@@ -33,13 +38,17 @@ impl Circumstance {
         }
     }
 
-    /// The crash of a restart, if it hits this agent at another time than the crash of its strategy. A strategy can
-    /// hold only one.
+    /// The crash of this restart, if the agent's strategy could not take it, because a strategy holds only one.
+    ///
+    /// For example, the file has a crash at 60 s, and `agent-restarts` adds one at 3 s. This returns the latter. It is
+    /// `None` if the restart spares this agent, or is in its strategy already.
     pub(crate) fn second_crash_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
         let Self::Restart { crash, hits_all } = self else { return None };
+        // A restart always hits the first agent. With `hits_all`, it also hits those that inherit its strategy.
         let is_hit = agent == 0 || (*hits_all && settings.others[agent - 1].strategy.is_none());
         let (_, strategy, _) = settings.agent_settings(agent);
         let own = strategy.crash.as_ref()?;
+        // If the two overlap, `add_crash` has stored the restart as `own`, or merged it into that.
         if is_hit && !own.overlaps(crash) { Some(crash) } else { None }
     }
 
@@ -76,6 +85,7 @@ impl Circumstance {
             Self::SlowService(processing) => {
                 scenario.contract.processing = scenario.contract.processing.max(processing);
             }
+            // The simulator injects the 500. This makes the service store it, and replay it to a retry with that key.
             Self::ErrorAfterEffect => scenario.contract.stores = StoredOutcomes::Everything,
             Self::TurnRepeats(_) | Self::Rejected | Self::NoResponses | Self::PersonDecides(_) => {}
         }
@@ -92,6 +102,7 @@ fn wait_longer(strategy: &mut Strategy, timeout: SimDuration) {
 
 fn send_once(strategy: &mut Strategy) {
     strategy.max_attempts = Attempts::new(1);
+    // The transport is an SDK below the agent, which would resend by itself.
     strategy.transport = None;
     // Otherwise, a timeout would be reported as a failure.
     strategy.on_exhausted = OnExhausted::Escalate;
@@ -115,6 +126,7 @@ fn add_operation(scenario: &mut Scenario, starts_at: SimDuration) -> Result<(), 
         return Ok(());
     }
 
+    // After `task-42`, take the first of `task-43`, `task-44` and so on that no agent has yet.
     let tasks = scenario.tasks();
     let operations = std::iter::successors(Some(scenario.task.next_operation()), |task| Some(task.next_operation()));
     let new = operations.take(Scenario::AGENTS_MAX).find(|new| tasks.iter().all(|task| task.id != new.id));
@@ -135,14 +147,19 @@ fn add_agent(scenario: &mut Scenario, starts_at: SimDuration, task: Option<Task>
     Ok(())
 }
 
+/// Crashes the first agent. With `hits_all`, also crashes those that follow its strategy and have started by then.
 fn restart(scenario: &mut Scenario, plain: &Scenario, crash: &Crash, hits_all: bool) {
     for (index, other) in scenario.others.iter_mut().enumerate() {
-        let shares_policy = plain.others.get(index).is_none_or(|stated| stated.strategy.is_none());
-        let is_hit = hits_all && shares_policy && other.starts_at <= crash.at;
+        // This asks `plain`, because `add_agent` may have given an agent a copy of the first one's strategy. An agent
+        // that `plain` lacks was added by a circumstance, and always follows the first.
+        let follows_first = plain.others.get(index).is_none_or(|stated| stated.strategy.is_none());
+        let is_hit = hits_all && follows_first && other.starts_at <= crash.at;
         match &mut other.strategy {
+            // It has such a copy, so it would not inherit the restart.
             Some(own) if is_hit => add_crash(own, crash),
-            // Without a strategy of its own, it would inherit the restart.
+            // It must be spared, so it gets a copy of the strategy from before the restart is added.
             None if !is_hit => other.strategy = Some(scenario.strategy.clone()),
+            // Either its own strategy spares it, or it inherits the restart below.
             Some(_) | None => {}
         }
     }
@@ -150,7 +167,7 @@ fn restart(scenario: &mut Scenario, plain: &Scenario, crash: &Crash, hits_all: b
 }
 
 fn add_crash(strategy: &mut Strategy, crash: &Crash) {
-    // A pinned key is in a database, and a hashed key is computed again.
+    // `PerIntent` also stands for pinned and hashed keys. No crash loses those: they are saved, or computed again.
     let key = if strategy.key == KeyPolicy::PerIntent { Survival::Kept } else { crash.key };
     let added = Crash { key, ..*crash };
     match &mut strategy.crash {

@@ -126,6 +126,7 @@ impl Contract {
         }
     }
 
+    /// The full description mentions a concurrent retry only if processing takes time, so that requests can overlap.
     fn add_concurrency_clauses(&self, clauses: &mut Clauses) {
         if self.processing > SimDuration::ZERO {
             let outcome = match self.in_progress {

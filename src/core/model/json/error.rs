@@ -256,6 +256,7 @@ fn nearest<'a>(name: &str, allowed: &[&'a str]) -> Option<&'a str> {
         return None;
     }
     let lower = name.to_lowercase();
+    // Allow one typing error for every three characters, and at least one.
     let near = allowed
         .iter()
         .map(|candidate| (strsim::damerau_levenshtein(&lower, &candidate.to_lowercase()), candidate))

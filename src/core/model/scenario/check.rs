@@ -39,6 +39,7 @@ impl Scenario {
     fn check_expect(&self, refuse: &mut impl FnMut(&str, String), expect: &Expect) {
         let found = expect.agents.len();
         let agents = 1 + self.others.len();
+        // An empty list means that the file expects nothing of single agents.
         if found != 0 && found != agents {
             refuse("expect.agents", format!("found {found} outcomes, allowed: {agents}, one for each agent"));
         }

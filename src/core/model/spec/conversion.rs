@@ -57,6 +57,7 @@ impl RunSpec {
             }
         }
 
+        // With a key lifetime of zero, the record blocks a resend after a timeout, and the agent reports unknown.
         if self.key().pin().is_some_and(Pin::sends_once) {
             scenario.strategy.max_attempts = Attempts::new(1);
             scenario.strategy.on_exhausted = OnExhausted::Escalate;
@@ -72,12 +73,14 @@ impl RunSpec {
 }
 
 fn add_drift(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
+    // A pinned key resends its saved arguments. So does `per-intent` without a drift.
     let sends_new_words = key.pin().is_none() && key.decides_rewording(strategy);
     if *key == KeySource::Hashed {
         strategy.drift.get_or_insert_with(Drift::unchanged).key_follows = true;
     }
     if sends_new_words && let Some(rewording) = rewording {
         let drift = strategy.drift.get_or_insert_with(Drift::unchanged);
+        // A strategy holds only one drift, so the file's own takes precedence over the rewording.
         if drift.args.is_empty() {
             drift.args.clone_from(rewording.retry());
         }

@@ -30,6 +30,7 @@ pub struct Setup {
 impl std::fmt::Display for Setup {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}; {}", self.key, self.service)?;
+        // Under `keys-ignored`, "the service ignores keys" would otherwise appear twice.
         let mut others = self.circumstances.iter().filter(|clause| **clause != self.service);
         others.try_for_each(|clause| write!(f, "; {clause}"))
     }
@@ -75,7 +76,8 @@ impl RunSpec {
         let key = self.key_of(agent);
         // A `drift` changes the arguments of a retry, and says whether the key changes too. Whatever it says, a hashed
         // key does change, and a pinned key does not.
-        if !key.is_plain() {
+        let is_pinned_or_hashed = !key.is_plain();
+        if is_pinned_or_hashed {
             strategy.drift = strategy.drift.map(|drift| Drift { key_follows: key.is_hashed(), ..drift });
         }
         let sentence = |habit: Habit| match habit {

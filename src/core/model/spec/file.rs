@@ -153,6 +153,7 @@ impl From<StrategyFile> for PolicyFile {
         let key = match file.key {
             KeySource::Pinned(_) => KeySource::Pinned(pin),
             KeySource::Hashed => KeySource::Hashed,
+            // The word alone is not enough: `per-intent` with `drift.keyFollows` is a key source of its own.
             _ => KeySource::of(&strategy).clone(),
         };
         Self { policy: Policy { strategy, key }, is_preset: false, misplaced }

@@ -123,6 +123,7 @@ impl Strategy {
             }
         }
         if let Some(drift) = &self.drift {
+            // A drift changes the arguments of a retry. One without arguments only says that the key is hashed.
             habits.push(if drift.args.is_empty() && drift.key_follows {
                 Habit::KeyWouldFollowArguments
             } else {

@@ -58,7 +58,8 @@ impl Topic {
     }
 }
 
-/// The paragraphs of [`of`](super::of).
+/// The paragraphs of [`of`](super::of). `with_future` adds those that give away the end: the outcome, the fault, and
+/// the warnings about the finished run.
 pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
     let scenario = trace.scenario();
     let mut all = Vec::new();
@@ -140,6 +141,7 @@ fn agents(trace: &Trace) -> Vec<(Topic, String)> {
     let mut all = Vec::new();
     for agent in trace.agents() {
         let task = trace.task_of(agent);
+        // `None` for the first agent, which has no entry in `others`.
         let other = agent.index().checked_sub(1).map(|n| &scenario.others[n]);
         let who = capital(&agent.to_string());
         let starts = other.map_or_else(String::new, |other| format!("{who} starts at {}: ", other.starts_at.human()));

@@ -18,6 +18,7 @@ impl Live {
     pub fn last_request_due(&self) -> Option<Time> {
         let next = self.state.queue.soonest()?;
         let due = self.journal.last_request_due;
+        // When a lease ends, a queue delivers its request again. That copy is not sent yet, so `due` lacks it.
         let is_pending = next.at <= due || matches!(next.what, Step::LeaseEnds { .. });
         if is_pending { Some(due.max(next.at)) } else { None }
     }
@@ -37,6 +38,7 @@ impl Live {
     /// Ends the run, fast-forwarding through the events up to and including `horizon`.
     pub fn finish(&mut self, horizon: Time) {
         self.finish_with(horizon, |live| {
+            // With the mock service, a task is missing if a call has asked for it and it has no charge.
             if live.upstream.is_none() {
                 let calls = (1..).take(live.calls());
                 let requested: BTreeSet<TaskName> = calls.flat_map(|call| live.names_of(call)).collect();

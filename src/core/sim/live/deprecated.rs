@@ -125,14 +125,14 @@ impl Live {
             }
         }
         named.iter().any(|((task, _), names)| names.len() > self.charged_each()[task.index()] as usize)
-            || (self.charges().is_empty() && self.heuristics.owed.iter().any(|(.., is_open)| !is_open))
+            || (self.charges().is_empty() && self.heuristics.owed.iter().any(|(.., is_ambiguous)| !is_ambiguous))
     }
 
     /// A call's tool or route, without ids.
     fn kind(&self, call: u32) -> String {
         let tool = self.journal.trace.args(self.state.calls[call as usize - 1].args).map().get("tool").map(plain);
-        let is_said = |part: &&str| !part.contains(|letter: char| letter.is_ascii_digit());
-        tool.unwrap_or_default().split('/').filter(is_said).collect()
+        let has_no_digit = |part: &&str| !part.contains(|letter: char| letter.is_ascii_digit());
+        tool.unwrap_or_default().split('/').filter(has_no_digit).collect()
     }
 
     /// Marks the verdict unknown if a failed call may have been retried with another payload.
@@ -149,11 +149,11 @@ impl Live {
             }
         }
         // A call took effect, its task never saw a success, and a new task for the same tool began after it ended.
-        let is_left = |(call, _, then): &(u32, bool, usize)| {
+        let may_be_retried = |(call, _, then): &(u32, bool, usize)| {
             let task = self.charged_task(*call).filter(|task| !done.contains(task));
             task.is_some() && began.get(&self.kind(*call)).is_some_and(|last| last > then)
         };
-        if self.heuristics.ended.iter().any(is_left) {
+        if self.heuristics.ended.iter().any(may_be_retried) {
             self.mind(MAY_BE_TRIED_AGAIN, true);
         }
     }
@@ -183,6 +183,7 @@ impl Live {
         }
         let charge =
             if known.is_some() || self.heuristics.is_counted { self.reported_charge(call, served) } else { None };
+        // An effect is owed for a success that has no charge yet, and for a failure whose effects were not counted.
         if self.heuristics.is_counted && if is_done { charge.is_none() } else { known.is_none() } {
             self.heuristics.owed.push((request, call, known.is_none()));
         } else if self.heuristics.is_counted && is_done && made == 0 {
@@ -201,18 +202,19 @@ impl Live {
         let mut late = BTreeSet::new();
         let mut is_doubtful = false;
         for _ in 0..made {
+            // Prefer a task without a charge, and then a request with an ambiguous response (`false` sorts first).
             let owed = (0..self.heuristics.owed.len()).min_by_key(|place| {
-                let (_, call, is_open) = self.heuristics.owed[*place];
-                (self.charged_task(call).is_some(), !is_open)
+                let (_, call, is_ambiguous) = self.heuristics.owed[*place];
+                (self.charged_task(call).is_some(), !is_ambiguous)
             });
             let owed =
                 owed.map(|place| self.heuristics.owed.remove(place)).or_else(|| self.heuristics.repeats.pop_front());
             if owed.is_none() {
                 self.mind(OTHERS_MAY_ORDER, false);
             }
-            let (request, call, is_open) = owed.unwrap_or(last);
+            let (request, call, is_ambiguous) = owed.unwrap_or(last);
             // It could also be another task's second effect.
-            is_doubtful |= !is_open && self.charged_task(call).is_none() && !self.charges().is_empty();
+            is_doubtful |= !is_ambiguous && self.charged_task(call).is_none() && !self.charges().is_empty();
             self.made(request, call, 1, false);
             late.extend(self.charged_task(call));
         }

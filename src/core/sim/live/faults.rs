@@ -39,6 +39,7 @@ impl Faults {
     pub(super) fn new(scenario: &Scenario, when: FaultSchedule) -> Self {
         let mut plan = scenario.fault.plan.clone();
         let mut injected = scenario.fault.clone();
+        // Such a schedule uses only the first entry, and which calls get it is known only as they come.
         if when != FaultSchedule::AsPlanned {
             plan.calls.truncate(1);
             injected.plan.calls.clear();
@@ -82,6 +83,7 @@ impl Faults {
     /// The index of the plan entry for a call, or `u32::MAX` if it gets no fault.
     pub(super) fn index_of(&mut self, call: u32, seed: u32) -> u32 {
         if let Some(fault) = self.armed.take() {
+            // `None` if the armed fault has no entry for a call, as with `none`. This call is then spared.
             let entry = fault.plan.calls.first();
             self.record(call, entry);
             let has_no_other_fault = self.injected.plan.len() == usize::from(entry.is_some());

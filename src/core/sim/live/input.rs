@@ -169,6 +169,7 @@ impl Live {
     /// Records how many tasks never took effect. Call it once, after the last charge.
     pub fn mark_missing(&mut self, missing: usize) {
         let tasks = self.journal.charged.len() + missing;
+        // With a single task, the empty ledger shows already that it is missing.
         if missing > 0 && tasks > 1 {
             self.warn(&format!("{missing} of {tasks} tasks never took effect."));
             self.journal.charged.resize(tasks, 0);

@@ -132,6 +132,7 @@ impl Recorder for Journal {
                 }
             }
             EventKind::Sent(message) => self.on_sent(message),
+            // No response will come: the service has crashed, is down, or holds the request forever.
             EventKind::ServiceCrashed { .. } | EventKind::Unheard { .. } | EventKind::Held { until: None, .. } => {
                 self.lost = true;
             }

@@ -133,6 +133,7 @@ impl Interner {
             }
             Query::Like(args, since) => {
                 let class = self.look_alikes.get(&self.shared_fields(args)).copied().unwrap_or(u32::MAX);
+                // Time zero means no limit. `Some` would exclude the charges from before the run.
                 LookupQuery::LookAlike { class, since: Some(*since).filter(|since| *since > Time::ZERO) }
             }
             Query::Key(text) => LookupQuery::Key(Key::Given(self.keys.get(text).copied().unwrap_or(KeyId(u32::MAX)))),

@@ -133,11 +133,11 @@ impl<'a> Chain<'a> {
     fn pending_request(&self, at: Time) -> Option<&'a Message> {
         let in_flight = Snapshot::at(self.trace, at).wire;
         let ids = in_flight.into_iter().map(|sent| sent.message.id);
-        let in_hand = self.agent_events(Time::ZERO, at).filter_map(|event| match event.what {
+        let being_processed = self.agent_events(Time::ZERO, at).filter_map(|event| match event.what {
             EventKind::Began { request, until } if until > at => Some(request),
             _ => None,
         });
-        let may_still = ids.chain(in_hand).map(|id| self.trace.message(id)).filter(|message| {
+        let may_still = ids.chain(being_processed).map(|id| self.trace.message(id)).filter(|message| {
             matches!(message.payload, Payload::Request { .. })
                 && message.agent == self.agent
                 && message.sent_at < at
