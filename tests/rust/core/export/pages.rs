@@ -385,3 +385,15 @@ fn the_summary_stops_once_every_agent_has_reported() {
     assert_eq!(open, [open[0]; 4], "the pinned key's cell gives its outcome away");
     assert_eq!(steps[steps.len() - 1]["caption"], "Completed: 16 · Duplicates: 7 · Requests in flight: 0");
 }
+
+#[test]
+fn a_question_comes_after_the_sentences_that_lead_to_it() {
+    let options = json!([{ "text": "Yes", "why": "It is.", "right": true }, { "text": "No", "why": "But it is." }]);
+    let page = Page::of_beats(&json!([{
+        "run": { "strategy": "naive-retry", "fault": "none" }, "at": "1s", "say": ["A request leaves."],
+        "question": { "ask": "Is it charged", "options": options, "reveal": { "at": "end", "say": ["It is."] } },
+    }]));
+    let section = page.sections()[0];
+    let (before, heading) = section.split_once("<h2").expect(section);
+    assert!(shows(before, "A request leaves.") && shows(heading, "Is it charged"), "{section}");
+}
