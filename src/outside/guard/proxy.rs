@@ -158,6 +158,7 @@ impl Proxy<'_> {
         self.abandon_sends();
         let signal = self.caught_signal();
         self.journal.close();
+        // A server that has ignored the request to terminate has already had its time.
         let grace = if must_terminate && self.is_server_open { Duration::ZERO } else { SIGNAL_TIMEOUT };
         let status = self.transport.stop(grace, !must_terminate);
         match signal {
@@ -205,6 +206,7 @@ impl Proxy<'_> {
                 polled = Instant::now();
             }
             if checked.elapsed() >= CHECK_INTERVAL {
+                // The Stop came through another process, so its stated reason is not known here.
                 self.forward_stops(&Value::Null);
                 self.close_settled_questions();
                 checked = Instant::now();

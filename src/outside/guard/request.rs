@@ -133,6 +133,7 @@ fn inputs(params: &BTreeMap<String, &str>) -> Option<String> {
 fn identity<'a>(names: &[String], value: impl Fn(&String) -> Option<&'a str>) -> Option<String> {
     let plain = |text: &str| match serde_json::from_str(text) {
         Ok(Value::String(string)) => string,
+        // `42.0` is the id `42`. The zeros of an exponent, as in `1.5e10`, must stay.
         Ok(Value::Number(_)) if text.contains('.') && !text.contains(['e', 'E']) => {
             text.trim_end_matches('0').trim_end_matches('.').to_owned()
         }

@@ -266,6 +266,7 @@ impl Engine {
     /// Starts a new run in which no fault is injected.
     pub(crate) fn reset_without_fault(&self) {
         let mut setup = Setup::clone(&self.setup());
+        // The first preset is `none`.
         setup.scenario.fault = Fault::presets()[0].clone();
         setup.when = FaultSchedule::AsPlanned;
         self.disarm();

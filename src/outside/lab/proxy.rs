@@ -116,6 +116,7 @@ impl Proxy {
 
     /// Whether an unmatched request probably writes, and the user has not chosen to exclude it.
     fn is_overlooked_write(&self, head: &Parts) -> bool {
+        // A DELETE with a session header only ends an MCP session.
         matches!(head.method, Method::PUT | Method::PATCH | Method::DELETE)
             && !head.headers.contains_key(SESSION_HEADER)
             && self.patterns.iter().all(Pattern::is_catch_all)

@@ -240,6 +240,7 @@ fn stop_client(mut child: Child, engine: &Engine, url: &str, hurry: &AtomicBool)
     if let Some(error) = status.and_then(|status| child::start_error(status.code()?)) {
         engine.record_start_error(error);
     }
+    // Without a status, the client is still running. If it has sent a write, it might yet have repeated it.
     match status {
         Some(status) if !reported => engine.report(child.report(status)),
         None if !reported && engine.inspect(|live, _| live.calls()) == 0 => engine.warn(CUT_OFF),

@@ -50,6 +50,7 @@ pub(super) fn arm(engine: &Engine, fault: Fault) -> Result<Value, ControlError> 
     if Position::of(engine).calls == 0 {
         return Ok(start_run(engine, Some(fault)));
     }
+    // An armed fault applies to one call, so any further entry of the plan would be ignored.
     if fault.plan.len() > usize::from(fault.plan.call(1).is_some()) {
         let message = "fault: after the first request, a plan can only cover call 1; reset first";
         return Err(ControlError { status: StatusCode::CONFLICT, ..ControlError::invalid("fault", message) });

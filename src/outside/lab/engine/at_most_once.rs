@@ -50,6 +50,7 @@ impl State {
         if assessment.effects == Source::Inferred {
             return Some(Violation::Uncounted);
         }
+        // For example, `POST /login` and `POST /orders` were both taken for writes, and `--match` named neither.
         if self.current.undeclared_kinds.len() > 1 {
             return Some(Violation::SeveralKinds);
         }
@@ -68,6 +69,7 @@ impl State {
 
     /// A client that gives up at a login has no effect and a true report, but its write was not tested.
     fn has_faulted_write(&self, assessment: &Assessment, ledger: &Ledger, options: &Options) -> bool {
+        // A real service proves the write by its count. A mock knows its own routes, or needs `--match`.
         let is_proven = if self.upstream.is_some() {
             assessment.has_tested_effect
         } else {

@@ -138,6 +138,7 @@ impl Engine {
         let is_over_limit =
             matches!(error.status, StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE);
         match self.lock().ledger() {
+            // The size limits are the lab's own, so this write may have been valid.
             Some(ledger) if is_over_limit => ledger.record_dropped_write(),
             Some(ledger) => ledger.record_invalid_write(),
             None => {}

@@ -47,6 +47,7 @@ pub(super) async fn inspect(
             start.extend_from_slice(data);
             continue;
         }
+        // The body is complete: there was no further frame, or it holds the trailers.
         let response = Response::from_parts(head, Bytes::from(start));
         let evidence = classify(&response);
         return Ok((evidence, with_trailers(response, frame.and_then(|frame| frame.into_trailers().ok()))));

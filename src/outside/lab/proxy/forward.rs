@@ -77,6 +77,7 @@ impl Forwarder {
             let mut response = result?;
             cookies.extend(response.headers().get_all(SET_COOKIE).iter().cloned());
             match redirect_target(&response) {
+                // `send_once` has turned every target that the lab can serve into a bare path.
                 Some(target) if target.host().is_some() => {
                     let host = target.host().unwrap_or_default();
                     self.engine.record_fatal_error(format!("the service redirects to {host}, bypassing the lab"));
@@ -119,6 +120,7 @@ impl Forwarder {
         }
         let stream = disconnect.relay_to(self.client.connect().await?);
         let mut response = self.client.send_on(stream, request).await?;
+        // The signature may have covered the original `Host`, in which case the lab has caused this refusal.
         if host == Host::Replaced && matches!(response.status().as_u16(), 400 | 401 | 403) && headers::is_signed(head) {
             self.engine.record_broken_signature();
         }

@@ -131,6 +131,7 @@ fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String>
     // Under `--keep-host`, the service takes the lab's address for its own.
     let names_lab = request.headers.get(HOST).is_some_and(|host| host == authority);
     let path = match (scheme, authority) {
+        // A relative target, such as `../orders/7`, has neither a scheme nor a host.
         ("", "") => reference::resolve(&format!("{}{}", base_path(upstream), request.uri.path()), rest),
         _ if names_upstream || names_lab => reference::resolve("/", rest),
         _ => return None,

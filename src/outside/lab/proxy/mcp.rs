@@ -171,6 +171,7 @@ impl Interceptor {
             (Ok(Some(_)), Ok(Some(response))) => Interception::Response(response),
             (Ok(Some(_)), Ok(None)) => Interception::Error(no_response()),
             (Ok(Some((injected, _))), Err(_)) => Interception::Error(ApiError::from_service(injected)),
+            // The engine ended the call without a response, either by a fault or because a new run began.
             (Ok(None), _) if self.engine.run() == run => Interception::Lost,
             (Ok(None), _) => Interception::Abandoned,
             (Err(error), _) => Interception::Error(error.into()),

@@ -120,6 +120,7 @@ impl Meter {
         let mut previous = self.recount(run).await;
         let mut counted = started;
         while let Some(quiet) = self.engine.quiet_period(run) {
+            // `None` means that the count failed, so allow time for it to recover.
             let quiet = if previous.is_some() { quiet } else { quiet.max(BASELINE_TIMEOUT) };
             if counted.saturating_duration_since(changed) >= quiet {
                 break;

@@ -265,9 +265,11 @@ impl Problem {
 
         let are_copies = first.call == second.call;
         let were_simultaneous = are_copies && live.longest_request_delay() <= scenario.network.latency;
+        // A real service may keep separate keys for each caller.
         if !is_mock && !has_same_caller && first.key.is_some() && first.key == second.key {
             return Self::CallerChanged;
         }
+        // `names` compares the values of the `--key` field. It is `None` unless both have one, and no idempotency key.
         match names {
             Some(Names::Different) if judgement.may_have_retry => return Self::NewName,
             Some(Names::Different) => return Self::ExtraEffects,
@@ -276,10 +278,10 @@ impl Problem {
             None => {}
         }
 
-        let has_lost_its_keys = takes_no_keys && options.at_most_once && options.has_default_contract;
+        let are_keys_turned_off = takes_no_keys && options.at_most_once && options.has_default_contract;
         let has_service_failed = fault_of(live, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
         match (first.key, second.key) {
-            (Some(first), Some(second)) if first == second && has_lost_its_keys => Self::KeysTurnedOff,
+            (Some(first), Some(second)) if first == second && are_keys_turned_off => Self::KeysTurnedOff,
             (None, None) if are_copies => Self::CopiedWithoutKey,
             _ if takes_no_keys && !are_copies => Self::KeylessApi,
             (None, _) | (_, None) => Self::NoKey,

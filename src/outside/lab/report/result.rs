@@ -192,6 +192,7 @@ fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
     let in_trace = live.charged_each().len();
     let Some(Judgement { assessment, .. }) = judgement else { return in_trace };
     let known = assessment.effective + assessment.missing;
+    // The trace may show a changed retry as a second task, so it only decides between no task and one.
     if known > 1 { known } else { in_trace.min(1) }
 }
 

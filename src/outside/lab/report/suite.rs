@@ -22,6 +22,7 @@ impl SuiteResult {
     /// `None` unless the control API was used.
     pub(in crate::lab) fn of(engine: &Engine, current: &RunSummary) -> Option<Self> {
         let suite = engine.suite().clone();
+        // The first command of the control API sets `original`.
         suite.original.as_ref()?;
         let failure = if suite.overlap.is_detected() {
             Some(OVERLAP.to_owned())

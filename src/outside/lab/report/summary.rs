@@ -111,6 +111,7 @@ impl Engine {
         self.set_baseline(fault_free.baseline.clone());
         let LabResult { charges, verdict, cut_off, .. } = fault_free.result;
         let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.untested;
+        // Only the count of a run that passed shows how many effects the client intends.
         self.expect_by_default(if has_passed { Expectation::FaultFree(charges) } else { Expectation::SameAs(charges) });
     }
 

@@ -88,6 +88,7 @@ impl Suspicions {
                     suspicion.certainty == Certainty::SimilarTaskPossible && judgement.has_abandoned_task;
                 have_faulted_calls_taken_effect(live) && !may_stand_in
             }
+            // Only a dropped key can be the cause of a duplicate.
             Some(Verdict::Duplicate) => suspicion.defect.kind() != DefectKind::Key,
             Some(Verdict::Missing) | None => true,
         };

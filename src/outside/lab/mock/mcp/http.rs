@@ -163,6 +163,8 @@ async fn respond(
     let may_stream = accepts(headers, sse::MEDIA_TYPE) && !server.engine.options().mcp.http_errors;
     let mut response = match server.dispatch(&session, message) {
         Action::Execute(call) => {
+            // `begin_stream` is false if this run should use JSON, but a client that accepts no JSON still needs a
+            // stream.
             if may_stream && (server.engine.begin_stream() || !accepts(headers, "application/json")) {
                 return Ok(respond_with_stream(server.clone(), session, call, headers.clone()));
             }

@@ -86,6 +86,7 @@ impl Account {
         let Some(key) = key else { return Ok(None) };
         match self.responses.get(key) {
             Some(stored) if stored.request == Fingerprint::of((path, params)) => Ok(Some(stored.response.clone())),
+            // The engine checks a payment's key. Any other request must not take a key that a payment has used.
             None if is_payment(path, params) || !self.is_payment_key(key) => Ok(None),
             _ => Err(ApiError::from_service(Response::Refused(Refusal::KeyReused))),
         }
@@ -139,6 +140,7 @@ impl<T> Table<T> {
     }
 
     pub(super) fn index(&self, id: &str) -> Result<usize, StripeError> {
+        // `parse` would accept `01` and `+1` for `1`, and no id has the number 0.
         let digits = id.strip_prefix(self.prefix).filter(|digits| !digits.starts_with(['0', '+']));
         let number = digits.and_then(|digits| digits.parse::<usize>().ok()).filter(|number| *number <= self.rows.len());
         number.map(|number| number - 1).ok_or_else(|| StripeError::not_found(self.kind, id))

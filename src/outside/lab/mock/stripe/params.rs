@@ -41,6 +41,7 @@ impl Params {
     }
 
     pub(super) fn list(&self, name: &str) -> impl Iterator<Item = &str> {
+        // A form's list, as in `expand[0]=customer`, is read as an object.
         self.get(name).as_object().into_iter().flat_map(Map::values).filter_map(Value::as_str)
     }
 

@@ -68,6 +68,7 @@ impl Account {
     pub(super) fn prepare_confirmation(&mut self, id: &str, params: &Params) -> Result<Payment, StripeError> {
         params.refuse(&["amount", "confirm", "currency", "customer"])?;
         let current = self.intent(id)?;
+        // An intent that exists but is not stored was already confirmed when it was created.
         let Ok(intent) = self.intents.get(id) else { return Err(StripeError::unexpected_state("confirm", current)) };
         let mut params = intent.params.updated(params);
         params.validate_intent()?;
@@ -135,6 +136,7 @@ impl Stripe {
                 self.account().render_intent(&charge, Settlement::initial(&charge))
             }
             Some(charge) => self.account().render_charge(&charge, Settlement::initial(&charge)),
+            // A crash has stored the key without its charge.
             None => api::body(&ApiResponse::Made(None, replayed)),
         };
         let mut response = self.respond(object, params);

@@ -221,6 +221,7 @@ impl HeldCall {
 
     async fn end_stream(&self, result: Interception<FinalResponse>, events: &EventSender) {
         let last = match result {
+            // The server's own stream broke off, so the client gets the same part of it, and then a reset.
             Interception::Response(response) if response.reply.as_ref().is_ok_and(broken::is_passed_on) => {
                 _ = events.send(Ok(response.event)).await;
                 Err(reset())
@@ -276,6 +277,7 @@ impl HeldCall {
         if let Some(message) = message {
             let text = message.with_id(self.message.id());
             event = sse::encode("message", &text);
+            // A copy of the call was sent under a fresh id, but the client must get the response under its own.
             if message.id() != self.message.id() && !message.id().is_null() {
                 forget_body(response.headers_mut());
                 *response.body_mut() =

@@ -176,6 +176,7 @@ impl StdioProxy {
         let engine = &self.interceptor.engine;
         while let Some(line) = lines.recv().await {
             match line.map(|line| self.pending.route(Message::parse(line))) {
+                // It was a response that the lab awaited, and `route` has handed it over.
                 Ok(None) => {}
                 Ok(Some(message)) => {
                     self.interceptor.learn_tools(&message);

@@ -109,6 +109,7 @@ impl Context<'_> {
             return None;
         }
 
+        // A shell would expand a name such as `$insert_id`.
         let quote = if place.name().contains('$') { "'" } else { "" };
         let key = format!("--key {quote}{}{quote}", place.name());
         let contract = if self.options.has_default_contract { " --contract keyed" } else { "" };
