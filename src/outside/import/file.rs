@@ -176,6 +176,7 @@ impl Sink for FileSink<'_> {
     fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError> {
         let line = place.line;
         self.expects_records |= match kind {
+            // Any JSON file may have an `event` or a `type`, so those alone do not show a log.
             RecordKind::Event => record.contains_key("call"),
             RecordKind::Message | RecordKind::Run => false,
             RecordKind::Span | RecordKind::ZipkinSpan | RecordKind::HarEntry => true,

@@ -275,6 +275,7 @@ fn add_to_recording(recordings: &mut Vec<Recording>, mut spans: Vec<Span>, file_
     if spans.is_empty() {
         return;
     }
+    // A single file is compared with no other, so its roots are not collected.
     let roots = spans.iter().filter(|span| span.is_root() && file_count > 1);
     let rooted_traces: HashSet<Arc<str>> = roots.map(|span| Arc::clone(&span.trace)).collect();
     match recordings.iter_mut().find(|recording| recording.rooted_traces.is_disjoint(&rooted_traces)) {

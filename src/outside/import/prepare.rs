@@ -138,6 +138,7 @@ fn requests_of(mut call: Call) -> Vec<Call> {
         let arrived_at = delivery.arrived_at;
         let mut next = Call { deliveries: vec![delivery], ..call.clone() };
         if let Some(previous) = requests.last_mut() {
+            // A retryable error that came before the resend explains it. Otherwise a timeout is assumed.
             let error = match previous.deliveries[0] {
                 Delivery { status: Some(status @ (429 | 500..)), responded_at: Some(at), .. } if at <= arrived_at => {
                     Some(End { at, outcome: Outcome::Status(status) })

@@ -90,6 +90,7 @@ pub(super) fn warnings(options: &Options, matched: &MatchedValues, has_spans: bo
     for (index, pattern) in options.write_tools.iter().enumerate() {
         check(OptionValue::WriteTool(index), "--write-tool", pattern);
     }
+    // `--key-attribute none` turns keys off, so it is meant to match nothing.
     if let Some(name) = selection.key.as_deref().filter(|name| *name != "none") {
         check(OptionValue::KeyAttribute, "--key-attribute", name);
     }

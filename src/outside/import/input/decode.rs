@@ -74,6 +74,7 @@ fn json_text(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, Deco
         if !unsupported::mentions_calls(&head) {
             return Err(DecodeError::Unsupported(format));
         }
+        // The text mentions calls, but no later line starts like JSON.
         if !head.windows(2).any(|pair| matches!(pair, [b'\n' | b'\r', b'{' | b'['])) {
             return Err(DecodeError::Unsupported(Unsupported::UNREAD_CALLS));
         }

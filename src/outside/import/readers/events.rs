@@ -159,6 +159,7 @@ impl EventLog {
         let mut known: HashSet<&str> = self.events.iter().filter(describes_call).map(|event| &*event.call).collect();
         let is_ending =
             |event: &&Event| matches!(event.kind, EventKind::TimedOut | EventKind::Broke | EventKind::Answered);
+        // Inserting each call makes it count once, even if several events end it.
         self.events.iter().filter(is_ending).filter(|event| known.insert(&event.call)).map(|event| event.line).collect()
     }
 
@@ -279,6 +280,7 @@ fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
         let mut task =
             Task::new(Format::EventLog, Arc::clone(&operation), group.into_iter().map(|named| named.call).collect());
         task.trace = (!name.is_empty()).then_some(operation);
+        // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
             task.note("No event names a task. Equal calls are treated as one task, even after a success.");

@@ -56,6 +56,7 @@ fn add_logs(record: &mut SpanRecord, logs: Vec<Item>) -> Result<(), Error> {
         let fields = log.attributes("fields")?;
         let field = |wanted: &str| fields.iter().find(|(name, _)| name == wanted).and_then(|(_, value)| text_of(value));
         let texts = ERROR_FIELDS.iter().filter_map(|name| field(name)).map(String::from);
+        // `event: error` only marks the kind of log, and says nothing about the cause.
         logged_errors.extend(texts.filter(|text| !["error", "exception"].contains(&text.as_str())));
         let event_name = field("event").unwrap_or_default().into_owned();
         add_event(&mut record.attributes, &event_name, fields);

@@ -182,6 +182,7 @@ impl Reader<'_> {
             // A read before the first call does not check on it.
             Payload::Lookup { .. } if !self.task.calls.is_empty() => {
                 self.lookups.insert(message.id, self.task.lookups.len());
+                // A later event replaces `Nothing` if the lookup fails or finds an effect.
                 let found = if is_lost { Found::Lost } else { Found::Nothing };
                 self.task.lookups.push(Lookup { at, operation: "lookup".into(), by_key: false, found });
             }

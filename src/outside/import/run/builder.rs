@@ -113,6 +113,7 @@ impl<'a> TraceBuilder<'a> {
                 task::Key::Known(key) => Some(*known_keys.entry(key).or_insert_with(|| learn(key))),
             };
             let args = scenario_args(call.argument_map());
+            // A call without logged arguments is shown with those of the task, which have the default id.
             let args = if args.map().is_empty() {
                 ArgsId::default()
             } else {

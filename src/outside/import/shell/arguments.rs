@@ -23,6 +23,7 @@ pub(super) struct Identity {
 impl Identity {
     /// An option is assumed to take the next word as its value, unless that is an option too.
     pub(super) fn of_arguments(arguments: &[String]) -> Self {
+        // A value may start like a Markdown list, as in `--body "- first item"`.
         let is_option = |word: &&String| word.starts_with('-') && !word.starts_with("- ");
         let mut identity = Self::default();
         let mut arguments = arguments.iter().filter(|word| !is_verbosity_option(word)).peekable();

@@ -132,6 +132,7 @@ fn add_gemini_cli_calls(message: &Value, parsed: &mut Parsed) {
         let mut parts = call["result"].as_array().into_iter().flatten();
         let response = parts.find_map(|part| part.get("functionResponse")).map(|part| &part["response"]);
         let has_failed = call["status"] == "error" || call["status"] == "cancelled";
+        // A call that failed without any output has only its status as a result.
         if let Some(response) = response.or(call.get("resultDisplay")).or(has_failed.then_some(&call["status"])) {
             parsed.entries.push(gemini_result(&id, response, has_failed));
         }

@@ -69,6 +69,7 @@ impl CallIndex {
 
 /// Where the call of an orphan may be. `None` if a call in another conversation would not explain it.
 fn lookup_key(conversation: &Conversation, orphan: &Orphan) -> Option<Fingerprint> {
+    // A long id is random, so it identifies its call in any session.
     if !orphan.is_ambiguous && orphan.id.len() >= RANDOM_ID_BYTES_MIN {
         return Some(key(&orphan.id, None));
     }
@@ -76,6 +77,7 @@ fn lookup_key(conversation: &Conversation, orphan: &Orphan) -> Option<Fingerprin
     (conversation.is_in_session && can_join_retry).then(|| key(&orphan.id, Some(&conversation.id)))
 }
 
+/// A `session` of `None` stands for all sessions.
 fn key(id: &str, session: Option<&str>) -> Fingerprint {
     Fingerprint::of((id, session))
 }

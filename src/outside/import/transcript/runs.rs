@@ -67,6 +67,7 @@ impl RunKind {
         }
         match run_type {
             "SPAN" if is_unmarked_tool(record) => Self::UnmarkedTool,
+            // A span that gets the whole conversation is a step of the framework, and no tool.
             "SPAN" if !named_arguments(record["input"].clone()).contains_key("messages") => Self::Function,
             _ => Self::Other,
         }
@@ -109,6 +110,7 @@ impl Runs {
             (Some(kind), _) => (Format::LangSmith, Some(kind)),
             (None, Some(kind)) if LANGFUSE_TYPES.contains(&kind) => (Format::Langfuse, Some(kind)),
             (None, Some(_)) => return None,
+            // A record without any type is a patch.
             (None, None) => (Format::LangSmith, None),
         };
         let kind = run_type.map(|run_type| RunKind::of(run_type, &record, options));

@@ -158,6 +158,7 @@ fn recipe_section(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
 
 /// The limits of the CI command, if the recommended policy is not safe.
 fn caveat(advice: &SpecAdvice, search: Option<&CiSearch>, file: &str) -> Option<String> {
+    // Only a client that cannot become safe on its own has such a policy.
     advice.results().meanwhile.as_ref()?;
     let until = if matches!(advice.results().mend, Remedy::None) { "" } else { " until the service has changed" };
     // A crash belongs to the policy, so it happens even without a fault.
