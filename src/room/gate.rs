@@ -36,6 +36,7 @@ impl TokenBucket {
     /// Takes a token, and returns whether there was one.
     pub(super) fn take(&mut self, (burst, per_second): Rate, now: Instant) -> bool {
         let gained = now.saturating_duration_since(self.since).as_millis() * u128::from(per_second) / 1_000;
+        // Moving `since` at every request would keep a frequent caller from ever earning a whole token.
         if gained > 0 {
             self.tokens = self.tokens.saturating_add(i64::try_from(gained).unwrap_or(i64::MAX)).min(burst.into());
             self.since = now;

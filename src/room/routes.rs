@@ -131,6 +131,7 @@ fn result(ballot: &Ballot, device: Device) -> Value {
     };
     // A question can have two rounds of voting. The device's later vote counts.
     let mine = rounds.iter().rev().find_map(|round| ballot.vote_of(*round, device));
+    // A device that did not vote gets the explanation of the right answer.
     let why = options.get(mine.unwrap_or(*right)).map(|option| &option.why);
     let options: Vec<&str> = options.iter().map(|option| option.text.as_str()).collect();
     let result = json!({ "premise": premise, "ask": ask, "options": options, "right": right, "mine": mine, "why": why,

@@ -307,6 +307,7 @@ impl Ledger {
         self.infer_earlier_effect(id);
 
         let account = &mut self.accounts[self.deliveries[id].task];
+        // A replayed 202 only shows that the work was queued.
         let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
         account.is_confirmed |= is_done && account.effects > 0;
         std::mem::take(&mut self.new_effects)
@@ -397,6 +398,7 @@ impl Ledger {
             // A delivery that failed may have written only some items.
             has_items_left && first.response.outcome != Outcome::Success
         };
+        // A second effect of the very same delivery is always another row, and no repeat.
         self.counting == Counting::Total && (delivery.effects > 0 || continues_list)
     }
 

@@ -171,6 +171,7 @@ impl Response {
 
     /// Whether the service or a gateway stopped waiting for the handler, or never responded in full.
     pub(super) fn is_timeout(&self) -> bool {
+        // An ambiguous response with nothing else set stands for one that never arrived.
         let by_status = self.status.map(|status| reader::read(Input::status(status), Call::default()).rule);
         self.is_broken
             || *self == Self::new(Outcome::Ambiguous)
@@ -279,6 +280,7 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
                 range.min += u32::from(is_distinct && objects.insert(response.object()));
                 range.max += 1;
             }
+            // A replayed 202 only shows that the work was queued.
             Outcome::Replay => was_replayed |= response.status != Some(202),
             Outcome::Accepted | Outcome::Ambiguous | Outcome::Unreadable => range.max += 1,
             Outcome::Interim | Outcome::Rejected => {}

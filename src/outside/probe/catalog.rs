@@ -138,6 +138,7 @@ impl Check {
 }
 
 fn sends_json(options: &Options) -> bool {
+    // A bare placeholder, as in `{"n": {{unique}}}`, is not valid JSON until it is filled.
     let body = options.data.as_deref().unwrap_or_default().replace("{{unique}}", "1");
     options.tool.is_some()
         || crate::evidence::json_text::members(&body).is_some()

@@ -154,7 +154,8 @@ impl Runner<'_> {
     /// Finishes a trial that should have one effect if any request succeeded.
     async fn finish(&mut self, check: Check) {
         let succeeded = self.trial.successes().next().is_some();
-        self.finish_trial(check, succeeded.into()).await;
+        let expected_effects = u64::from(succeeded);
+        self.finish_trial(check, expected_effects).await;
     }
 
     fn has_failed(&self, check: Check) -> bool {

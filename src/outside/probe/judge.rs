@@ -181,6 +181,7 @@ impl Judge<'_> {
         if let Ending::NotSent(problem) = &self.trial.last().ending {
             return Err(unknown(format!("a request was not sent: {problem}")));
         }
+        // More effects than keys prove a duplicate despite the rate limit. Without a count (`None`), nothing does.
         if self.trial.last().is_rate_limited() && self.effects <= Some(self.trial.by_key().len() as u64) {
             return Err(unknown("the service answered 429; lift its rate limit for the probe, or raise --lock-wait"));
         }

@@ -115,6 +115,7 @@ pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
     let reports_progress =
         reply.mentions_progress && !usual.mentions_progress && !reply.fields.has_same_paths(&usual.fields);
     let asks_to_wait = reply.status == Some(202) || (reply.retry_after.is_some() && usual.retry_after.is_none());
+    // If the service always responds with 202, or in these words, that is its result.
     usual.status != Some(202) && !reply.evidence.same_wording(&usual.evidence) && (asks_to_wait || reports_progress)
 }
 

@@ -216,6 +216,7 @@ impl Template {
         let traceparent = format!("00-{:016x}{:016x}-{:016x}-01", random(), random(), random());
         request.meta.insert("traceparent".to_owned(), traceparent.as_str().into());
         for (name, value) in [("traceparent", traceparent), ("x-request-id", uuid()), ("x-correlation-id", uuid())] {
+            // With `--key X-Request-Id`, that header is the key and must stay the same.
             if self.key.header.as_ref().is_none_or(|key| key != name) {
                 request.http.headers_mut().insert(name, header_value(&value));
             }

@@ -159,6 +159,7 @@ impl OpenSeat {
         // A turn that is resent after a lost response has an old count, so its inputs do not apply twice. Inputs that
         // arrive before the first frame were meant for the seat of an interrupted workshop.
         let inputs = if turn.count == Some(self.count) && self.frame > 0 { &turn.inputs[..] } else { &[] };
+        // The screen is unchanged. A `wake` of `None` means that it does not change by itself either.
         if has_latest_frame && inputs.is_empty() && turn.size == self.size && self.seat.wake().is_none() {
             return Reply { count: self.count, frame: self.frame, wake: None, screen: None };
         }
@@ -170,6 +171,7 @@ impl OpenSeat {
         }
         self.count += u64::from(!inputs.is_empty());
 
+        // The page lacks the previous frame, so it needs every shape again.
         if !has_latest_frame {
             self.stream = Stream::default();
         }

@@ -108,6 +108,7 @@ pub(super) fn is_input_error(message: &str, tool: Option<&str>) -> bool {
     line.strip_prefix("Unknown tool: ").is_some_and(is_this_tool)
         || line.starts_with("Input validation error: ")
         || line.starts_with("Invalid tools/call request")
+        // Pydantic names a check of a function's arguments `call[NAME]`.
         || pydantic_model(line).is_some_and(|model| model.starts_with("call["))
 }
 

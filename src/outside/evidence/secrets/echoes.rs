@@ -14,6 +14,7 @@ const PARTS_MAX: usize = 8;
 const PART_BYTES_MIN: usize = 6;
 /// A longer secret is not remembered, so that it does not slow down every later input.
 const REMEMBERED_BYTES_MAX: usize = 4 * 1024;
+/// The shortest start of a secret that is masked where a text was cut off, as in `hun...`.
 const CUT_BYTES_MIN: usize = 3;
 
 /// Secrets in the order in which they were found.
@@ -66,6 +67,7 @@ fn parts(secret: &str) -> impl Iterator<Item = &str> {
     // An error such as `Invalid token: expired` looks like a name and its secret.
     let is_short_word = |part: &str| part.len() < 8 && part.bytes().all(|byte| byte.is_ascii_lowercase());
     let all = [secret].into_iter().chain(password).chain(pieces).take(PARTS_MAX);
+    // Masking the password `secret` everywhere would garble the masks themselves, such as `[secret-1]`.
     all.filter(move |part| part.len() >= PART_BYTES_MIN && !is_short_word(part) && !MASK_START.contains(part))
 }
 

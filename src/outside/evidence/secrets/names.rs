@@ -108,6 +108,7 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
     } else {
         return Secrecy::None;
     };
+    // An idempotency key is no secret, even if it is named like one, as `clientToken` is.
     if fields::is_key(singular(name)) { Secrecy::None } else { by_words }
 }
 
@@ -142,6 +143,7 @@ pub(super) fn is_card(name: &str) -> bool {
 
 /// Whether an option of curl or `HTTPie` takes `user:password`. For other programs, it takes a value without a colon.
 pub(super) fn takes_login(option: &str) -> bool {
+    // `-u` alone, or as the last of several short options, as in `-sSu`.
     let is_cluster = option.len() <= 6 && option.starts_with('-') && !option.starts_with("--") && option.ends_with('u');
     is_cluster || matches!(option, "-U" | "-a" | "--user" | "--proxy-user")
 }

@@ -145,6 +145,7 @@ impl<'a> Pass<'a> {
             }
             self.member(name, member, secrecy);
 
+            // A name can hold a secret too, as in a map from tokens to users.
             let mut shown_name = name.clone();
             self.text(&mut shown_name);
             if shown_name != *name {
@@ -184,6 +185,7 @@ impl<'a> Pass<'a> {
                 }
             } else {
                 let is_login = names::takes_login(&previous) && word.contains(':');
+                // `["./auth.sh", "start"]` is a command, although it looks like a secret header and its value.
                 let is_script = previous.contains(['/', '\\']) || shapes::is_file_name(&previous);
                 let is_header = is_pair && !is_script && names::is_secret(&previous);
                 let is_secret = is_login || is_header || options.takes_secret(&previous);

@@ -231,6 +231,7 @@ fn user_information(address: &str) -> Option<&str> {
         address.bytes().take(ADDRESS_BYTES_MAX).position(|byte| byte.is_ascii_whitespace() || b"\"'".contains(&byte));
     let address = address.get(..length.unwrap_or(address.len().min(ADDRESS_BYTES_MAX)))?;
     let authority = until(address, |letter| "/?#".contains(letter));
+    // After a colon comes either a port or a password. A text that ends in `...` may have lost its `@`.
     let has_password = authority.split_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_err());
     match authority.rsplit_once('@') {
         Some((user, _)) => Some(user),

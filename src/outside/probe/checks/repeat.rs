@@ -160,6 +160,7 @@ impl Runner<'_> {
             sleep(latency).await;
         }
 
+        // If the retry got 429, the abandoned request may have got it too, unless its effect was counted.
         let is_tested = self.trial.resent == 0 || self.trial.first().counted > Some(0);
         self.finish_trial(Check::Disconnect, self.observations.is_answered(self.trial.last()).into()).await;
         is_tested

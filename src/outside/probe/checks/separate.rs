@@ -53,6 +53,7 @@ impl Runner<'_> {
         }
         sleep(STORE_WAIT).await;
         let baseline = self.count_as_variant(role).await;
+        // A changed body should be refused, so it is sent once. Another user or URL may have to wait for a lock.
         let is_final = |exchange: &Exchange| role == Role::OtherBody || !exchange.is_temporary();
         self.repeat(role, &variant.request(&request.operation), self.lock_wait(), is_final).await;
         let expected = self.trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;

@@ -59,6 +59,7 @@ pub(in crate::probe) enum Cause {
 
 impl Cause {
     /// The cause that follows from the defect and the check alone.
+    /// The first arm that fits decides, so a lost write in `user-scope` is not blamed on shared keys.
     pub(in crate::probe) const fn usual(defect: Defect, check: Check) -> Self {
         match (defect, check) {
             (_, Check::SecondInstance) => Self::LocalKeys,

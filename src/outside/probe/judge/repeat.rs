@@ -220,7 +220,7 @@ impl Judge<'_> {
             return Ok(self.stuck());
         }
         let retry = self.trial.last();
-        let saw_key = self.trial.exchanges.iter().any(Exchange::is_marked_replay);
+        let has_marked_replay = self.trial.exchanges.iter().any(Exchange::is_marked_replay);
         Ok(match self.effects {
             Some(0) if retry.is_refused() => self.stuck(),
             Some(0) => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
@@ -228,7 +228,7 @@ impl Judge<'_> {
                 warn("the retry was refused as a repeat; a lost write would only show with a count")
             }
             // The first response was never read, so there is nothing to compare the retry with.
-            None if !saw_key && self.trial.first().role != Role::Truncated => warn(DUPLICATES_UNTESTED),
+            None if !has_marked_replay && self.trial.first().role != Role::Truncated => warn(DUPLICATES_UNTESTED),
             _ => pass("1 effect after each hang-up, and the key was not stuck"),
         })
     }

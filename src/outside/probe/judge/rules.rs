@@ -99,6 +99,7 @@ impl Judge<'_> {
         let Some(first) = self.observations.results(self.trial).next() else { return Ok(()) };
         let original = self.observations.results(self.trial).find(|reply| reply.names_object()).unwrap_or(first);
 
+        // `None` means that the two have no id or `Location` to compare.
         let is_lost = retry.evidence.same_object(&original.evidence).is_none();
         if is_lost && self.comparison.has_unique_ids() {
             return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
@@ -150,6 +151,7 @@ impl Judge<'_> {
         let waited = retry.ended.saturating_sub(self.trial.first().ended);
         let observed = format!("the retry still got {} after {:.1} s", retry.brief(), waited.as_secs_f64());
         match retry.retry_after() {
+            // The probe gave up sooner than the service asked, so the lock may yet expire.
             Some(requested) if requested > waited => {
                 unknown(format!("{observed}, with Retry-After: {}; raise --lock-wait", requested.as_secs()))
             }

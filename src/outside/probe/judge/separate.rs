@@ -45,6 +45,7 @@ impl Judge<'_> {
         match self.effects {
             Some(2) => Ok(pass(format!("2 effects for one payload under {keys}"))),
             Some(3..) => Err(unknown("2 requests had more than 2 effects; stop other writers, or raise --settle")),
+            // The responses show two results, so it is the count that has missed one.
             Some(_) if is_distinct => Err(unknown(NO_EFFECT)),
             Some(_) => Ok(swallowed()),
             None if reply.is_marked_replay || is_stored_result => Ok(swallowed()),
@@ -116,6 +117,7 @@ impl Judge<'_> {
         let original = self.original()?;
         let is_updated = |reply: &Reply| !reply.is_marked_replay && !self.comparison.has_same_content(reply, original);
         Ok(match self.reuse(original, "--other-data", control)? {
+            // A second `PUT /orders/ID` may update the order, which changes the response but adds no row.
             Reuse::Replayed if self.observations.has_unique_paths && second.success().is_some_and(is_updated) => {
                 warn("a different payload to the same path was accepted, and may have updated the resource")
             }

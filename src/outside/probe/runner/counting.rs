@@ -71,6 +71,7 @@ impl Runner<'_> {
     }
 
     /// Counts, waiting a limited time until the trial has `expected` effects.
+    /// With 0, it counts once and does not wait.
     pub(in crate::probe) async fn await_effects(&mut self, expected: u64) {
         self.poll_count(expected, EFFECT_WAIT + 3 * (self.meter.first_lag + self.observations.latency)).await;
     }
@@ -222,6 +223,7 @@ impl Runner<'_> {
     }
 
     /// Adds the increase of the count to the latest exchange, and returns it.
+    /// `None` if this count or the one before it failed, or if the count fell.
     async fn count(&mut self) -> Option<u64> {
         let before = self.meter.last_count;
         if let Err(error) = self.reset_count().await {

@@ -86,6 +86,7 @@ impl Outgoing {
             }
             let (mut head, events) = response.into_parts();
             let message = next_response(&mut EventReader::new(events, RESPONSE_BYTES_MAX)).await?;
+            // The body is now one message, and must not be read as an event stream again.
             head.headers.remove(CONTENT_TYPE);
             Ok(Response::from_parts(head, message.text.into()))
         };

@@ -59,6 +59,7 @@ impl Transport {
             channel.timeout = channel.timeout.max(START_TIMEOUT);
         }
         let session = match client::initialize(&mut channel, HANDSHAKE_VERSION).await {
+            // A server that refuses the handshake is taken to use the version of MCP that has no sessions.
             Err(TransportError::Status { status: 400, .. }) => Session::stateless(),
             other => other?,
         };

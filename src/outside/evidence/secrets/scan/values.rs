@@ -7,9 +7,11 @@ use crate::evidence::secrets::shapes::looks_random;
 /// The value after the name of a secret: `name=value`, `"name": "value"`, `<name>value`, `("name", "value")` and
 /// others.
 pub(super) fn named_value<'a>(before: &str, after: &'a str) -> Option<&'a str> {
+    // Skip what closes the name, as in `"password"` or `user[password]`. `%5D` is `]` in a URL.
     let closed = after.trim_start_matches("%5D").trim_start_matches(['\\', '"', '\'', ']']);
     let is_quoted_name = closed.len() < after.len();
     let rest = closed.trim_start_matches(' ');
+    // An error may say "Incorrect API key provided: VALUE".
     if let Some(rest) = rest.trim_start_matches("provided").strip_prefix([':', '=']) {
         let rest = rest.trim_start_matches(['=', '>']).trim_start();
         // In `-H 'Cookie: a=1; b=2'`, the value ends with the quotation that the name is in.
