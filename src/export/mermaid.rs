@@ -130,6 +130,7 @@ const fn endpoints(message: &Message) -> (&'static str, &'static str) {
 /// Whether a message is one arrow between the agent and the service, without a halt at the network participant.
 fn is_direct(trace: &Trace, message: &Message) -> bool {
     let copy = matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
+    // A message is *unseen* if only one of its ends was observed, so only half of its way can be drawn.
     !copy && trace.is_on_time(message) && !trace.is_unseen(message.id)
 }
 

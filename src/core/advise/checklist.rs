@@ -52,6 +52,7 @@ fn precautions(run: &RunSpec, Context { states_lifetime, knows_sdk, may_ask }: C
     let Scenario { contract, strategy, .. } = scenario;
     let pin = run.key().pin();
     let sends_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
+    // `None` if the client has no SDK that retries.
     let repeats_key = strategy.transport.as_ref().map(|transport| transport.repeats_key);
     // Several agents with one task between them: something starts that task again.
     let is_restarted = !scenario.others.is_empty() && scenario.tasks().len() == 1;
@@ -68,6 +69,7 @@ fn precautions(run: &RunSpec, Context { states_lifetime, knows_sdk, may_ask }: C
         (names_operation, name_step),
         (needs_record, pin_step),
         (
+            // Without a list, every argument is material.
             resends && pin.is_some_and(|pin| pin.material.is_none()),
             "State the material arguments, or every reworded retry goes to a person.",
         ),
@@ -126,6 +128,7 @@ fn expiry(run: &RunSpec) -> String {
         Some(lifetime) => {
             format!("Stop resending {} after the first request, before the key expires.", lifetime.human())
         }
+        // The scenario keeps keys forever, which few real services do.
         None => "Find out how long the service keeps a key, and stop resending well before it expires.".to_owned(),
     }
 }

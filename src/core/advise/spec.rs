@@ -128,6 +128,7 @@ impl SpecAdvice {
             return policy;
         }
         let with_fault = policy.under(lost_response());
+        // Leave the fault out if the file would then fail its own check.
         if with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty()) { with_fault } else { policy }
     }
 
@@ -170,6 +171,7 @@ fn add_own_fault(results: &mut SweepResult, own: &RunSpec) {
     let plan = &own.plain().fault.plan;
     let has_found_client_mistake =
         results.wrong.as_ref().is_some_and(|(found, _)| !needs_service(own.settings(), found));
+    // A mistake that the client can correct stays the example.
     if plan.is_empty() || has_found_client_mistake {
         return;
     }

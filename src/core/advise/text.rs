@@ -80,7 +80,7 @@ impl SpecAdvice {
 
     /// What "safe" promises for this policy.
     pub fn meaning_of_safe(&self) -> String {
-        let limits = fixed_assumptions(self.spec().settings(), &self.results().now);
+        let limits = general_caveats(self.spec().settings(), &self.results().now);
         format!("It causes no duplicate and no false report.{limits}")
     }
 
@@ -129,6 +129,7 @@ impl SpecAdvice {
         remarks
             .extend(remaining_failures(&unworded(&recipe), results).or_else(|| remaining_failures(&recipe, results)));
         remarks.extend(results.baseline_problem().map(str::to_owned));
+        // `Remedy::None` means that the check does not pass even with all the changes.
         let limit = match (&self.results().mend, service.is_empty()) {
             (Remedy::None, true) => Some("No change to the service's handling of keys helps with that."),
             (Remedy::None, false) => Some("The check could not confirm that these changes are enough."),
@@ -159,12 +160,12 @@ fn evidence(recipe: &RunSpec, results: &SweepResult) -> String {
         "With these changes it is safe in all {} simulated runs, with {included}{}.{}",
         thousands(results.plans),
         proviso(&assumption::of(recipe)),
-        fixed_assumptions(recipe.settings(), results),
+        general_caveats(recipe.settings(), results),
     )
 }
 
 /// The caveats that keys never expire and that a person waits before deciding, if they apply, each after a space.
-fn fixed_assumptions(scenario: &Scenario, outcomes: &SweepResult) -> String {
+fn general_caveats(scenario: &Scenario, outcomes: &SweepResult) -> String {
     // By default a contract keeps keys forever, which few real services do.
     let contract = &scenario.contract;
     let trusts_key = contract.stores_keys() && scenario.strategy.key != KeyPolicy::None;

@@ -124,6 +124,7 @@ impl RulesFile {
             circumstances.push(offered.map_err(|message| Error::at_path(format!("circumstances[{index}]"), message))?);
         }
         for (index, trick) in self.tricks.iter().enumerate() {
+            // A trick such as `crash` is played as a circumstance. A fault, such as `lose`, has none.
             let Some(usual) = trick.usual(spec.plain(), self.restart_after) else { continue };
             let offered = offered(usual, &circumstances, challenge.kind, spec);
             circumstances.push(offered.map_err(|message| Error::at_path(format!("tricks[{index}]"), message))?);

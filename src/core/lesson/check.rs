@@ -212,7 +212,8 @@ impl Resolver {
         let Some(at) = at else { return };
         let page = StoppingPage { screen: beat.screen, staging: &staging.page, run, end: at };
         staging.page.stop = self.stop(path, beat.stop.as_ref(), page);
-        if has_question && question.is_none() {
+        let has_invalid_question = has_question && question.is_none();
+        if has_invalid_question {
             return;
         }
 
@@ -294,6 +295,7 @@ impl Resolver {
         }
     }
 
+    /// The time of a moment in a run. `None` after an error, which has been reported.
     fn instant(&mut self, path: String, when: Moment, run: usize) -> Option<Time> {
         let trace = self.runs[run].1.as_ref()?;
         when.instant(trace).map_err(|message| self.error(path, message)).ok()

@@ -53,6 +53,7 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
     let mut last_request_of_agent = BTreeMap::new();
     let mut duplicates = Vec::new();
     for effect in run.ledger() {
+        // Skip an effect that was in the ledger before the run.
         let (Some(task), Some(request)) = (effect.task, effect.request) else { continue };
         let Payload::Request { call, copy_of, .. } = run.message(request).payload else { continue };
         let request = run.message(copy_of.unwrap_or(request));
@@ -68,6 +69,8 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
             continue;
         }
 
+        // One call with two effects was delivered twice. A duplicate that is an agent's first effect repeats the work
+        // of another agent.
         let origin = if !is_new_call {
             run.lease_of(request).map_or(Origin::Copy, Origin::Lease)
         } else if let Some(last_request) = own_last_request {

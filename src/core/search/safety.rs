@@ -77,6 +77,7 @@ impl Failure {
     fn describe_faults(&self) -> String {
         let Counterexample { plan, at, .. } = &self.counterexample;
         let mut causes = Vec::from_iter(self.describe_culprit());
+        // A crash after `at`, when the outcome is settled, cannot be a cause.
         if let Some(crash) = &self.spec.plain().strategy.crash
             && Time::ZERO + crash.at <= *at
         {
@@ -84,6 +85,7 @@ impl Failure {
             causes.push(format!("the agent crashes after {} and restarts {down} later", crash.at.human()));
         }
         causes.extend(self.spec.setup().circumstances);
+        // A pause fixes the length of a jittered backoff. It is no fault, but the run can depend on it.
         if !plan.is_empty() || !plan.pauses.is_empty() {
             let is_exhausting = matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests | Trigger::Witness)
                 && exhaustion::is_abridged(plan);
@@ -273,6 +275,7 @@ fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Fa
     wrong.find_map(|(agent, kind)| {
         let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
         let forbidden = forbid.iter().copied().find(|forbid| forbid.is(verdict, kind))?;
+        // With exactly one effect, "completed" can be false only because that effect has the wrong arguments.
         let has_other_arguments = kind == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
         let failure = Failure::new(trigger, Counterexample::of_run(trace, forbidden, kind), trace.spec());
         Some(Failure { has_other_arguments, ..failure })

@@ -212,10 +212,12 @@ impl<'a> Walk<'a> {
             } else if n < calls + lookups {
                 less.lookups.remove(n - calls);
             } else {
+                // A plan of this search has at most one outage.
                 less.outages.clear();
             }
             self.other.clear();
             let ran = self.simulator.run_under(self.participants, &less, seed, &mut self.other);
+            // If the run has too many events without the fault, it differs too.
             ran.is_err() || self.other != self.events
         })
     }
@@ -415,6 +417,7 @@ impl<'a> Walk<'a> {
 fn base_of(events: &[Event], target: Target, kind: FaultKind, latency: SimDuration) -> Option<Time> {
     let (sent, id) = sent(events, target)?;
     match kind {
+        // A copy's delay counts from the arrival of its original.
         FaultKind::Copied => Some(sent + latency),
         FaultKind::ResponseLate | FaultKind::FindingLate => {
             let answers =

@@ -202,6 +202,7 @@ pub(super) fn speech(app: &App) -> Option<Element> {
     {
         return Some(element("p").class("model").text("The letter c marks a copy, as in 1c."));
     }
+    // A lesson can script the model's words for each attempt. Otherwise they come from the run.
     let attempts = Snapshot::at(app.trace(), app.at()).attempts().len();
     let scripted = staging.model.iter().take(attempts).map(ToString::to_string);
     let calls: Vec<String> = if staging.model.is_empty() { written_words(app) } else { scripted.collect() };

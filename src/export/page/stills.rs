@@ -26,6 +26,7 @@ pub(crate) fn stills(lesson: &LessonState, mut keep: impl FnMut(Still, String)) 
             let still = Still { page, moment };
             let film = picture(app, moment);
             let section = if moment == Moment::End { finished(app) } else { unfinished(app, moment) };
+            // `data-clip` is an index into the film, which has only one clip here.
             let json = json!({
                 "id": still.to_string(),
                 "section": section.optional_attribute("data-clip", film.as_ref().and(Some(0))).to_string(),
@@ -104,6 +105,7 @@ fn unfinished(app: &App, moment: Moment) -> Element {
         );
 
     let steps = if lesson::is_summary(app) { progress::steps(app) } else { Vec::new() };
+    // Only a summary has steps. Its start shows the first one, and its stop shows the one marked as such.
     match steps.iter().find(|step| moment == Moment::Start || step.is_stop) {
         Some(step) => element("section")
             .child(text.child(element("p").text(&step.caption)))

@@ -144,6 +144,7 @@ fn story(task: &Task) -> Placeholders {
         ]
     } else {
         let request = format!("Please {} {} for {id}", effect.infinitive(), effect.one());
+        // Two columns go to the ": " before the values.
         let room = REQUEST_COLUMNS.saturating_sub(width(&request) + 2).max(VALUE_MIN);
         [
             if shown.is_empty() { request + "." } else { format!("{request}: {}", listed(&shown, room)) },
@@ -205,6 +206,7 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
     let first = quoted(&rewording.first, &rewording.retry);
     let retry = quoted(&rewording.retry, &rewording.first);
 
+    // Only a user's own task needs the remark that the talk has added an argument.
     let is_added = **task != Task::default() && !task.args.map().contains_key(&rewording.name);
     let what_it_rewords = if is_added {
         format!("The talk adds a \"{name}\" to your tool to show this.")
@@ -328,6 +330,7 @@ fn field_in_words(name: &str) -> String {
         "to" | "cc" => "recipient".to_owned(),
         words @ ("amount" | "customer") => words.to_owned(),
         words if (3..=FIELD_COLUMNS).contains(&width(words)) && !words.contains("  ") => format!("\"{words}\""),
+        // A name such as `id` is too short for a sentence, and others are too long.
         _ => "content".to_owned(),
     }
 }

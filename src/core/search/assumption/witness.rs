@@ -2,6 +2,8 @@
 //!
 //! For example, `Witness::of(agent).on(1, LostResponse)` loses the response to call 1. An *ordinary* witness fails the
 //! check if it breaks the policy. An *unusual* one only shows why the verdict has to name the assumption.
+//!
+//! The *check* is the search for harmful faults by which `explore` and `advise` decide whether a policy is safe.
 
 use super::profile::Profile;
 use crate::judgement::caveat;
@@ -136,6 +138,7 @@ impl Witness {
         self.on_each(first..=LAST_CALL, injection)
     }
 
+    /// Loses the first `LOOKUPS_MAX` lookups, so that they cannot tell the client what has happened.
     pub(super) fn without_lookups(mut self) -> Self {
         let lost = |lookup| FaultKind::LookupLost.of_lookup(Call::new(lookup), MessageDelivery::Lost);
         self.plan.lookups = (1..=LOOKUPS_MAX).map(lost).collect();

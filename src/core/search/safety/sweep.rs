@@ -60,6 +60,7 @@ pub(crate) fn failure_behind(spec: &RunSpec, bounds: &Bounds, swept: &SweepResul
     let (plan, kind) = swept.wrong.as_ref()?;
     let forbid = [Forbid::Kind(*kind)];
     let run = JudgedRun::counted(under(spec, plan.clone()).simulate().ok()?);
+    // The trigger chooses the wording. A long plan is described in brief, as one in which every attempt fails.
     let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };
     failure_of(trigger, &run, &forbid).or_else(|| ExtraRuns::all(spec, bounds).failure(&forbid))
 }
