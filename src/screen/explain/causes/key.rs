@@ -50,16 +50,19 @@ impl History<'_> {
         }
 
         let keys = (original.key, duplicate.key);
+        // `Key::Intent` is derived from the arguments, so two of them differ only if those changed.
         if are_hashes || matches!(keys, (Some(Key::Intent(_)), Some(Key::Intent(_)))) {
             return "the arguments changed, so their hash gave the retry a new key";
         }
         if self.has_lost_key_in_crash(original, duplicate) {
             return "the key was lost in the crash, so the retry looked like a new task";
         }
+        // `Key::Run` lasts until the agent starts over. Without a crash, that leaves a repeated turn.
         if matches!(keys, (Some(Key::Run(..)), Some(Key::Run(..)))) {
             return "the repeated turn made a new key, so it looked like a new task";
         }
 
+        // Message IDs are in the order of sending.
         let retry_took_effect_first = duplicate.request < original.request;
         if retry_took_effect_first {
             "the first request had another key than the retry, so it looked new"

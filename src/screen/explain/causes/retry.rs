@@ -57,6 +57,7 @@ impl<'a> History<'a> {
         let Some((one, other)) = original.request.zip(duplicate.request) else {
             return Repeat::unexplained();
         };
+        // `as_sent` maps a copy to the request that the agent sent, so equal IDs mean one request delivered twice.
         let mut requests = [self.as_sent(one), self.as_sent(other)];
         requests.sort_by_key(|request| request.id);
         let [first, second] = requests;
@@ -149,6 +150,7 @@ impl<'a> History<'a> {
             let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry };
             (trigger, format!("{}, so {who} retried", obstacle.clause))
         } else {
+            // There was no obstacle, so a wait that had ended by then had ended in success.
             let has_succeeded = self.end_of_wait(previous).is_some_and(|end| end.at <= request.sent_at);
             let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
             let clause = format!("{who} repeated {} {when}", self.trace.message_label(previous.id));
@@ -182,6 +184,7 @@ impl<'a> History<'a> {
     fn has_outlived_key(self, original: &Charge, duplicate: &Charge) -> bool {
         let Some(pin) = self.trace.spec().key_of(duplicate.agent).pin() else { return false };
         let contract = &self.trace.scenario().contract;
+        // How long the service keeps a key. `None` means for ever.
         let kept = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
         let apart = original.at.max(duplicate.at).since(original.at.min(duplicate.at));
         original.key == duplicate.key && kept.is_some_and(|kept| kept < pin.key_lifetime && kept <= apart)

@@ -185,6 +185,7 @@ impl<'a> History<'a> {
         let leg = if message.is_outbound() { Leg::Request } else { Leg::Response };
         let (problem, clause) = match message.arrives_at() {
             None => (Problem::Lost(leg), format!("{name} was lost")),
+            // The message had its normal speed, and the timeout came first all the same.
             Some(_) if self.trace.is_on_time(message) => {
                 (Problem::StillInFlight(leg), format!("{name} was still in flight after {waited}"))
             }

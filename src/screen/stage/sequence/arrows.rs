@@ -42,6 +42,7 @@ pub(super) struct Track<'a> {
 
 impl Track<'_> {
     pub(super) fn passes(&self, row: usize) -> bool {
+        // A lane has no `top` if its message left before the first row.
         self.lane.top.is_none_or(|top| top <= row) && row <= self.end
     }
 }
@@ -107,6 +108,7 @@ impl Stage<'_> {
         if passing.iter().any(goes_on) {
             let appearance = self.scene.appearance;
             let is_departure = lane.top == Some(index);
+            // The line joins from the agent's side if a request leaves or a response lands.
             let side = if is_departure == self.scene.trace.message(lane.message).is_outbound() { LEFT } else { RIGHT };
             let (role, stroke) = self.lane_style(lane);
             put(frame, (x, y), appearance.tee(stroke, side), 1, appearance.line_style(role));
@@ -122,6 +124,7 @@ impl Stage<'_> {
 
     fn track_x(&self, lane: &Lane) -> u16 {
         let area = self.columns.in_flight;
+        // Lanes start a seventh of the way across, and are two columns apart.
         let first = (area.width / 7).max(1);
         let name = if self.has_full_agent_names() { AGENT_NAME_COLUMNS } else { 0 };
         let last = area.width.saturating_sub(first + name + LABEL_COLUMNS + 2) / 2;
@@ -160,6 +163,7 @@ impl Stage<'_> {
     /// Whether a message has left its lane towards the receiver, in row `bottom`. It may start to cross before the
     /// clock reaches that row, but only if no other event comes first.
     fn has_turned(&self, message: &Message, bottom: usize) -> bool {
+        // `front` is the first row that is not fully drawn yet.
         let rows_between = self.diagram.rows.get(self.front..bottom).unwrap_or_default();
         let is_next = rows_between.iter().all(|row| !row.is_event());
         bottom < self.front || (is_next && turns_at(self.scene.trace, message) < self.scene.revealed_smoothly())
@@ -196,6 +200,7 @@ impl Stage<'_> {
         let duration = message.arrives_at().map_or(now, |arrival| arrival.min(now)).since(message.sent_at);
         let age = time_left(duration);
 
+        // In a game, the player can hold a message back. Any other slow message there has been released.
         let forms = match (self.scene.held.contains(&message.id), self.scene.is_game) {
             (true, _) if duration.is_zero() => vec!["held".to_owned()],
             (true, _) => vec![format!("held for {age}"), "held".to_owned()],

@@ -74,6 +74,7 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let gutter = self.columns.gutter();
         let title = if gutter.width > 8 { "Timeline" } else { "Time" };
+        // `Pane::Ladder` is this axis.
         let style = if self.scene.is_focused(Pane::Ladder) {
             appearance.filled(StyleRole::Key)
         } else {

@@ -38,6 +38,7 @@ impl Stage<'_> {
         let second = charge.key.map(|key| self.key_line(index, charge, key));
         match charge.nth {
             0 => {
+                // Six columns stay free for ` (old)`.
                 let label = self.label().with(StyleRole::Text, [self.identity(charge, beside_time.saturating_sub(6))]);
                 let age = ["(an earlier operation)", "(earlier)", "(old)"];
                 Entry::short(label.with_optional(Rank::High, StyleRole::Text, age))
@@ -76,6 +77,7 @@ impl Stage<'_> {
     /// An effect with its key beside it, if that still leaves room to say what the effect is.
     fn entry_in_one_line(&self, index: usize, charge: &Charge, columns: u16) -> Option<Entry> {
         let key = charge.key?;
+        // The second line is needed to say `ignored`.
         if !self.is_key_honoured() {
             return None;
         }
@@ -91,6 +93,7 @@ impl Stage<'_> {
         Some(Entry::short(self.with_stored_key(label, index, key)))
     }
 
+    /// If the contract is unknown, as in a log, nothing shows that the service ignores keys, so they count as honoured.
     fn is_key_honoured(&self) -> bool {
         !self.scene.trace.knows_contract() || self.scene.trace.scenario().contract.stores_keys()
     }

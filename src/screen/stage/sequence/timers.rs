@@ -129,6 +129,7 @@ impl Stage<'_> {
     }
 
     /// The time from which the rows of the current wait count. An event that no agent sees does not interrupt the wait.
+    /// `None` if the clock is not in a wait.
     fn start_of_wait(&self) -> Option<Time> {
         let present = self.diagram.rows.get(self.present)?;
         if let Some(wait) = present.wait() {
@@ -227,9 +228,11 @@ impl Stage<'_> {
             Activity::Pausing { until } => countdown("backs off", until),
             Activity::Down { until } => countdown("down", until),
             Activity::LookingUp(id) => stopwatch(self.scene.trace.message(id).sent_at),
+            // The attempt's own row already has the countdown.
             Activity::Attempting(_) if self.row_of_countdown(agent).is_some() => return None,
             Activity::Attempting(_) => match self.running_attempt(agent) {
                 Some((attempt, deadline)) => return Some(self.countdown(label, attempt, deadline, columns)),
+                // This attempt has no known deadline.
                 None => stopwatch(world.last_attempt_of(agent)?.started_at),
             },
         };

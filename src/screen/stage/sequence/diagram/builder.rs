@@ -31,6 +31,7 @@ pub(super) struct Builder<'a> {
     unsent: Vec<Event>,
     /// Changes in the service that no event records, latest first.
     changes: Vec<(Time, LedgerEntry)>,
+    /// The messages that arrived after their agent had stopped waiting for them.
     ignored: BTreeSet<MessageId>,
 }
 
@@ -137,6 +138,7 @@ impl<'a> Builder<'a> {
                 self.rows.set_activity(agent, Activity::BackingOff { since: at });
             }
             EventKind::Reported(report) => self.report(own, report),
+            // The end gets a row only if some messages had yet to arrive.
             EventKind::Ended { never_landed: 0 } => {}
             any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)
             | any_event!(Read | ReadFailed | Ended) => self.serve(event),
@@ -155,6 +157,7 @@ impl<'a> Builder<'a> {
         }
         match message.payload {
             Payload::Request { copy_of: Some(original), .. } => return self.rows.send_copy(message, original),
+            // A request that starts no attempt is a retry by the SDK.
             Payload::Request { .. } | Payload::Lookup { .. } => {
                 self.rows.push_action(own);
                 self.rows.set_activity(agent, Activity::Waiting { since: at });
@@ -185,6 +188,7 @@ impl<'a> Builder<'a> {
         let agent = message.agent;
         let is_received = is_awaited && !message.is_outbound();
         self.rows.land(message, at, is_received.then_some(Cell { at, agent, entry: AgentEntry::Received(id) }));
+        // A notice, such as one of progress, does not end the wait for a response.
         if is_received && !matches!(message.payload, Payload::Notice { .. }) {
             self.rows.set_activity(agent, Activity::Idle);
         }

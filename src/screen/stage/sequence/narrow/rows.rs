@@ -63,6 +63,7 @@ impl Stage<'_> {
                 Some(row) => self.draw_narrow_row(frame, &areas, row),
                 None => false,
             };
+            // A copy that the network made can leave in its original's row, so it is named in the row below.
             if !has_words && passing.iter().any(|track| self.is_below_start_of_late_copy(index, track.lane)) {
                 let label = self.label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
                 write(frame, areas.words, &label.fit(areas.words.width).line());
@@ -129,13 +130,16 @@ impl Stage<'_> {
         let is_departure = matches!(row.wire, Some(Wire::Departure(_)));
 
         match (message, lane) {
+            // A message reaches the service.
             (Some(message), _) if message.is_outbound() && !is_departure && row.agent.is_none() => {
                 self.draw_arrival(frame, areas, row, message, lane);
             }
+            // A slow message leaves the service, and runs left to its lane.
             (Some(message), Some(lane)) if !message.is_outbound() && is_departure => {
                 let (role, stroke) = self.lane_style(lane);
                 self.draw_line(frame, areas.text, self.narrow_track_x(lane)..areas.text.right(), role, stroke);
             }
+            // The row has a ledger entry without a message, as when a key expires.
             (None, _) if row.ledger.is_some() => _ = self.draw_narrow_entry(frame, areas, row, areas.words.x - 2),
             _ => {
                 let Some(words) = self.narrow_words(row, message) else { return false };
@@ -239,6 +243,7 @@ impl Stage<'_> {
                 let is_branch = Some(track.x) != last_to_leave;
                 if is_branch { appearance.branch(stroke) } else { appearance.stroke_of(stroke, DOWN | sender) }
             } else if track.lane.bottom == Some(index) && row.is_some() {
+                // `row` is `None` until the clock reaches it, so the lane does not turn early.
                 appearance.stroke_of(stroke, UP | receiver)
             } else if index == track.end {
                 appearance.arrowhead(DOWN)

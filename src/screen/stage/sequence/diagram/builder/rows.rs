@@ -151,6 +151,7 @@ impl<'a> Rows<'a> {
                 Wire::Departure(self.open_lane(message, self.last_index()))
             }
             travel => {
+                // A lost message has no travel time, and no arrival to wait for.
                 self.crossing = travel.map(|_| message.id);
                 Wire::Whole(message.id)
             }
@@ -183,6 +184,7 @@ impl<'a> Rows<'a> {
             Some(_) if self.is_narrow && has_just_left => _ = self.open_lane(copy, self.last_index()),
             Some(travel) if travel <= self.longest_pause + self.longest_pause => _ = self.approaching.insert(copy.id),
             Some(_) if self.crossing == Some(original) => _ = self.open_lane(copy, self.last_index()),
+            // The copy still goes to the service. Like a slow or lost response, it starts in a row of its own.
             _ => self.send_to_agent(copy),
         }
     }
@@ -217,6 +219,8 @@ impl<'a> Rows<'a> {
         }
     }
 
+    /// Returns the index of the new lane. `top` is its first row, or `None` if the message left before the diagram
+    /// starts.
     fn open_lane(&mut self, message: &Message, top: Option<usize>) -> usize {
         let track = self.free_tracks.pop_first().unwrap_or(self.open_lanes.len());
         let is_delayed = travel_time(message).is_some_and(|travel| travel > self.longest_pause);
