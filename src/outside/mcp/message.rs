@@ -83,7 +83,8 @@ impl Message {
 
     /// Whether the server may find a tool call in a message that the proxy cannot intercept.
     pub(crate) fn hides_tool_call(&self) -> bool {
-        self.tool().is_none() && (self.is_unreadable_tool_call() || self.items().any(|item| item["method"] == TOOL_CALL))
+        self.tool().is_none()
+            && (self.is_unreadable_tool_call() || self.items().any(|item| item["method"] == TOOL_CALL))
     }
 
     pub(crate) fn cancelled_id(&self) -> Option<&Value> {

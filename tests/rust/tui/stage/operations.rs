@@ -71,7 +71,8 @@ proptest! {
 
 #[test]
 fn the_status_names_the_operation_whose_report_differs_from_another() {
-    let mut app = open_file(&json!({"strategy": "pinned-key", "fault": "none", "others": second_invoice()}).to_string());
+    let mut app =
+        open_file(&json!({"strategy": "pinned-key", "fault": "none", "others": second_invoice()}).to_string());
     app.set_clock(Time::from_ms(61_000));
     let shown = screen(&app);
     let status = shown.lines().find(|row| row.contains("1 charge so far")).expect(&shown);
