@@ -36,7 +36,7 @@ pub use crate::screens::challenges::audience::{Audience, Standing};
 use crate::screens::challenges::state::{Challenges, Progress};
 use crate::screens::findings::state::FindingEntry;
 pub use crate::screens::game::buttons::Button;
-use crate::screens::run::trail::Trail;
+use crate::screens::run::tried_fixes::TriedFixes;
 use crate::screens::summary::view as summary;
 pub use crate::terminal::ThemeChoice;
 pub use crate::terminal::output::contain_panic;
@@ -197,8 +197,8 @@ pub fn states_common_report(app: &App) -> bool {
 
 /// The fixes that the lesson has tried up to the open page, with their marks, if that page names one.
 pub fn tried_fixes(app: &App) -> Option<String> {
-    let trail = app.with_page_input(|page| Trail::before(page.lesson).line(page, usize::MAX))?;
-    Some(trail.line().to_string().trim().to_owned())
+    let fixes = app.with_page_input(|page| TriedFixes::before(page.lesson).line(page, usize::MAX))?;
+    Some(fixes.line().to_string().trim().to_owned())
 }
 
 /// The advice that Ctrl-S saves on the Advice screen, once its search has ended.

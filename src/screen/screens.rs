@@ -96,7 +96,7 @@ pub(crate) mod run {
     mod agreement;
     pub(crate) mod fix;
     pub(crate) mod state;
-    pub(crate) mod trail;
+    pub(crate) mod tried_fixes;
     pub(crate) mod view;
 }
 

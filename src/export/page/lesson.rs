@@ -157,8 +157,8 @@ fn cues(app: &App) -> Option<Element> {
 /// The chapter, the headline, the sentences and the source.
 pub(super) fn text(app: &App) -> Element {
     let lesson = app.lesson_state();
-    let trail = tried_fixes(app).map(|trail| element("span").class("trail").text(trail));
-    let text = element("div").class("text").child(element("p").class("place").text(place(lesson)).children(trail));
+    let fixes = tried_fixes(app).map(|fixes| element("span").class("trail").text(fixes));
+    let text = element("div").class("text").child(element("p").class("place").text(place(lesson)).children(fixes));
     let headline = headline(app).map(|words| element("h2").prose(words));
     let sentences = lesson.narration().iter().map(|sentence| element("p").prose(sentence));
 

@@ -76,7 +76,7 @@ struct ToolResult {
     text: String,
     is_error: bool,
     /// Whether the user did not allow the call to run.
-    was_declined: bool,
+    was_denied_by_user: bool,
     exit_code: Option<i64>,
     /// Whether it has no id, and answers the call just before it.
     is_for_latest_call: bool,

@@ -10,6 +10,9 @@
 //!
 //! `lesson()` is `Some` only while a page is the open screen. `talk.lesson` is the same lesson, wherever the user is.
 //! A *seat* is the app that one participant uses in a browser. `live` is `Some` while the app shows the lab's run.
+//!
+//! The *prepared answers* are the lesson's advanced chapters, which a speaker opens if the audience asks a question.
+//! `Action::Answers` lists them. A *planned stop* is a point at which a page pauses its run and waits for the speaker.
 
 use super::command::Command;
 use super::{Analysis, App, View};
@@ -77,11 +80,11 @@ impl App {
                 Some("This lesson has no prepared questions.")
             }
             // The keys act on the list of prepared answers, so the rules for the page below it do not apply.
-            PageBack | PageForward if self.context() == Context::AudienceQuestions => None,
+            PageBack | PageForward if self.context() == Context::PreparedAnswers => None,
             // The arrows scroll the details.
             Move(_) if self.context() == Context::Details => None,
             Code if !self.has_code() => Some("This screen has no code to show."),
-            Action::Quiz if self.analysis.phones.is_some() => {
+            Action::Quiz if self.has_phone_voting() => {
                 Some("This room has no other quiz. retryscope --room has both quizzes.")
             }
             Action::Export if self.context() == Context::Menu => self.reason_not_to_save(),
@@ -111,7 +114,7 @@ impl App {
             Close if self.depth() > 0 || self.talk.before_jump.is_some() => None,
             // These move within the page's run, so they also work on the first and the last page.
             PageForward if self.is_page_unfinished() => None,
-            PageBack if self.returns_to_stop() => None,
+            PageBack if self.returns_to_planned_stop() => None,
 
             Action::Replay if !self.can_page_play() => Some("This page has no run to play."),
             Action::Tick(_) if self.slide().is_some() => Some("This page has no clock."),
@@ -175,6 +178,7 @@ impl App {
             Notes | Big if !matches!(picture, View::Run | View::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary.")
             }
+            Open if self.context() == Context::Why => self.reason_not_to_play_fix(),
             Move(_) | Open => self.empty_list_reason(action),
             _ => {
                 if self.is_observed() {
@@ -200,18 +204,24 @@ impl App {
         None
     }
 
+    /// The reason if the Why screen cannot play the run with its fix.
+    fn reason_not_to_play_fix(&self) -> Option<&'static str> {
+        if self.live.is_some() {
+            return Some("The lab cannot play another run.");
+        }
+        why::reason_for_no_fix(self.analysis.why.as_ref()?)
+    }
+
     /// The reason if a list is empty, or has no other item to move to.
     fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
-        let listed = match self.context() {
-            Context::Why if action == Open && self.live.is_some() => return Some("The lab cannot play another run."),
-            Context::Why if action == Open => return why::reason_for_no_fix(why.as_ref()?),
+        let item_count = match self.context() {
             Context::Why => why::choices(why.as_ref()?, action),
             Context::WhatIf => what_if.as_ref()?.listed(),
             Context::Search | Context::Map if action == Open => usize::from(self.evidence_scenario().is_some()),
             _ => return None,
         };
-        match (listed, action) {
+        match (item_count, action) {
             (0, _) => Some("There is nothing to select here."),
             (1, Move(Direction::Left | Direction::Right)) => Some("This is the only one."),
             _ => None,

@@ -85,7 +85,7 @@ impl App {
             }
             Action::Details => self.open_overlay(Overlay::Details(0)),
             Action::Blank => self.open_overlay(Overlay::Blank),
-            Action::Join if self.analysis.phones.is_some() => self.show_join_screen(),
+            Action::Join if self.has_phone_voting() => self.show_join_screen(),
             Action::Join => self.notify("No room is open: retryscope --room opens one."),
             Action::Help => self.open_overlay(Overlay::Help(0)),
             _ => {
@@ -112,7 +112,7 @@ impl App {
             Layer::Help { .. } | Layer::Blank | Layer::Join => self.context_of(self.layer_below_overlay()),
             Layer::Details { .. } => Context::Details,
             Layer::Modal(Modal::Menu { .. }) => Context::Menu,
-            Layer::Modal(Modal::Questions { .. }) => Context::AudienceQuestions,
+            Layer::Modal(Modal::Questions { .. }) => Context::PreparedAnswers,
             Layer::Place(view) => self.context_of_view(view),
         }
     }
@@ -145,7 +145,7 @@ impl App {
         let listed = match self.context_of_bindings() {
             Context::Question => Some(self.talk.lesson.poll().hands.len()),
             Context::Run | Context::Summary | Context::Opening => Some(self.place.grid.strategies.len()),
-            Context::AudienceQuestions => Some(self.talk.lesson.advanced_chapters().len()),
+            Context::PreparedAnswers => Some(self.talk.lesson.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),
             Context::WhatIf => {

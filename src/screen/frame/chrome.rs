@@ -5,8 +5,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::model::text::width;
 
-use super::input::ViewInput;
-use super::input::{Medium, StatusMessage};
+use super::input::{StatusMessage, ViewInput};
 use super::key_bar;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, columns_in, cut, paragraph, skip_rows, styled, wrap_to_rows, write};
@@ -46,7 +45,7 @@ pub(crate) fn bar(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, mut 
 
 /// Draws the title bar and the footer, and returns the area between them.
 pub(crate) fn page(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, title: &str, status: &str) -> Rect {
-    if input.medium == Medium::Page {
+    if input.medium.is_export() {
         return area;
     }
     let [top, body, _] = parts(area, input);

@@ -173,6 +173,13 @@ pub enum Medium {
     Page,
 }
 
+impl Medium {
+    /// Whether the output is an HTML or SVG export. `Page` means a web page, not a page of the lesson.
+    pub(crate) const fn is_export(self) -> bool {
+        matches!(self, Self::Page)
+    }
+}
+
 /// A message that is shown until the next key press.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StatusMessage {

@@ -16,7 +16,7 @@ pub(crate) enum Context {
     #[strum(serialize = "at a question")]
     Question,
     #[strum(serialize = "in the list of questions from the audience")]
-    AudienceQuestions,
+    PreparedAnswers,
     #[strum(serialize = "on screens with a clock")]
     Clock,
     #[strum(serialize = "on a page or in the summary")]

@@ -184,7 +184,7 @@ const TALK_CONTEXTS: [Context; 7] = [
     Context::Anywhere,
     Context::Lesson,
     Context::Question,
-    Context::AudienceQuestions,
+    Context::PreparedAnswers,
     Context::Clock,
     Context::Run,
     Context::Summary,

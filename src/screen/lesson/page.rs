@@ -17,7 +17,6 @@ pub(crate) use score::lines as score;
 
 use super::slide;
 use super::state::{HandoutStatus, LessonState, Link, PageKind};
-use crate::frame::input::Medium;
 use crate::keys::{self, Context};
 use crate::lesson::input::{PageInput, StopProgress};
 use crate::stage::caption;
@@ -161,7 +160,7 @@ pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<
 /// Draws the narration at the top of an area and returns the rest.
 pub(crate) fn draw_above(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>) -> Rect {
     // An exported page has its text in HTML, outside the picture.
-    if input.view.medium == Medium::Page {
+    if input.view.medium.is_export() {
         return area;
     }
     let mut text = TextBlock::for_screen(frame.area().height);

@@ -58,7 +58,7 @@ pub(crate) enum Target {
     NextChallenge,
     Lesson,
     Chapter(usize),
-    AudienceQuestions,
+    PreparedAnswers,
     /// The chapter that answers a question from the audience.
     Answer(usize),
     /// The first of those chapters, with the others following in order.

@@ -3,6 +3,7 @@
 use chrono::{DateTime, NaiveDateTime};
 use serde_json::Value;
 
+pub(in crate::import) const NANOSECOND_NS: u64 = 1;
 const MICROSECOND_NS: u64 = 1_000;
 pub(in crate::import) const MILLISECOND_NS: u64 = 1_000_000;
 pub(in crate::import) const SECOND_NS: u64 = 1_000_000_000;
@@ -29,7 +30,7 @@ pub(in crate::import) fn timestamp(text: &str) -> Option<u64> {
 /// Parses a timestamp that is text, or a number since 1970 in the unit that its size implies.
 pub(in crate::import) fn any_timestamp(value: &Value) -> Option<u64> {
     let Some(number) = Number::of(value) else { return timestamp(value.as_str()?) };
-    number.in_unit(if number.whole < CALENDAR_MILLISECONDS_FROM { SECOND_NS } else { number.subsecond_unit() })
+    number.in_unit(if number.whole < CALENDAR_MILLISECONDS_FROM { SECOND_NS } else { number.subsecond_unit_ns() })
 }
 
 /// A time or a duration whose unit is not known yet. It is not negative.
@@ -53,13 +54,13 @@ impl Number {
 
     /// Milliseconds, microseconds or nanoseconds: the unit in which the number is a date, or else the largest that
     /// fits.
-    pub(in crate::import) fn subsecond_unit(self) -> u64 {
+    pub(in crate::import) fn subsecond_unit_ns(self) -> u64 {
         if self.whole <= LATEST_NS / MILLISECOND_NS {
             MILLISECOND_NS
         } else if self.is_date_in(MICROSECOND_NS) {
             MICROSECOND_NS
         } else {
-            1
+            NANOSECOND_NS
         }
     }
 

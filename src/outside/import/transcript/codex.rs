@@ -116,9 +116,9 @@ fn result(id: &Value, item: &Value) -> Entry {
         ToolResult::new(id, &json!({ "output": printed(item), "metadata": { "exit_code": item["exit_code"] } }))
     };
 
-    let was_declined = item["status"] == "declined";
-    let is_error = result.is_error || was_declined || item["status"] == "failed" || item["success"] == false;
-    Entry::Result(ToolResult { is_error, was_declined, duration: duration(item), ..result })
+    let was_denied_by_user = item["status"] == "declined";
+    let is_error = result.is_error || was_denied_by_user || item["status"] == "failed" || item["success"] == false;
+    Entry::Result(ToolResult { is_error, was_denied_by_user, duration: duration(item), ..result })
 }
 
 fn printed(command: &Value) -> String {

@@ -8,6 +8,11 @@ use crate::lesson::voting::Phones;
 use crate::lesson::workshop::rounds_of;
 
 impl App {
+    /// Whether a room is open, in which the audience votes by phone.
+    pub(crate) const fn has_phone_voting(&self) -> bool {
+        self.analysis.phones.is_some()
+    }
+
     /// Lets a room vote on the lesson's questions, and shows how to join.
     pub fn open_room(&mut self, phones: Phones) {
         self.analysis.phones = Some(phones);

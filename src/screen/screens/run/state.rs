@@ -2,7 +2,7 @@
 
 use retryscope_core::trace::{Snapshot, Trace};
 
-use super::trail::Trail;
+use super::tried_fixes::TriedFixes;
 use crate::explain::code::CodeView;
 use crate::lesson::state::LessonState;
 use crate::runs::grid::Grid;
@@ -15,7 +15,7 @@ pub(crate) struct RunState {
     /// The run that a lesson page shows below its own, for comparison.
     pub(crate) versus: Option<Trace>,
     /// The fixes of the lesson's earlier pages.
-    pub(crate) trail: Trail,
+    pub(crate) earlier_fixes: TriedFixes,
 }
 
 /// Whose code is shown outside the lesson: the side that the user switched last.

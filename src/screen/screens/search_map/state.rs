@@ -24,6 +24,7 @@ use crate::theme::Appearance;
 /// The size of the terminal until it is known.
 pub(crate) const USUAL_SIZE: Size = Size::new(80, 24);
 
+/// The state of the Search and Map tabs: which one is open, and the task and results of each.
 #[derive(Debug, Default)]
 pub struct Evidence {
     pub tab: Tab,
@@ -40,8 +41,11 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// Shows a run in the current tab, and starts its background work if needed. `mapped` is the run of the last map.
-    /// The map itself remembers only a `Scenario`, which cannot hold a pinned or hashed key, so it could miss a change.
+    /// Shows a run in the current tab, and starts its background work if needed.
+    ///
+    /// A [`RunSpec`] holds all of a scenario file. The map remembers only the [`Scenario`] inside it, which cannot hold
+    /// a pinned or hashed key. To detect such a change too, `mapped` holds the whole `RunSpec` of the last map. The
+    /// caller owns it because `Evidence` was released with only public fields, so a new field would break other crates.
     pub(crate) fn show(
         &mut self,
         spec: &RunSpec,
@@ -118,5 +122,6 @@ impl Evidence {
 
 /// A search is about a policy, so the run's own fault plan, name and story do not matter.
 pub(crate) fn without_fault(spec: &RunSpec) -> RunSpec {
+    // `parts.plain` is the `Scenario` inside the spec. The other parts, such as the key and circumstances, are kept.
     spec.with(|parts| parts.plain = Scenario { name: Text::new(""), ..advise::without_fault(&parts.plain) })
 }

@@ -21,7 +21,7 @@ pub(crate) fn act(grid: &mut Grid, action: Action) -> Reply {
         Action::EveryStrategy => Reply::Show(Sets { every_strategy: !sets.every_strategy, ..sets }),
         Action::EveryFault => Reply::Show(Sets { every_fault: !sets.every_fault, ..sets }),
         Action::Open => Reply::Go(Target::SelectedRun),
-        Action::Chapter(StepDirection::Forward) => Reply::Go(Target::AudienceQuestions),
+        Action::Chapter(StepDirection::Forward) => Reply::Go(Target::PreparedAnswers),
         // A presenter's remote sends the page keys, so they lead back to the talk.
         Action::PageBack | Action::PageForward => Reply::Go(Target::Lesson),
         _ => Reply::Ignored,

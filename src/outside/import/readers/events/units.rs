@@ -9,11 +9,11 @@ use retryscope_core::model::SimDuration;
 use serde_json::Value;
 
 use super::{Event, EventKind};
-use crate::import::input::time::{self, MILLISECOND_NS, Number, SECOND_NS};
+use crate::import::input::time::{self, MILLISECOND_NS, NANOSECOND_NS, Number, SECOND_NS};
 
 const REMEDY: &str = "To state the unit, write ISO 8601 times, or milliseconds since 1970.";
 /// If a call takes more units than this, they are more likely milliseconds than seconds.
-const CALL_SECONDS_MAX: u64 = 900;
+const CALL_UNITS_MAX: u64 = 900;
 /// A timeout outside of this range suggests that the numbers are not milliseconds.
 const USUAL_TIMEOUT_MS: std::ops::Range<u64> = 100..900_000;
 
@@ -36,13 +36,14 @@ pub(super) enum Reading {
 impl Reading {
     pub(super) fn of(value: &Value) -> Option<Self> {
         let Some(number) = Number::of(value) else { return time::timestamp(value.as_str()?).map(Self::Date) };
-        let ns = number.in_unit(number.subsecond_unit())?;
+        let unit_ns = number.subsecond_unit_ns();
+        let ns = number.in_unit(unit_ns)?;
         Some(if number.is_date_in(SECOND_NS) {
             Self::Ambiguous { as_milliseconds: ns, as_seconds: number.in_unit(SECOND_NS)? }
         } else if time::is_date(ns) {
             Self::Date(ns)
         } else {
-            Self::Elapsed { ns, is_nanoseconds: number.subsecond_unit() == 1 }
+            Self::Elapsed { ns, is_nanoseconds: unit_ns == NANOSECOND_NS }
         })
     }
 
@@ -69,9 +70,13 @@ pub(super) fn settle(events: &mut [Event]) -> Option<String> {
         return None;
     }
 
-    // A smaller number beside them shows a clock that started at zero.
-    let longest_call = longest_wait(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration(events));
-    let (unit, other) = if has_elapsed || longest_call > CALL_SECONDS_MAX * MILLISECOND_NS {
+    // The times were provisionally read as milliseconds, so a call of 900 units lasts 900 ms here, not 900 s.
+    let longest_call_ns =
+        longest_wait(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration(events));
+    let is_too_long_for_seconds = longest_call_ns > CALL_UNITS_MAX * MILLISECOND_NS;
+
+    // An elapsed time beside the ambiguous numbers shows a clock that started at zero.
+    let (unit, other) = if has_elapsed || is_too_long_for_seconds {
         ("milliseconds", "seconds since 1970")
     } else {
         read_as_seconds(events);

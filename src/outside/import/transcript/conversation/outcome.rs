@@ -1,4 +1,7 @@
 //! Reads how a write ended, from its result and from what was asked.
+//!
+//! Two outcomes mean that a write was refused. `Outcome::REJECTED` is certain, like a status of 400.
+//! `Outcome::Declined` is inferred from an error message, and may be revised if the same call then succeeds.
 
 use serde_json::Value;
 
@@ -12,23 +15,30 @@ use crate::import::{access, failure};
 
 impl Write {
     pub(super) fn outcome(&self, result: &ToolResult) -> Outcome {
-        if result.was_declined {
+        if result.was_denied_by_user {
             return Outcome::REJECTED;
         }
         if let Some(step) = &self.command {
-            return step.outcome(Output { is_whole: self.call.end.is_none(), ..result.output() });
+            // The first result sets `end`. A later one answers a poll, and lacks what the command printed before.
+            let is_first_result = self.call.end.is_none();
+            return step.outcome(Output { is_whole: is_first_result, ..result.output() });
         }
+
         let read = |text: &str, arguments: Option<&Value>| {
             let call = Call { tool: Some(&self.operation), arguments };
             reader::read(Input::Logged { text, is_error: result.is_error }, call)
         };
+
+        // First read the text alone. If it shows a success, the arguments need not be converted and compared with it.
         match read(&result.text, None).kind {
             Kind::Success => return Outcome::SUCCESS,
             // "Running" is the answer that the tool was asked for.
             Kind::Pending if access::reports_status(&self.operation) => return Outcome::SUCCESS,
             _ => {}
         }
-        // The error words may be the call's own, such as the title of a bug report.
+
+        // Otherwise read it again, ignoring words that it quotes from the arguments. The error words may be the call's
+        // own, such as the title of a bug report.
         let arguments = self.call.arguments.as_ref().map(|arguments| Value::from(arguments.to_map()));
         let reading = read(&result.text, arguments.as_ref());
         let first_sentence = result.text.split(". ").next().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The time at which the progress bar ends, and the *peers*: other runs that are drawn to the same time scale. Both
+//! The time at which the progress bar ends, and the other runs that are drawn to the same time scale. Both
 //! stay the same while a run plays.
 
 use retryscope_core::lesson::Pane;
@@ -23,7 +23,7 @@ pub(super) fn end(input: &RunInput<'_>, scene: &Scene<'_>) -> Time {
         let least = scene.until.as_ms().max(LIVE_MIN_MS);
         ROUND.into_iter().find(|round| *round >= least).map_or(scene.until, Time::from_ms)
     } else {
-        scene.peers.iter().map(|run| run.end()).fold(scene.until, Time::max)
+        scene.same_scale_runs.iter().map(|run| run.end()).fold(scene.until, Time::max)
     }
 }
 
@@ -43,7 +43,7 @@ fn of_page(moment: Time, scene: &Scene<'_>) -> Time {
 
 /// The runs of the other strategies under the chosen fault. With one scale, choosing one of them changes only what
 /// differs.
-pub(super) fn peers<'a>(input: &RunInput<'a>) -> Vec<&'a Trace> {
+pub(super) fn same_scale_runs<'a>(input: &RunInput<'a>) -> Vec<&'a Trace> {
     let grid = input.view.grid;
     if input.view.is_lesson_page() || input.view.is_observed() || grid.strategies.len() > SHARED_MAX {
         return Vec::new();

@@ -83,7 +83,10 @@ impl HeatMap {
         let has_same_subject =
             |map: &&Map| map.base == *scenario && (map.x.parameter, map.y.parameter) == (x.parameter, y.parameter);
         let previous = self.task.latest.as_ref().filter(has_same_subject);
-        if previous.is_some_and(|map| (&map.x, &map.y) == (&x, &y) && !self.task.is_due()) {
+        let has_same_axes = previous.is_some_and(|map| (&map.x, &map.y) == (&x, &y));
+        // Even an unchanged map is computed again if, for example, the user left the tab before it was finished.
+        let needs_restart = self.task.is_due();
+        if has_same_axes && !needs_restart {
             return;
         }
 
@@ -103,9 +106,10 @@ impl HeatMap {
     pub(crate) fn uniform_outcomes(&self) -> Option<Vec<OutcomeKind>> {
         let map = self.task.latest.as_ref()?;
         let kinds: Vec<OutcomeKind> = OutcomeKind::ALL.into_iter().filter(|kind| map.counts.of(*kind) > 0).collect();
-        let has_every_result = map.counts.all() == map.cells.len() as u64;
+        // `cells` has the cells computed so far. `counts` omits the blank ones, which differ from every outcome.
+        let has_blank_cell = map.counts.all() != map.cells.len() as u64;
         let is_uniform = kinds.len() <= 1 || map.counts.duplicates() == map.counts.all();
-        (has_every_result && is_uniform).then_some(kinds)
+        (is_uniform && !has_blank_cell).then_some(kinds)
     }
 
     pub fn step(&mut self, direction: Direction) {
@@ -128,7 +132,8 @@ impl HeatMap {
         Some(if is_current_run { map.base.clone() } else { map.scenario(column, row) })
     }
 
-    /// The run under the cursor, if the map is that of `current`.
+    /// The run under the cursor, or `None` if there is no map yet. The caller must pass the run from which the map
+    /// was computed as `current`. This is not checked.
     pub(crate) fn chosen_run(&self, current: &RunSpec) -> Option<RunSpec> {
         let flattened = current.flattened();
         let chosen = self.chosen()?;
@@ -148,30 +153,37 @@ impl HeatMap {
     }
 }
 
-/// Computes the next cells, and returns whether any remain. A cell is `None` if its run has too many events, or a
-/// *caveat*: a problem that a right count hides, such as a request that is still in flight.
+/// Computes the next cells, and returns whether any remain. A cell is blank (`None`) if its run has too many events,
+/// or a *caveat*: a problem that a right count hides, such as a request that is still in flight.
 fn advance(spec: &RunSpec, map: &mut Map) -> bool {
-    let first = map.cells.len();
-    // `advance_map` also counts the cells with a caveat, so the new cells are counted again here without those.
-    let mut counts = map.counts;
+    let first_new = map.cells.len();
+    let earlier_counts = map.counts;
     let has_more = spec.advance_map(map, CHUNK_CELLS);
 
-    let columns = map.x.values.len();
-    for index in first..map.cells.len() {
-        let Some(cell) = map.cells[index] else { continue };
-        let has_caveat = cell.kind.is_honest()
-            && spec
-                .with(|parts| parts.plain = map.scenario(index % columns, index / columns))
-                .simulate()
-                .is_ok_and(|run| caveat::of_run(&run).is_some());
-        if has_caveat {
+    for index in first_new..map.cells.len() {
+        if has_caveat(spec, map, index) {
             map.cells[index] = None;
-        } else {
-            counts.add(cell.kind);
         }
     }
-    map.counts = counts;
+
+    // `advance_map` also counted the cells that are now blank, so count the new cells again.
+    map.counts = earlier_counts;
+    for cell in map.cells[first_new..].iter().flatten() {
+        map.counts.add(cell.kind);
+    }
     has_more
+}
+
+fn has_caveat(spec: &RunSpec, map: &Map, index: usize) -> bool {
+    let Some(cell) = map.cells[index] else { return false };
+    // A run with a false report already shows as wrong and has no caveat, so it need not be simulated again.
+    if !cell.kind.is_honest() {
+        return false;
+    }
+
+    let columns = map.x.values.len();
+    let cell_spec = spec.with(|parts| parts.plain = map.scenario(index % columns, index / columns));
+    cell_spec.simulate().is_ok_and(|run| caveat::of_run(&run).is_some())
 }
 
 /// A parameter applies to a scenario if two of its values give different scenarios.

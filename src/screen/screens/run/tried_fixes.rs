@@ -16,18 +16,18 @@ use crate::widgets::lines::LineBuilder;
 
 /// The fixes in the order in which they first appeared.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Trail(Vec<(Text, Agreement)>);
+pub(crate) struct TriedFixes(Vec<(Text, Agreement)>);
 
-impl Trail {
+impl TriedFixes {
     /// The fixes of the pages before the open one. Empty unless that page names one too.
     pub(crate) fn before(lesson: &LessonState) -> Self {
-        let mut trail = Self::default();
+        let mut fixes = Self::default();
         if tried_fix(lesson.staging()).is_some() {
             for (name, run, at) in lesson.earlier_fixes() {
-                trail.add(name, run.simulate().map_or(Agreement::Open, |trace| Agreement::at(&trace, at)));
+                fixes.add(name, run.simulate().map_or(Agreement::Open, |trace| Agreement::at(&trace, at)));
             }
         }
-        trail
+        fixes
     }
 
     fn add(&mut self, name: &Text, seen: Agreement) {
@@ -38,7 +38,7 @@ impl Trail {
         }
     }
 
-    /// The trail with the open page's fix, as far as the clock has shown it. The oldest are dropped until it fits.
+    /// These fixes and the open page's, as far as the clock has shown it. The oldest are dropped until it fits.
     pub(crate) fn line(&self, page: &PageInput<'_>, columns: usize) -> Option<LineBuilder> {
         let staging = page.open_lesson()?.staging();
         let current = tried_fix(staging)?;
@@ -47,12 +47,12 @@ impl Trail {
         let agreement = Agreement::at(page.view.trace(), page.view.clock.at);
         let is_tick_too_early = agreement == Agreement::Agree && is_undecided;
         let seen = if is_hidden || is_tick_too_early { Agreement::Open } else { agreement };
-        let mut trail = self.clone();
-        trail.add(current, seen);
+        let mut fixes = self.clone();
+        fixes.add(current, seen);
 
-        for first in 0..trail.0.len() {
+        for first in 0..fixes.0.len() {
             let mut line = LineBuilder::new(page.view.appearance);
-            for (name, agreement) in &trail.0[first..] {
+            for (name, agreement) in &fixes.0[first..] {
                 let (role, glyph) = match agreement {
                     Agreement::Disagree => (StyleRole::Bad, Glyph::Failed),
                     Agreement::Agree => (StyleRole::Good, Glyph::Done),
