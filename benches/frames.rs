@@ -55,7 +55,7 @@ fn run(bencher: Bencher, size: (u16, u16)) {
     draw(bencher, &app(), size);
 }
 
-/// A page of the lesson that shows a diff and dims the other panes.
+/// The first page of the lesson's sixth chapter.
 #[divan::bench(args = SIZES)]
 fn lesson(bencher: Bencher, size: (u16, u16)) {
     let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
@@ -145,10 +145,10 @@ fn playback_run(bencher: Bencher) {
     play(bencher, &mut app, &schedule);
 }
 
-/// A frame of a lesson page with the progress bar.
+/// A frame of a lesson page that plays a run.
 #[divan::bench(sample_count = 1_000)]
 fn playback_page(bencher: Bencher) {
-    let mut app = first_page_with(|app| retryscope_core::internal::lesson::has_lanes(app.lesson_state().staging()));
+    let mut app = first_page_with(|app| app.lesson_state().title().contains("Naive retry"));
     let schedule = page_schedule(app.lesson_state(), &[app.trace()]);
     play(bencher, &mut app, &schedule);
 }
