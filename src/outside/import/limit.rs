@@ -17,7 +17,7 @@ pub(super) const WRITES_MAX: usize = 16;
 pub(super) const SHELL_DEPTH_MAX: usize = 8;
 /// How many words and operators one command line may have.
 pub(super) const WORDS_MAX: usize = 500_000;
-/// How many arguments of an unknown program are tried as the start of a client's command.
+/// How many arguments of an unknown program are tried as the start of another command, as `curl` is in `mytool curl`.
 pub(super) const CLIENTS_MAX: usize = 12;
 /// By what factor variables, or scripts that are run again, may lengthen a command line.
 pub(super) const GROWTH_MAX: usize = 16;
@@ -63,8 +63,8 @@ impl Limit {
     }
 }
 
-/// The most that is parsed of one JSON value.
-pub(super) fn parsed_size() -> String {
+/// The size limit of one JSON value, in words for a message.
+pub(super) fn json_size_text() -> String {
     format!("{} objects or {} values", thousands(OBJECTS_MAX as u64), thousands(VALUES_MAX as u64))
 }
 
@@ -78,7 +78,7 @@ impl Display for Limit {
             Self::Words => write!(f, "{} words in one command line", thousands(WORDS_MAX as u64)),
             Self::Clients => write!(f, "{CLIENTS_MAX} client programs among the arguments of one command"),
             Self::Growth => write!(f, "variables and scripts that make a command line {GROWTH_MAX} times as long"),
-            Self::ArgumentSize => write!(f, "127 levels of nesting, {} in the arguments", parsed_size()),
+            Self::ArgumentSize => write!(f, "127 levels of nesting, {} in the arguments", json_size_text()),
             Self::ResultDepth => write!(f, "{RESULT_DEPTH_MAX} wrappers around a result"),
             Self::SpanDepth => write!(f, "{SPAN_DEPTH_MAX} nested spans around one request"),
             Self::Attributes => write!(f, "{ATTRIBUTES_MAX} identifying attributes on one span"),
@@ -94,7 +94,7 @@ pub(super) struct Reached {
     pub limit: Limit,
     /// The index of its file.
     pub file: usize,
-    /// The line of its record, or 0.
+    /// The line of the call in that file, or 0 if it is unknown.
     pub line: usize,
 }
 

@@ -1,5 +1,8 @@
 //! Keeps an import below 2 GB, by limiting what is read and how many findings are listed.
 //!
+//! Memory is counted in *records*. One record is about the size of a span or an event, and larger things have a
+//! *weight* of several records. For example, a tool call (2) with 1,024 bytes of arguments (2) counts as 4 records.
+//!
 //! The sizes here are estimates. `benches/import_memory.py` checks them against the real program at its limits.
 
 use super::error::ImportError;
@@ -14,14 +17,17 @@ pub(super) const TEXT_BYTES_MAX: usize = 512 << 20;
 const TEXT_BYTES_PER_RECORD: usize = 512;
 /// The size of a record includes this many bytes of its ids, path and key.
 const INCLUDED_NAME_BYTES: usize = 160;
-/// How many records stand for a tool call or a HAR entry.
+/// The weight of a tool call or a HAR entry.
 pub(super) const CALL_WEIGHT: usize = 2;
-/// The same for a conversation, without its calls.
+/// The weight of a conversation, without its calls.
 pub(super) const CONVERSATION_WEIGHT: usize = 2;
-/// The same for a run of Langfuse or `LangSmith`, which may need a conversation of its own.
+/// The weight of a run of Langfuse or `LangSmith`, which may need a conversation of its own.
 pub(super) const RUN_WEIGHT: usize = 4;
 /// The most memory that the listed findings and their output may take.
 pub(super) const FINDINGS_BYTES_MAX: usize = 512 << 20;
+/// A finding's text is held in the task, in its masked form, in the finding, and in an output buffer. The buffer counts
+/// twice, because it may be half empty.
+const TEXT_COPIES: usize = 5;
 
 /// How much an import keeps in memory.
 #[derive(Clone, Copy, Debug, Default)]
@@ -34,7 +40,8 @@ impl Usage {
     pub(super) const fn add(&mut self, more: Self) -> Result<(), ImportError> {
         self.records += more.records;
         self.text_bytes += more.text_bytes;
-        if self.records + self.text_bytes / TEXT_BYTES_PER_RECORD > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
+        let total_records = self.records + self.text_bytes / TEXT_BYTES_PER_RECORD;
+        if total_records > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
             Err(ImportError::TooManyRecords)
         } else {
             Ok(())
@@ -42,12 +49,12 @@ impl Usage {
     }
 }
 
-/// How many bytes of one record's ids, path and key count as text.
+/// The bytes by which one record's ids, path and key exceed [`INCLUDED_NAME_BYTES`]. Only those count as text.
 pub(super) fn name_bytes<'a>(names: impl IntoIterator<Item = &'a str>) -> usize {
     names.into_iter().map(str::len).sum::<usize>().saturating_sub(INCLUDED_NAME_BYTES)
 }
 
-/// How many of these tasks, from the first on, can be listed as findings. The first always is.
+/// How many of these tasks can be listed as findings. The list ends with the first task that exceeds the budget.
 pub(super) fn findings_that_fit<'a>(tasks: impl Iterator<Item = &'a Task>, budget_bytes: usize) -> usize {
     let mut used = 0;
     let mut count = 0;
@@ -64,19 +71,23 @@ pub(super) fn findings_that_fit<'a>(tasks: impl Iterator<Item = &'a Task>, budge
 /// A finding can be a hundred times larger than its lines in the log, because it holds their arguments as parsed JSON.
 fn finding_bytes(task: &Task) -> usize {
     const TASK_BYTES: usize = 3_000;
-    const CALL_BYTES: usize = 1_000;
-    /// A text is in the task, in its masked form, in the finding, and in an output buffer that may be half empty.
-    const TEXT_COPIES: usize = 5;
-    let text_bytes =
-        |texts: &[Option<&str>]| TEXT_COPIES * texts.iter().flatten().map(|text| text.len()).sum::<usize>();
-    let call_bytes = |call: &Call| {
-        let arguments = call.arguments.as_ref().map_or(0, |it| it.tree_bytes() + TEXT_COPIES * it.stored_bytes());
-        CALL_BYTES + arguments + text_bytes(&[call.key.text(), call.result.as_deref()])
-    };
     TASK_BYTES
         + text_bytes(&[Some(&task.operation), task.trace.as_deref(), task.last_message.as_deref()])
         + task.calls.iter().take(LISTED_MAX).map(call_bytes).sum::<usize>()
         + task.lookups.iter().map(|lookup| text_bytes(&[Some(&lookup.operation)])).sum::<usize>()
+}
+
+fn call_bytes(call: &Call) -> usize {
+    const CALL_BYTES: usize = 1_000;
+    let argument_bytes = match &call.arguments {
+        Some(arguments) => arguments.tree_bytes() + TEXT_COPIES * arguments.stored_bytes(),
+        None => 0,
+    };
+    CALL_BYTES + argument_bytes + text_bytes(&[call.key.text(), call.result.as_deref()])
+}
+
+fn text_bytes(texts: &[Option<&str>]) -> usize {
+    TEXT_COPIES * texts.iter().flatten().map(|text| text.len()).sum::<usize>()
 }
 
 #[cfg(test)]

@@ -42,7 +42,7 @@ pub struct Options {
     pub show_secrets: bool,
 }
 
-/// The options of one import, and which of their values have matched something in it.
+/// The options of one import. It tracks which of their values have matched, to report those that matched nothing.
 #[derive(Debug, Default)]
 pub(super) struct TrackedOptions {
     pub given: Options,
@@ -54,26 +54,30 @@ impl TrackedOptions {
         Self { given, matched: MatchedValues::default() }
     }
 
-    /// Whether the user declared that a tool or command writes. `None` if no pattern matches any of the names.
+    /// `Some(true)` if `--write-tool` matches one of the names of a tool or command, and `Some(false)` if only
+    /// `--read-tool` does. `None` if neither does.
     pub(super) fn declares_write(&self, names: &[&str]) -> Option<bool> {
         let matches = |pattern: &String| names.iter().any(|name| fits(pattern, name));
         if self.matched.any(OptionValue::WriteTool, &self.given.write_tools, matches) {
             Some(true)
+        } else if self.given.read_tools.iter().any(matches) {
+            Some(false)
         } else {
-            self.given.read_tools.iter().any(matches).then_some(false)
+            None
         }
     }
 
-    /// Whether a pattern of `--match` passes the test.
+    /// Whether `matches` holds for any pattern of `--match`. Each such pattern is marked as matched.
     pub(super) fn names_call(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
         self.matched.any(OptionValue::Match, &self.given.selection.calls, matches)
     }
 
-    /// Whether `--match` allows a task of an event log or a record.
+    /// Whether `--match` allows a task of an event log or a saved run.
     pub(super) fn selects_task(&self, task: &Task) -> bool {
         if self.given.selection.calls.is_empty() {
             return true;
         }
+        // An event log records no HTTP methods or paths.
         if task.format == Format::EventLog && self.selects_only_requests() {
             return false;
         }
@@ -87,9 +91,9 @@ impl TrackedOptions {
         !patterns.is_empty() && patterns.iter().all(|pattern| matches!(pattern, Pattern::Http(..)))
     }
 
-    /// Whether `--trace` allows a trace or conversation id.
+    /// Whether `--trace` is absent, or is a prefix of this trace or conversation id, ignoring case.
     pub(super) fn selects_trace(&self, id: &str) -> bool {
-        let is_prefix = |prefix: &String| id.get(..prefix.len()).is_some_and(|id| id.eq_ignore_ascii_case(prefix));
-        self.given.selection.trace.as_ref().is_none_or(is_prefix)
+        let Some(prefix) = &self.given.selection.trace else { return true };
+        id.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(prefix))
     }
 }

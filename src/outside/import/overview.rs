@@ -12,7 +12,7 @@ use super::finding::{ChangedArgument, Finding, FindingCall, FindingKind};
 
 /// How many findings are printed in full. The rest take one line each.
 const DETAILED_MAX: usize = 10;
-/// How many of a finding's calls are printed.
+/// How many of a finding's calls, and of its changed arguments, are printed.
 const CALLS_MAX: usize = 6;
 const ARGUMENT_COLUMNS: usize = 160;
 /// The width of a finding, unless the format gives one.
@@ -55,7 +55,7 @@ impl Finding {
 
         add("Evidence", self.evidence.to_string());
         if let Some(first) = self.calls.first().filter(|call| !call.arguments.is_null()) {
-            add("Arguments", arguments(&first.arguments));
+            add("Arguments", arguments_text(&first.arguments));
         }
         for (index, call) in self.calls.iter().enumerate().take(CALLS_MAX) {
             add(&format!("Call {}", index + 1), call.to_string());
@@ -65,7 +65,8 @@ impl Finding {
         }
 
         if self.calls.len() > 1 {
-            if self.changed_arguments.is_empty() && self.calls.iter().all(|call| call.arguments.is_object()) {
+            let are_arguments_logged = self.calls.iter().all(|call| call.arguments.is_object());
+            if are_arguments_logged && self.changed_arguments.is_empty() {
                 add("Changed", "no argument".to_owned());
             }
             for change in self.changed_arguments.iter().take(CALLS_MAX) {
@@ -74,7 +75,7 @@ impl Finding {
             if self.changed_arguments.len() > CALLS_MAX {
                 add("", format!("and {} more", self.changed_arguments.len() - CALLS_MAX));
             }
-            add("Checked", list(&self.checks, "no read in between"));
+            add("Checked", join_or(&self.checks, "no read in between"));
         }
 
         match &self.reported {
@@ -92,14 +93,16 @@ impl Finding {
 }
 
 /// A command is shown as it was typed, and other arguments as JSON.
-fn arguments(arguments: &Value) -> String {
+fn arguments_text(arguments: &Value) -> String {
     let command = ["command", "cmd"].iter().find_map(|name| arguments[name].as_str()).filter(|line| line.contains(' '));
-    let text =
-        command.map_or_else(|| arguments.to_string(), |line| line.split_whitespace().collect::<Vec<_>>().join(" "));
+    let text = match command {
+        Some(line) => line.split_whitespace().collect::<Vec<_>>().join(" "),
+        None => arguments.to_string(),
+    };
     fit(&Text::new(&text), ARGUMENT_COLUMNS, "...")
 }
 
-fn list(items: &[impl Display], if_empty: &str) -> String {
+fn join_or(items: &[impl Display], if_empty: &str) -> String {
     if items.is_empty() {
         if_empty.to_owned()
     } else {
@@ -126,19 +129,21 @@ impl Display for ChangedArgument {
     }
 }
 
-/// `1 duplicate, 2 possible duplicates in 40 tasks (30 exactly-once, 7 unknown)`.
+/// `1 duplicate and 2 possible duplicates in 40 tasks (30 exactly-once, 7 unknown)`.
 impl Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.tasks == 0 {
             return f.write_str("No duplicates found");
         }
-        let problems =
-            [(self.duplicates, FindingKind::Duplicate), (self.possible_duplicates, FindingKind::PossibleDuplicate)];
-        let problems =
-            problems.iter().filter(|(count, _)| *count > 0).map(|(count, kind)| counted(*count, &kind.to_string()));
-        let problems: Vec<String> = problems.collect();
-        let problems = if problems.is_empty() { "No duplicates found".to_owned() } else { problems.join(" and ") };
-        write!(f, "{problems} in {}", counted(self.tasks, "task"))?;
+
+        let problems: Vec<String> =
+            [(self.duplicates, FindingKind::Duplicate), (self.possible_duplicates, FindingKind::PossibleDuplicate)]
+                .iter()
+                .filter(|(count, _)| *count > 0)
+                .map(|(count, kind)| counted(*count, &kind.to_string()))
+                .collect();
+        let headline = if problems.is_empty() { "No duplicates found".to_owned() } else { problems.join(" and ") };
+        write!(f, "{headline} in {}", counted(self.tasks, "task"))?;
         if self.files > 1 {
             write!(f, " from {}", counted(self.files, "file"))?;
         }
@@ -155,9 +160,11 @@ impl Summary {
     /// `Read 40 tool calls: 6 may write, 2 of those ended ambiguously, and 1 of those was repeated`.
     fn coverage(&self) -> String {
         let number = |count: usize| thousands(count as u64);
-        let (read, writes) = match (self.tool_calls, self.spans) {
+        let (input, writes) = match (self.tool_calls, self.spans) {
             (calls, 0) => {
-                let noun = if self.transcripts > 0 && calls >= self.writes { "tool call" } else { "call" };
+                // Writes can outnumber tool calls, because the calls of an event log are not tool calls.
+                let are_all_tool_calls = self.transcripts > 0 && calls >= self.writes;
+                let noun = if are_all_tool_calls { "tool call" } else { "call" };
                 (counted(calls.max(self.writes), noun), number(self.writes))
             }
             (0, spans) => (counted(spans, "span"), counted(self.writes, "call")),
@@ -167,7 +174,7 @@ impl Summary {
             ),
         };
         format!(
-            "Read {read}: {writes} may write, {} of those ended ambiguously, and {} of those {} repeated",
+            "Read {input}: {writes} may write, {} of those ended ambiguously, and {} of those {} repeated",
             number(self.ambiguous_writes),
             number(self.repeated_writes),
             if self.repeated_writes == 1 { "was" } else { "were" }
@@ -178,32 +185,29 @@ impl Summary {
 /// The summary, the warnings and the numbered findings. With a width, as in `{analysis:80}`, every line fits it.
 impl Display for Analysis {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let columns = f.width().unwrap_or(DEFAULT_COLUMNS);
+        // Without a width, as in a file or a pipe, lines that may have a path stay whole for other programs.
+        let columns_or_unlimited = f.width().unwrap_or(usize::MAX);
+
         for paragraph in self.introduction() {
-            write_wrapped(f, "", &paragraph, f.width().unwrap_or(usize::MAX))?;
+            write_wrapped(f, "", &paragraph, columns_or_unlimited)?;
         }
 
-        let columns = f.width().unwrap_or(DEFAULT_COLUMNS);
         for (index, finding) in self.findings.iter().enumerate() {
             let number = format!("{}. ", index + 1);
             let headline = format!("{}: {}", finding.kind, finding.headline());
-            // A blank line precedes each detailed finding, and the list of the others.
-            if index <= DETAILED_MAX {
+            if index < DETAILED_MAX {
                 writeln!(f)?;
-            }
-            if index >= DETAILED_MAX {
-                write_wrapped(
-                    f,
-                    &number,
-                    &format!("{headline} ({})", finding.location()),
-                    f.width().unwrap_or(usize::MAX),
-                )?;
-                continue;
-            }
-            write_wrapped(f, &number, &headline, columns)?;
-            // In a file or a pipe, a path stays whole for other programs.
-            write_detail(f, &finding.location_detail(), f.width().unwrap_or(usize::MAX))?;
-            for detail in finding.other_details() {
-                write_detail(f, &detail, columns)?;
+                write_wrapped(f, &number, &headline, columns)?;
+                write_detail(f, &finding.location_detail(), columns_or_unlimited)?;
+                for detail in finding.other_details() {
+                    write_detail(f, &detail, columns)?;
+                }
+            } else {
+                if index == DETAILED_MAX {
+                    writeln!(f)?;
+                }
+                write_wrapped(f, &number, &format!("{headline} ({})", finding.location()), columns_or_unlimited)?;
             }
         }
 
@@ -235,18 +239,21 @@ fn write_detail(f: &mut fmt::Formatter<'_>, Detail { label, text }: &Detail, col
 
 /// Writes `text` beside `label`. A word that is wider than a line, as JSON often is, is broken.
 fn write_wrapped(f: &mut fmt::Formatter<'_>, label: &str, text: &str, columns: usize) -> fmt::Result {
-    const ROOM_MIN: usize = 10;
-    let room = columns.saturating_sub(label.len()).max(ROOM_MIN);
-    let lines = if width(text) <= room { vec![text.to_owned()] } else { wrap(text, room) };
+    const TEXT_COLUMNS_MIN: usize = 10;
+    let text_columns = columns.saturating_sub(label.len()).max(TEXT_COLUMNS_MIN);
+    let lines = if width(text) <= text_columns { vec![text.to_owned()] } else { wrap(text, text_columns) };
 
-    let mut start = label;
+    let indent = label.len();
+    let mut prefix = label;
     for line in &lines {
-        let mut rest = line.as_str();
-        while !rest.is_empty() {
-            let part = fit(rest, room, "");
-            let (part, after) = rest.split_at(if part.is_empty() { rest.len() } else { part.len() });
-            writeln!(f, "{start:<0$}{part}", label.len())?;
-            (start, rest) = ("", after);
+        let mut unwritten = line.as_str();
+        while !unwritten.is_empty() {
+            let fitting = fit(unwritten, text_columns, "");
+            // If nothing fits, the line overflows, so that the loop ends.
+            let length = if fitting.is_empty() { unwritten.len() } else { fitting.len() };
+            writeln!(f, "{prefix:<indent$}{}", &unwritten[..length])?;
+            unwritten = &unwritten[length..];
+            prefix = "";
         }
     }
     Ok(())

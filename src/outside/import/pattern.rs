@@ -73,7 +73,7 @@ impl Pattern {
         }
     }
 
-    /// For an event log or a record, which name an operation only by a text such as `POST /charges`.
+    /// For an event log or a saved run, which name an operation only by a text such as `POST /charges`.
     pub(super) fn matches_task(&self, operation: &str, arguments: &Value) -> bool {
         match self {
             Self::Http(..) => fits(&self.text(), operation),

@@ -1,7 +1,8 @@
-//! Prepares a counted task for display: merges redirects, aligns clocks, separates resends, and notes what is unknown.
+//! Prepares a task for display: merges redirects, aligns clocks, separates resends, and notes what is unknown.
 //!
 //! A *delivery* is one arrival of a call at the service, and is timed by the service's clock. A *resend* is a retry by
-//! an HTTP library or a proxy, which the caller does not see.
+//! an HTTP library or a proxy, which the caller does not see. `Call::has_client` is false if only the service
+//! logged a call. All times are nanoseconds.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::number::counted;
@@ -16,6 +17,7 @@ use crate::evidence::Source;
 const REDIRECT_WINDOW_NS: u64 = 500 * MILLISECOND_NS;
 
 pub(super) fn for_display(task: &mut Task) {
+    // A run that the lab or the simulator saved is shown as it is.
     if task.format == Format::Record {
         return;
     }
@@ -27,20 +29,18 @@ pub(super) fn for_display(task: &mut Task) {
 }
 
 fn merge_redirects(task: &mut Task) {
-    let is_redirect = |status| matches!(status, Some(301 | 302 | 307 | 308));
     let mut followed = 0;
-    // One client span may cover the whole chain.
+    // If the client logged a chain of redirects as one call, each hop is a delivery. The last delivery always stays.
     for call in &mut task.calls {
         let last = call.deliveries.pop();
         followed += call.deliveries.extract_if(.., |hop| is_redirect(hop.status) && hop.effects.is_empty()).count();
         call.deliveries.extend(last);
     }
 
-    // Otherwise each hop is a call, and the last takes the place of the first.
+    // If each hop is a call, the last hop replaces the first but keeps its start. `dedup_by` passes the later call
+    // first, and removes it if the closure returns true.
     task.calls.dedup_by(|next, call| {
-        let is_immediate = |at| next.has_client && (at..at + REDIRECT_WINDOW_NS).contains(&next.sent_at);
-        let is_followed =
-            is_redirect(call.status()) && call.effects() == 0 && call.ended_at().is_some_and(is_immediate);
+        let is_followed = is_followed_redirect(call, next);
         if is_followed {
             *call = Call { sent_at: call.sent_at, link: call.link, line: call.line, ..std::mem::take(next) };
             followed += 1;
@@ -52,7 +52,22 @@ fn merge_redirects(task: &mut Task) {
     }
 }
 
-/// Shifts the service's times if a request would otherwise arrive before it was sent.
+const fn is_redirect(status: Option<u16>) -> bool {
+    matches!(status, Some(301 | 302 | 307 | 308))
+}
+
+/// Whether `call` got a redirect and had no effect, and the client sent `next` right after it.
+fn is_followed_redirect(call: &Call, next: &Call) -> bool {
+    if !is_redirect(call.status()) || call.effects() > 0 || !next.has_client {
+        return false;
+    }
+    call.ended_at().is_some_and(|end| (end..end + REDIRECT_WINDOW_NS).contains(&next.sent_at))
+}
+
+/// Shifts the service's times if a request or a response would otherwise arrive before it was sent.
+///
+/// For example, the client logs a call from 100 to 150 ms, and the service logs it from 10 to 40 ms. The shift must be
+/// at least 90 ms and at most 110 ms, so 100 ms is chosen.
 fn align_clocks(task: &mut Task) {
     let Some(least_shift) = least_clock_shift(task) else { return };
     let greatest_shift = greatest_clock_shift(task);
@@ -102,7 +117,7 @@ fn greatest_clock_shift(task: &Task) -> Option<i128> {
     let calls = task.calls.iter().filter(|call| call.has_client && call.deliveries.len() == 1);
     let shifts = calls.filter_map(|call| {
         let received = run::received_response(call)?;
-        let responded_at = call.deliveries[received.delivery?].responded_at?;
+        let responded_at = call.deliveries[received.delivery_index?].responded_at?;
         Some(i128::from(received.at) - i128::from(responded_at))
     });
     shifts.min()
@@ -117,7 +132,7 @@ fn shift_text(shift_ns: i128) -> String {
 /// If one HTTP client span reached the service several times, its library sent the request again.
 fn separate_resends(task: &mut Task) {
     let before = task.calls.len();
-    task.calls = std::mem::take(&mut task.calls).into_iter().flat_map(requests_of).collect();
+    task.calls = std::mem::take(&mut task.calls).into_iter().flat_map(split_by_delivery).collect();
     task.calls.sort_by_key(|call| call.sent_at);
     let resends = task.calls.len() - before;
     if resends > 0 {
@@ -126,8 +141,9 @@ fn separate_resends(task: &mut Task) {
     }
 }
 
-/// One call per delivery. Each is assumed to have had the latency of the first.
-fn requests_of(mut call: Call) -> Vec<Call> {
+/// Makes one call of each delivery. Every request is assumed to have had the latency of the first.
+fn split_by_delivery(mut call: Call) -> Vec<Call> {
+    // Unless every delivery came directly from the client, something in between may have copied the request.
     if call.deliveries.len() < 2 || !call.deliveries.iter().all(|delivery| delivery.is_direct) {
         return vec![call];
     }
@@ -138,16 +154,19 @@ fn requests_of(mut call: Call) -> Vec<Call> {
         let arrived_at = delivery.arrived_at;
         let mut next = Call { deliveries: vec![delivery], ..call.clone() };
         if let Some(previous) = requests.last_mut() {
+            let estimated_sent_at = arrived_at.saturating_sub(latency);
             // A retryable error that came before the resend explains it. Otherwise a timeout is assumed.
-            let error = match previous.deliveries[0] {
-                Delivery { status: Some(status @ (429 | 500..)), responded_at: Some(at), .. } if at <= arrived_at => {
-                    Some(End { at, outcome: Outcome::Status(status) })
-                }
-                _ => None,
-            };
-            next.sent_at = arrived_at.saturating_sub(latency).max(error.map_or(previous.sent_at, |error| error.at));
+            if let Delivery { status: Some(status @ (429 | 500..)), responded_at: Some(error_at), .. } =
+                previous.deliveries[0]
+                && error_at <= arrived_at
+            {
+                next.sent_at = estimated_sent_at.max(error_at);
+                previous.end = Some(End { at: error_at, outcome: Outcome::Status(status) });
+            } else {
+                next.sent_at = estimated_sent_at.max(previous.sent_at);
+                previous.end = Some(End { at: next.sent_at, outcome: Outcome::TimedOut });
+            }
             next.is_resend = true;
-            previous.end = error.or(Some(End { at: next.sent_at, outcome: Outcome::TimedOut }));
             previous.response = None;
         }
         requests.push(next);

@@ -54,6 +54,7 @@ pub(super) fn propose(task: &Task, recorded: Option<&Scenario>) -> Proposal {
     let task = &merge_redeliveries(task.clone());
     let was_redelivered = task.calls.len() < call_count;
 
+    // The first preset is `naive-retry`.
     let strategy = Strategy { name: Text::new(INFERRED_NAME), ..Strategy::presets()[0].clone() };
     let fault = Fault { name: Text::new(INFERRED_NAME), plan: FaultPlan::default() };
     let mut proposal = Proposal { scenario: Scenario::new(strategy, fault), parts: Vec::new() };
@@ -79,7 +80,7 @@ fn merge_redeliveries(mut task: Task) -> Task {
         if let Some(call) = task.calls.last_mut()
             && is_redelivery(call, &next)
         {
-            // To the service, a new key for each run is as good as none.
+            // Simulated copies share one key. The service cannot match two different keys, so the key is dropped.
             if call.key.text().is_some() && call.key != next.key {
                 call.key = Key::Absent;
             }
@@ -100,8 +101,10 @@ fn is_redelivery(call: &Call, next: &Call) -> bool {
     call.succeeded() || next.sent_at < ended_at
 }
 
-/// Whether a saved run has the service's real settings. For a service behind the lab's proxy it has only a name, and
-/// the default settings.
+/// Whether a saved run has the service's real settings.
+///
+/// If the lab was a proxy for someone else's service, it did not know them. It then saved a contract with a name of its
+/// own and the default settings. Any other contract is real.
 fn is_fully_recorded(contract: &Contract) -> bool {
     let default = Contract::default();
     let has_default_name = contract.name == default.name;
@@ -109,7 +112,8 @@ fn is_fully_recorded(contract: &Contract) -> bool {
     has_default_name || has_own_settings
 }
 
-/// Rounds nanoseconds to 1 ms, or to about two significant digits if they are longer.
+/// Converts nanoseconds to a round duration. For example, 12.4 ms gives 12 ms, 1,234 ms gives 1.2 s, and 90.4 s gives
+/// 90 s.
 fn rounded(ns: u64) -> SimDuration {
     let ms = ns.saturating_add(MILLISECOND_NS / 2) / MILLISECOND_NS;
     let step = match ms {
@@ -173,26 +177,17 @@ impl Proposal {
     }
 
     fn infer_faults(&mut self, task: &Task, was_redelivered: bool) {
-        let mut calls = faults::of_calls(task, &self.scenario);
-        let lookups = faults::of_lookups(task, &self.scenario);
+        let mut calls = faults::call_faults(task, &self.scenario);
+        let lookups = faults::lookup_faults(task, &self.scenario);
         let fault_count = calls.len();
         calls.truncate(Fault::LONGEST_PLAN);
-        let is_truncated = fault_count > calls.len();
 
-        // A request that arrived very late must land in the simulation too.
-        let last_arrival = task.deliveries().map(|delivery| delivery.arrived_at).max();
-        let last_end = task.calls.iter().filter_map(Call::ended_at).max();
-        if let (Some(arrival), Some(end)) = (last_arrival, last_end) {
-            let lateness = rounded(arrival.saturating_sub(end));
-            if lateness >= self.scenario.horizon && lateness > SimDuration::ZERO {
-                self.scenario.horizon = (lateness + SimDuration::hours(1)).min(SimDuration::MAX);
-            }
-        }
-
+        self.extend_horizon(task);
         self.scenario.fault.plan = FaultPlan { calls, lookups, ..FaultPlan::default() };
         faults::add_stale_lookups(task, &mut self.scenario);
 
         let FaultPlan { calls, lookups, .. } = &self.scenario.fault.plan;
+        let is_truncated = fault_count > calls.len();
         let earlier_calls_ended = task.calls.iter().rev().skip(1).all(|call| call.end.is_some());
         let (certainty, reason) = if is_truncated {
             let reason =
@@ -219,12 +214,23 @@ impl Proposal {
             self.scenario.fault = Fault::presets()[0].clone();
         }
     }
+
+    /// The *horizon* is how long a simulation waits for late requests. It must cover the last arrival in the log.
+    fn extend_horizon(&mut self, task: &Task) {
+        let Some(last_arrival) = task.deliveries().map(|delivery| delivery.arrived_at).max() else { return };
+        let Some(last_end) = task.calls.iter().filter_map(Call::ended_at).max() else { return };
+        let lateness = rounded(last_arrival.saturating_sub(last_end));
+        if lateness >= self.scenario.horizon && lateness > SimDuration::ZERO {
+            self.scenario.horizon = (lateness + SimDuration::hours(1)).min(SimDuration::MAX);
+        }
+    }
 }
 
 /// How long a call's request or its response travelled, whichever was faster. `None` without the service's log.
 fn one_way_ns(call: &Call) -> Option<u64> {
     let delivery = call.deliveries.first()?;
-    // A request that outlived its timeout had a fault.
+    // A delivery that was only inferred from the client's response has no times of its own. A request that arrived
+    // after its timeout had a fault, so it does not show the normal latency.
     let arrived_late = call.timed_out_at().is_some_and(|at| delivery.arrived_at >= at);
     if delivery.is_from_response || arrived_late {
         return None;
@@ -246,6 +252,7 @@ fn round_trip_ns(call: &Call) -> Option<u64> {
 }
 
 fn timed_out_during_processing(call: &Call) -> bool {
-    let Some((at, first)) = call.timed_out_at().zip(call.deliveries.first()) else { return false };
-    first.arrived_at < at && first.effects.first().is_some_and(|effect| *effect > at)
+    let Some(timed_out_at) = call.timed_out_at() else { return false };
+    let Some(delivery) = call.deliveries.first() else { return false };
+    delivery.arrived_at < timed_out_at && delivery.effects.first().is_some_and(|effect_at| *effect_at > timed_out_at)
 }

@@ -1,4 +1,7 @@
-//! Tells a query from a write when both are sent by `POST`.
+//! Decides whether an HTTP request only reads, or may write.
+//!
+//! The method is not enough, because many APIs take their queries by `POST`. For example, a `POST` with the body
+//! `{"sql": "SELECT * FROM orders"}` only reads, so repeating it is harmless.
 
 use serde_json::Value;
 
@@ -6,8 +9,10 @@ use super::access::Access;
 use super::model_url::is_model_url;
 use super::spans::sql::{self, Statement};
 
-/// The name under which a body that is neither JSON nor a form is passed.
+/// A body that is neither JSON nor a form is passed to this module as `{"text body": "..."}`.
 pub(super) const RAW_BODY: &str = "text body";
+/// The members of a body that may hold a SQL statement.
+const SQL_MEMBERS: [&str; 6] = ["sql", "query", "statement", "stmt", "q", RAW_BODY];
 
 /// Classifies an HTTP request by its method, then by a GraphQL, JSON-RPC or SQL body, and then by its URL.
 pub(super) fn of_request(method: &str, url: &str, body: &Value) -> Access {
@@ -20,25 +25,42 @@ pub(super) fn of_request(method: &str, url: &str, body: &Value) -> Access {
     }
 
     let path = url.split('?').next().unwrap_or(url);
-    let asks_model = body["model"].is_string() && body["messages"].is_array();
-    if asks_model || is_model_url(path) { Access::Read } else { Access::of_request(method, path) }
+    let is_chat_request = body["model"].is_string() && body["messages"].is_array();
+    if is_chat_request || is_model_url(path) { Access::Read } else { Access::of_request(method, path) }
 }
 
 /// `None` unless the body is GraphQL, JSON-RPC or SQL.
 pub(super) fn of_body(body: &Value) -> Option<Access> {
-    of_sql(body).or_else(|| Access::of_payload(body))
+    sql_access(body).or_else(|| Access::of_payload(body))
 }
 
-fn of_sql(body: &Value) -> Option<Access> {
-    let text = ["sql", "query", "statement", "stmt", "q", RAW_BODY].iter().find_map(|name| body[name].as_str())?;
-    let lower = text.trim_start().to_lowercase();
-    // "Select a plan" is a message, and "find" and "get" are only statements in other databases.
-    let is_select = ["SELECT ", "SHOW "].iter().any(|verb| text.trim_start().starts_with(verb))
-        || (lower.contains("select ") && lower.contains("from"));
-    let is_change = ["insert into", "delete from", " set "].iter().any(|clause| lower.contains(clause));
+/// Classifies the SQL statement in a body. Returns `None` if the body has no SQL that reads or writes rows.
+fn sql_access(body: &Value) -> Option<Access> {
+    let text = SQL_MEMBERS.iter().find_map(|name| body[name].as_str())?;
+
+    // `sql::classify` assumes that its input is a database statement, so it takes the sentence "Select a plan" for a
+    // read. A body may hold any text, so the result counts only if the text also looks like SQL.
     match sql::classify(text)? {
-        Statement::Write(_) if is_change || is_select => Some(Access::MayWrite),
-        Statement::Read if is_select => Some(Access::Read),
+        Statement::Read if looks_like_sql_query(text) => Some(Access::Read),
+        Statement::Write(_) if looks_like_sql_change(text) => Some(Access::MayWrite),
+        // A query can write by calling a function, as `SELECT create_order(1)` does.
+        Statement::Write(_) if looks_like_sql_query(text) => Some(Access::MayWrite),
         _ => None,
     }
+}
+
+/// True for `SELECT 1`, `SHOW TABLES` and `select id from orders`, but not for "Select a plan" or "find my order".
+fn looks_like_sql_query(text: &str) -> bool {
+    let text = text.trim_start();
+    if text.starts_with("SELECT ") || text.starts_with("SHOW ") {
+        return true;
+    }
+    let lowercase = text.to_lowercase();
+    lowercase.contains("select ") && lowercase.contains("from")
+}
+
+/// True for `DELETE FROM orders` and `UPDATE orders SET paid = 1`, but not for "Delete my order".
+fn looks_like_sql_change(text: &str) -> bool {
+    let lowercase = text.trim_start().to_lowercase();
+    ["insert into", "delete from", " set "].iter().any(|clause| lowercase.contains(clause))
 }

@@ -1,4 +1,6 @@
 //! Converts a task to a trace, which every view and export can show.
+//!
+//! `builder` does the conversion. This file has the rules that it shares with the code that infers a scenario.
 
 mod builder;
 
@@ -8,8 +10,11 @@ use retryscope_core::trace::Refusal;
 use serde_json::{Map, Value};
 
 pub(super) use self::builder::trace;
-use super::task::{self, Call, Outcome, is_success};
+use super::task::{Call, Delivery, Outcome, is_success};
 
+/// The least time that a message travels in a trace, so that its arrival is sorted after its sending.
+const ONE_WAY_MIN_NS: u64 = 1;
+const ROUND_TRIP_MIN_NS: u64 = 2 * ONE_WAY_MIN_NS;
 /// A saved run nests the arguments in further objects, and must still be within the depth limit when it is read back.
 const ARGUMENT_DEPTH_MAX: usize = DEPTH_MAX / 2;
 
@@ -25,6 +30,7 @@ pub(super) fn scenario_args(mut map: Map<String, Value>) -> Args {
 
 /// Turns the values that a scenario file cannot hold into strings: very large numbers, and deep nesting.
 fn make_storable(value: &mut Value, depth_left: usize) {
+    // From 2^53 on, a float no longer holds every integer.
     let is_too_large = |number: f64| number.abs() >= 2_f64.powi(53);
     match value {
         Value::Array(items) if depth_left > 0 => items.iter_mut().for_each(|item| make_storable(item, depth_left - 1)),
@@ -37,7 +43,7 @@ fn make_storable(value: &mut Value, depth_left: usize) {
     }
 }
 
-/// `None` for a success or a server error.
+/// The refusal that an HTTP status means. `None` for a success, and for a server error other than 503.
 pub(super) const fn refusal(status: u16) -> Option<Refusal> {
     match status {
         503 => Some(Refusal::Unavailable),
@@ -51,20 +57,31 @@ pub(super) const fn refusal(status: u16) -> Option<Refusal> {
 pub(super) struct ReceivedResponse {
     pub at: u64,
     pub outcome: Outcome,
-    /// The delivery that sent it. `None` if it came from somewhere else, such as a gateway.
-    pub delivery: Option<usize>,
+    /// The delivery (an arrival of the call at the service) that this responds to, as an index into the call's
+    /// `deliveries`. `None` if the response came from somewhere else, such as a gateway.
+    pub delivery_index: Option<usize>,
 }
 
+/// `None` if the log shows nothing that reached the client, not even after a timeout.
 pub(super) fn received_response(call: &Call) -> Option<ReceivedResponse> {
-    let end = call.late_response.or(call.end).filter(|end| end.outcome != Outcome::TimedOut)?;
-    let delivery = end.outcome.status().and_then(|status| {
-        let agrees = |delivery: &task::Delivery| {
-            delivery.status.is_none_or(|sent| sent == status || (is_success(sent) && is_success(status)))
-        };
-        let is_in_time =
-            |delivery: &task::Delivery| agrees(delivery) && delivery.responded_at.is_none_or(|at| at <= end.at);
-        call.deliveries.iter().position(is_in_time).or_else(|| call.deliveries.iter().position(agrees))
+    let end = call.late_response.or(call.end)?;
+    if end.outcome == Outcome::TimedOut {
+        return None;
+    }
+    let delivery_index = end.outcome.status().and_then(|status| responding_delivery(&call.deliveries, status, end.at));
+    Some(ReceivedResponse { at: end.at.max(call.sent_at + ROUND_TRIP_MIN_NS), outcome: end.outcome, delivery_index })
+}
+
+/// Finds the first delivery that may have sent `status`. A delivery that responded by `received_at` is preferred.
+fn responding_delivery(deliveries: &[Delivery], status: u16, received_at: u64) -> Option<usize> {
+    let in_time = deliveries.iter().position(|delivery| {
+        may_have_sent(delivery, status) && delivery.responded_at.is_none_or(|at| at <= received_at)
     });
-    // The request arrives at least 1 ns after it was sent, so its response arrives at least 2 ns after.
-    Some(ReceivedResponse { at: end.at.max(call.sent_at + 2), outcome: end.outcome, delivery })
+    in_time.or_else(|| deliveries.iter().position(|delivery| may_have_sent(delivery, status)))
+}
+
+/// Any two successes count as equal, such as 201 in the service's log and 200 in the client's.
+fn may_have_sent(delivery: &Delivery, status: u16) -> bool {
+    let Some(logged_status) = delivery.status else { return true };
+    logged_status == status || (is_success(logged_status) && is_success(status))
 }

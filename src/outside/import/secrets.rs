@@ -1,4 +1,7 @@
 //! Masks the credentials in what an import shows and saves. Tasks are judged first, so masking changes no verdict.
+//!
+//! A [`Masker`] goes over its input in [passes](Pass): first to find the secrets, and then to replace them wherever
+//! they appear. Each `visit_` function hands the texts of one value to the current pass.
 
 use std::sync::Arc;
 
@@ -9,15 +12,15 @@ use super::task::{Key, Task};
 pub(super) use crate::evidence::secrets::mask_text;
 use crate::evidence::secrets::{Masker, Pass};
 
-/// The parts of a record's line that can hold the client's own text.
+/// A *record* is a run saved as JSON Lines. These parts of a line can hold the client's own text.
 const RECORD_POINTERS: [&str; 4] = ["/args", "/run/scenario/task/args", "/run/observed/notes", "/observed/notes"];
 
-/// Each task numbers its own secrets.
+/// Masks a task in place. Masks are numbered, and the numbers start again in each task.
 pub(super) fn mask_task(task: &mut Task) {
     Masker::default().mask(|pass| visit_task(pass, task));
 }
 
-/// `None` if the record is no longer valid without its secrets.
+/// Writes a run as a record, masks it and reads it back. `None` if the masked record is no longer valid.
 pub(super) fn mask_record(trace: &Trace) -> Option<Trace> {
     let mut lines: Vec<String> = record::to_text(trace).lines().map(str::to_owned).collect();
     Masker::default().mask(|pass| lines.iter_mut().for_each(|line| visit_record_line(pass, line)));
@@ -42,9 +45,9 @@ fn visit_record_line(pass: &mut Pass<'_>, line: &mut String) {
 fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
     for call in &mut task.calls {
         if let Key::Known(key) = &mut call.key {
-            let mut shown = key.to_string();
-            pass.key(&mut shown);
-            *key = shown.into();
+            let mut masked = key.to_string();
+            pass.key(&mut masked);
+            *key = masked.into();
         }
     }
 
@@ -76,7 +79,7 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
 
 /// A task stores its texts as `Arc<str>` or `Box<str>`.
 fn visit_text<T: AsRef<str> + From<String>>(pass: &mut Pass<'_>, text: &mut T) {
-    let mut shown = text.as_ref().to_owned();
-    pass.text(&mut shown);
-    *text = shown.into();
+    let mut masked = text.as_ref().to_owned();
+    pass.text(&mut masked);
+    *text = masked.into();
 }

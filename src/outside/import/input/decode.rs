@@ -13,6 +13,7 @@ use crate::import::ImportError;
 const HEAD_BYTES: u64 = 512;
 /// How often a file may have been compressed.
 const LAYERS_MAX: usize = 2;
+const GZIP_SIGNATURE: &[u8] = b"\x1F\x8B";
 const UTF8_BOM: &[u8] = b"\xEF\xBB\xBF";
 
 type Reader<'a> = Box<dyn Read + 'a>;
@@ -45,27 +46,32 @@ pub fn decode<'a>(reader: impl Read + 'a) -> Result<Box<dyn Read + 'a>, ImportEr
 /// Like [`decode`], with an error that says what an unsupported file may hold.
 pub(in crate::import) fn open_text<'a>(reader: impl Read + 'a) -> Result<Reader<'a>, DecodeError> {
     let mut reader: Reader<'a> = Box::new(reader);
+    // Each round removes one layer of compression, or finds the text.
     for _ in 0..=LAYERS_MAX {
         let mut head = Vec::new();
         reader.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
-        let skip = |bytes: usize| Cursor::new(head[bytes..].to_vec());
-        reader = match head.as_slice() {
-            [0x1f, 0x8b, ..] => Box::new(Decompressed(MultiGzDecoder::new(skip(0).chain(reader)))),
-            data if zstd::starts_with_frame(data) => {
-                Box::new(Decompressed(zstd::Decoder::new(BufReader::new(skip(0).chain(reader)))))
-            }
-            text if is_utf16(text) => return Ok(to_utf8(skip(0).chain(reader), InvalidUtf16::Replace)?),
-            text => {
-                let start = if text.starts_with(UTF8_BOM) { UTF8_BOM.len() } else { 0 };
-                return json_text(text[start..].to_vec(), reader);
-            }
-        };
+
+        if head.starts_with(GZIP_SIGNATURE) {
+            reader = Box::new(Decompressor(MultiGzDecoder::new(rejoin(head, reader))));
+        } else if zstd::starts_with_frame(&head) {
+            reader = Box::new(Decompressor(zstd::Decoder::new(BufReader::new(rejoin(head, reader)))));
+        } else if is_utf16(&head) {
+            return Ok(to_utf8(rejoin(head, reader), InvalidUtf16::Replace)?);
+        } else {
+            let without_bom = head.strip_prefix(UTF8_BOM).unwrap_or(&head);
+            return require_json(without_bom.to_vec(), reader);
+        }
     }
     Err(DecodeError::Unsupported(Unsupported::COMPRESSED_REPEATEDLY))
 }
 
+/// Puts the bytes that were inspected back in front of the rest of the file.
+fn rejoin(head: Vec<u8>, rest: impl Read) -> impl Read {
+    Cursor::new(head).chain(rest)
+}
+
 /// Refuses text that does not start like JSON, unless it is a log behind a banner or a damaged line.
-fn json_text(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, DecodeError> {
+fn require_json(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, DecodeError> {
     if let Some(format) = unsupported::by_first_bytes(&head) {
         if !format.may_be_preamble() {
             return Err(DecodeError::Unsupported(format));
@@ -74,24 +80,24 @@ fn json_text(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, Deco
         if !unsupported::mentions_calls(&head) {
             return Err(DecodeError::Unsupported(format));
         }
-        // The text mentions calls, but no later line starts like JSON.
-        if !head.windows(2).any(|pair| matches!(pair, [b'\n' | b'\r', b'{' | b'['])) {
+        let has_json_line = head.windows(2).any(|pair| matches!(pair, [b'\n' | b'\r', b'{' | b'[']));
+        if !has_json_line {
             return Err(DecodeError::Unsupported(Unsupported::UNREAD_CALLS));
         }
     }
-    Ok(Box::new(Cursor::new(head).chain(rest)))
+    Ok(Box::new(rejoin(head, rest)))
 }
 
-/// Joins the start of a text to its rest. If the lines of the start end with a bare CR, each CR becomes an LF.
+/// Returns a reader of `head` and then `rest`. If the lines in `head` end with a bare CR, every CR is read as an LF.
 pub(in crate::import) fn with_line_feeds<'a>(head: &'a [u8], rest: Reader<'a>) -> Reader<'a> {
     let lines = head.trim_ascii_end();
     let text = head.chain(rest);
-    if !lines.contains(&b'\n') && lines.contains(&b'\r') { Box::new(LineFeeds(text)) } else { Box::new(text) }
+    if !lines.contains(&b'\n') && lines.contains(&b'\r') { Box::new(CrToLf(text)) } else { Box::new(text) }
 }
 
-struct LineFeeds<R>(R);
+struct CrToLf<R>(R);
 
-impl<R: Read> Read for LineFeeds<R> {
+impl<R: Read> Read for CrToLf<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let length = self.0.read(buffer)?;
         for byte in buffer[..length].iter_mut().filter(|byte| **byte == b'\r') {
@@ -101,15 +107,17 @@ impl<R: Read> Read for LineFeeds<R> {
     }
 }
 
-fn damaged(cause: impl std::fmt::Display) -> io::Error {
-    io::Error::new(ErrorKind::InvalidData, format!("the compressed data is damaged or truncated: {cause}"))
-}
+/// Wraps a decompressor, to explain its errors. An error from the operating system is passed on unchanged.
+struct Decompressor<R>(R);
 
-/// Explains a decompressor's errors.
-struct Decompressed<R>(R);
-
-impl<R: Read> Read for Decompressed<R> {
+impl<R: Read> Read for Decompressor<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.0.read(buffer).map_err(|error| if error.raw_os_error().is_some() { error } else { damaged(error) })
+        match self.0.read(buffer) {
+            Err(cause) if cause.raw_os_error().is_none() => {
+                let message = format!("the compressed data is damaged or truncated: {cause}");
+                Err(io::Error::new(ErrorKind::InvalidData, message))
+            }
+            result => result,
+        }
     }
 }

@@ -1,7 +1,8 @@
-//! A fast path for OTLP spans.
+//! A fast path for spans in OTLP, the format of OpenTelemetry.
 //!
-//! OTLP wraps each attribute in two objects, and building those takes most of the time of an import. This parses the
-//! usual spelling straight into one object of plain values. On any other, the caller falls back to [`Value`].
+//! OTLP wraps each attribute in two objects, and building those takes most of the time of an import. This module parses
+//! `[{"key": "n", "value": {"intValue": "3"}}]` straight into `{"n": 3}`. It fails on a rarer spelling, such as
+//! `int_value`, and the caller then parses the span as an ordinary [`Value`].
 
 use std::fmt;
 
@@ -9,7 +10,7 @@ use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
-use super::item::plain_value;
+use super::item::otlp_value_to_json;
 
 /// A span's members, with `attributes` as an object.
 pub(super) struct FlatSpan(pub Map<String, Value>);
@@ -23,7 +24,7 @@ struct Attribute {
 #[derive(Deserialize)]
 enum AnyValue {
     #[serde(rename = "stringValue", alias = "boolValue", alias = "doubleValue")]
-    Plain(Value),
+    Scalar(Value),
     #[serde(rename = "intValue")]
     Integer(Value),
     #[serde(rename = "arrayValue")]
@@ -33,9 +34,9 @@ enum AnyValue {
 impl From<AnyValue> for Value {
     fn from(value: AnyValue) -> Self {
         match value {
-            AnyValue::Plain(value) => value,
-            AnyValue::Integer(value) => plain_value("intValue", value),
-            AnyValue::Array(value) => plain_value("arrayValue", value),
+            AnyValue::Scalar(value) => value,
+            AnyValue::Integer(value) => otlp_value_to_json("intValue", value),
+            AnyValue::Array(value) => otlp_value_to_json("arrayValue", value),
         }
     }
 }

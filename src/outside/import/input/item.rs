@@ -1,6 +1,7 @@
 //! Typed access to the members of a record, with errors that name the member.
 
 use retryscope_core::model::json::{Error, described};
+use retryscope_core::model::text::capital;
 use serde_json::{Map, Number, Value};
 
 /// Named values: span attributes, tags or headers.
@@ -10,6 +11,7 @@ pub(in crate::import) type Attributes = Vec<(String, Value)>;
 #[derive(Debug, Default)]
 pub(in crate::import) struct Item(pub Map<String, Value>);
 
+/// The error for a member with a wrong value. `allowed` describes the right values, as in "a string".
 pub(in crate::import) fn invalid(member: &str, found: &Value, allowed: &str) -> Error {
     Error::at_path(member, format!("found {}, allowed: {allowed}", described(found)))
 }
@@ -23,7 +25,7 @@ pub(in crate::import) fn keyword(text: &str) -> &str {
     text.trim_matches(|letter: char| !letter.is_alphanumeric())
 }
 
-/// Some programs write integers as `3.0`.
+/// A number as text, without the `.0` that some programs write after an integer.
 pub(in crate::import) fn number_text(number: &Number) -> String {
     let text = number.to_string();
     text.strip_suffix(".0").map(str::to_owned).unwrap_or(text)
@@ -35,12 +37,7 @@ impl Item {
         if !members.keys().any(|name| name.contains('_')) {
             return Self(members);
         }
-        let camel_case = |name: String| {
-            let mut words = name.split('_');
-            let first = words.next().unwrap_or_default().to_owned();
-            words.map(retryscope_core::model::text::capital).fold(first, |name, word| name + &word)
-        };
-        Self(members.into_iter().map(|(name, value)| (camel_case(name), value)).collect())
+        Self(members.into_iter().map(|(name, value)| (camel_case(&name), value)).collect())
     }
 
     pub(in crate::import) fn take(&mut self, name: &str) -> Option<Value> {
@@ -65,12 +62,7 @@ impl Item {
     /// A non-negative integer, which may be written as a string or with an exponent.
     pub(in crate::import) fn integer(&mut self, name: &str) -> Result<Option<u64>, Error> {
         let Some(value) = self.take(name).filter(|value| value != "") else { return Ok(None) };
-        let exact = value.as_u64().or_else(|| value.as_str()?.parse().ok());
-        let integer = exact.or_else(|| {
-            let number = value.as_f64().or_else(|| value.as_str()?.parse().ok())?;
-            if number.fract() == 0.0 { format!("{number:.0}").parse().ok() } else { None }
-        });
-        integer.map(Some).ok_or_else(|| invalid(name, &value, "a non-negative integer"))
+        parse_integer(&value).map(Some).ok_or_else(|| invalid(name, &value, "a non-negative integer"))
     }
 
     /// An object, which is empty if absent.
@@ -84,13 +76,14 @@ impl Item {
 
     /// An array of objects, which is empty if absent.
     pub(in crate::import) fn objects(&mut self, name: &str) -> Result<Vec<Self>, Error> {
-        let error = |found: &Value| invalid(name, found, "an array of objects");
-        let item = |value| if let Value::Object(members) = value { Ok(Self(members)) } else { Err(error(&value)) };
-        match self.take(name) {
-            None => Ok(Vec::new()),
-            Some(Value::Array(values)) => values.into_iter().map(item).collect(),
-            Some(other) => Err(error(&other)),
-        }
+        const ALLOWED: &str = "an array of objects";
+        let Some(value) = self.take(name) else { return Ok(Vec::new()) };
+        let Value::Array(elements) = value else { return Err(invalid(name, &value, ALLOWED)) };
+        let objects = elements.into_iter().map(|element| match element {
+            Value::Object(members) => Ok(Self(members)),
+            other => Err(invalid(name, &other, ALLOWED)),
+        });
+        objects.collect()
     }
 
     /// Named values, written as one object or as an array of objects with a `key` or `name` and a `value`.
@@ -106,14 +99,31 @@ impl Item {
     }
 }
 
+fn camel_case(snake_case: &str) -> String {
+    let mut words = snake_case.split('_');
+    let mut name = words.next().unwrap_or_default().to_owned();
+    name.extend(words.map(capital));
+    name
+}
+
+/// Accepts `3000`, `"3000"`, `3e3` and `"3e3"`.
+fn parse_integer(value: &Value) -> Option<u64> {
+    if let Some(integer) = value.as_u64().or_else(|| value.as_str()?.parse().ok()) {
+        return Some(integer);
+    }
+    let float = value.as_f64().or_else(|| value.as_str()?.parse().ok())?;
+    // Unlike a cast, parsing the digits rejects a number that is negative or too large.
+    if float.fract() == 0.0 { format!("{float:.0}").parse().ok() } else { None }
+}
+
 /// Converts an OTLP `AnyValue`, such as `{"intValue": "3"}`, to plain JSON. Other values are returned as they are.
 fn unwrap_any_value(value: Value) -> Value {
     let Value::Object(typed) = value else { return value };
-    typed.into_iter().next().map_or(Value::Null, |(kind, value)| plain_value(&kind, value))
+    typed.into_iter().next().map_or(Value::Null, |(kind, value)| otlp_value_to_json(&kind, value))
 }
 
-/// Converts the content of an `AnyValue` of this kind.
-pub(super) fn plain_value(kind: &str, value: Value) -> Value {
+/// Converts the only member of an OTLP `AnyValue`. For example, the kind `intValue` with the value `"3"` gives `3`.
+pub(super) fn otlp_value_to_json(kind: &str, value: Value) -> Value {
     match (kind, value) {
         ("intValue" | "int_value", Value::String(digits)) => digits.parse::<i64>().map_or(digits.into(), Value::from),
         ("arrayValue" | "array_value", Value::Object(array)) => match Item(array).take("values") {

@@ -19,6 +19,7 @@ pub(in crate::import) enum RecordKind {
     Span,
     ZipkinSpan,
     HarEntry,
+    /// A line of retryscope's own event log format.
     Event,
     /// A message or any other line of a transcript.
     Message,
@@ -33,23 +34,25 @@ pub(super) enum Expected {
     Document,
     /// Anything. Values that hold no records are skipped.
     Anything,
-    /// OTLP resources and scopes.
-    Groups,
+    /// The containers by which OTLP groups its spans: resources, and scopes within them.
+    SpanGroups,
     Records(RecordKind),
 }
 
 impl Expected {
+    /// What the member named `key` is expected to hold. `None` if no known format keeps records there.
     pub(super) fn under(key: &str) -> Option<Self> {
         match key {
             "spans" => Some(Self::Records(RecordKind::Span)),
             "entries" => Some(Self::Records(RecordKind::HarEntry)),
-            _ if words::lists(GROUP_KEYS, key) => Some(Self::Groups),
-            _ => words::lists(CONTAINER_KEYS, key).then_some(Self::Anything),
+            key if words::lists(GROUP_KEYS, key) => Some(Self::SpanGroups),
+            key if words::lists(CONTAINER_KEYS, key) => Some(Self::Anything),
+            _ => None,
         }
     }
 }
 
-/// The kind of an object that is a record. `None` for a container.
+/// The kind of the record that has these keys. `None` for a container, or an object in no known format.
 pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordKind> {
     let has = |wanted: &str| keys.iter().any(|key| key == wanted);
     let has_any = |wanted: &[&str]| wanted.iter().any(|wanted| has(wanted));
@@ -60,7 +63,7 @@ pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordK
         return Some(RecordKind::Event);
     }
 
-    // A patch that completes an earlier run has no `run_type`.
+    // LangSmith may complete a run in a later "patch" object, which has a `dotted_order` but no `run_type`.
     let is_langsmith_run = has("run_type") || (has("dotted_order") && has("id"));
     let is_langfuse_run = has("type") && has_any(&["startTime", "start_time"]);
     if is_langsmith_run || is_langfuse_run {
@@ -82,6 +85,8 @@ pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordK
     if has("role") && has_any(&["content", "message"]) {
         return Some(RecordKind::Message);
     }
+
+    // The remaining signs of a message are weak. `{"type": "chat", "messages": [...]}` is still a container.
     let holds_records =
         has_any(&["messages", "traj", "trajectory", "history", "conversation", "observations", "spans"]);
     if holds_records {

@@ -1,4 +1,14 @@
 //! A pull parser for JSON of any length. The caller steps through containers, and `serde_json` parses whole values.
+//!
+//! For example, a caller reads `[{"a": 1}, {"a": 2}]` without holding the whole array:
+//!
+//! ```text
+//! enter(b']')      true       consumes the `[`
+//! value()          {"a": 1}
+//! has_next(b']')   true       consumes the `,`
+//! value()          {"a": 2}
+//! has_next(b']')   false      consumes the `]`
+//! ```
 
 mod lines;
 
@@ -19,6 +29,10 @@ use crate::import::{ImportError, limit};
 const VALUE_BYTES_MAX: usize = 64 << 20;
 /// How much input is buffered ahead, unless a value is larger.
 const LOOKAHEAD_BYTES: usize = 1 << 20;
+/// Files that were concatenated have byte order marks in the middle.
+const UTF8_BOM: &[u8] = b"\xEF\xBB\xBF";
+/// Precedes each value in a JSON text sequence (RFC 7464).
+const RECORD_SEPARATOR: u8 = 0x1e;
 
 /// A line and a column in bytes, both counted from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +46,7 @@ pub(super) enum StreamError {
     Truncated,
     /// The input is not JSON.
     Syntax(json::Error),
+    /// A failure that is not about the syntax, such as an I/O error or an exceeded limit.
     Other(ImportError),
 }
 
@@ -47,6 +62,7 @@ pub(super) struct JsonStream<R> {
     /// The index in `buffer` of the next unread byte.
     cursor: usize,
     position: Position,
+    /// Whether `reader` has ended. `buffer` may still hold unread bytes.
     is_exhausted: bool,
 }
 
@@ -70,12 +86,13 @@ impl<R: Read> JsonStream<R> {
             self.buffer.drain(..self.cursor);
             self.cursor = 0;
             let wanted = bytes + LOOKAHEAD_BYTES - self.buffer.len();
-            self.is_exhausted = self.reader.by_ref().take(wanted as u64).read_to_end(&mut self.buffer)? < wanted;
+            let received = self.reader.by_ref().take(wanted as u64).read_to_end(&mut self.buffer)?;
+            self.is_exhausted = received < wanted;
         }
         Ok(())
     }
 
-    pub(super) fn advance(&mut self, bytes: usize) {
+    fn advance(&mut self, bytes: usize) {
         let passed = &self.buffer[self.cursor..self.cursor + bytes];
         self.position.column += bytes;
         for newline in memchr::memchr_iter(b'\n', passed) {
@@ -87,33 +104,44 @@ impl<R: Read> JsonStream<R> {
     /// The next byte that is not white space, or `None` at the end.
     pub(super) fn peek(&mut self) -> Result<Option<u8>, StreamError> {
         loop {
-            self.fill(3)?;
-            match *self.unread() {
-                // Concatenated files have byte order marks in the middle, and RFC 7464 puts 0x1e before each record.
-                [0xef, 0xbb, 0xbf, ..] => self.advance(3),
-                [byte, ..] if byte.is_ascii_whitespace() || byte == 0x1e => {
-                    let blanks = self.unread().len() - self.unread().trim_ascii_start().len();
-                    self.advance(blanks.max(1));
-                }
-                [byte, ..] => return Ok(Some(byte)),
-                [] => return Ok(None),
+            self.fill(UTF8_BOM.len())?;
+            let unread = self.unread();
+            let Some(&byte) = unread.first() else { return Ok(None) };
+            if byte.is_ascii_whitespace() {
+                self.advance(unread.len() - unread.trim_ascii_start().len());
+            } else if byte == RECORD_SEPARATOR {
+                self.advance(1);
+            } else if unread.starts_with(UTF8_BOM) {
+                self.advance(UTF8_BOM.len());
+            } else {
+                return Ok(Some(byte));
             }
         }
     }
 
-    /// Like [`Self::peek`], inside a value.
+    /// Like [`Self::peek`], but the end of the input is an error.
     pub(super) fn peek_required(&mut self) -> Result<u8, StreamError> {
         self.peek()?.ok_or(StreamError::Truncated)
     }
 
-    /// Moves to the next element or member of the open container. Returns false after its closing bracket.
-    pub(super) fn has_next(&mut self, closing: u8, is_first: bool) -> Result<bool, StreamError> {
+    /// Consumes the opening bracket of an array or object, and returns whether an element or member follows. If none
+    /// does, it also consumes the `closing` bracket.
+    pub(super) fn enter(&mut self, closing: u8) -> Result<bool, StreamError> {
+        self.advance(1);
+        let is_empty = self.peek_required()? == closing;
+        if is_empty {
+            self.advance(1);
+        }
+        Ok(!is_empty)
+    }
+
+    /// Consumes the comma or the `closing` bracket after an element or member, and returns whether another follows.
+    pub(super) fn has_next(&mut self, closing: u8) -> Result<bool, StreamError> {
         match self.peek_required()? {
             byte if byte == closing => {
                 self.advance(1);
                 Ok(false)
             }
-            _ if is_first => Ok(true),
             b',' => {
                 self.advance(1);
                 if self.peek_required()? == closing { Err(self.invalid("trailing comma")) } else { Ok(true) }
@@ -135,20 +163,23 @@ impl<R: Read> JsonStream<R> {
         Ok(key)
     }
 
-    /// The keys of the next object, up to the first large member that `is_streamed`. Nothing is consumed.
+    /// The keys of the next object. Nothing is consumed.
+    ///
+    /// The search widens its window until the object fits. But if the window ends inside a member that the caller will
+    /// step through (`is_streamed`), the keys so far are returned, because that member may be most of the file.
     pub(super) fn peek_keys(&mut self, is_streamed: impl Fn(&str) -> bool) -> Result<Vec<String>, StreamError> {
-        let mut reach = LOOKAHEAD_BYTES;
+        let mut window_bytes = LOOKAHEAD_BYTES;
         loop {
-            self.fill(reach)?;
-            let ahead = &self.unread()[..self.unread().len().min(reach)];
+            self.fill(window_bytes)?;
+            let ahead = &self.unread()[..self.unread().len().min(window_bytes)];
             let mut keys: Vec<String> = Vec::new();
             // An error is reported when the object is read.
             let result = serde_json::Deserializer::from_slice(ahead).deserialize_map(KeyCollector(&mut keys));
-            let is_cut = ahead.len() == reach && result.is_err_and(|error| error.is_eof());
-            if !is_cut || reach >= VALUE_BYTES_MAX || keys.last().is_some_and(|key| is_streamed(key)) {
+            let exceeds_window = ahead.len() == window_bytes && result.is_err_and(|error| error.is_eof());
+            if !exceeds_window || window_bytes >= VALUE_BYTES_MAX || keys.last().is_some_and(|key| is_streamed(key)) {
                 return Ok(keys);
             }
-            reach *= 4;
+            window_bytes *= 4;
         }
     }
 
@@ -158,7 +189,7 @@ impl<R: Read> JsonStream<R> {
 
     /// Like [`Self::value`], but faster for an OTLP span.
     pub(super) fn span(&mut self) -> Result<Value, StreamError> {
-        match self.parse() {
+        match self.peek_value() {
             Ok((FlatSpan(members), length)) => {
                 self.advance(length);
                 Ok(members.into())
@@ -171,7 +202,7 @@ impl<R: Read> JsonStream<R> {
     /// Parses the next value if it is an array or an object whose text `is_wanted`, and else skips it.
     pub(super) fn value_if(&mut self, is_wanted: impl Fn(&[u8]) -> bool) -> Result<Option<Value>, StreamError> {
         let is_container = matches!(self.peek_required()?, b'[' | b'{');
-        let length = self.measure()?;
+        let length = self.buffer_value()?;
         if is_container && is_wanted(&self.unread()[..length]) {
             return self.value().map(Some);
         }
@@ -181,7 +212,7 @@ impl<R: Read> JsonStream<R> {
 
     pub(super) fn skip(&mut self) -> Result<(), StreamError> {
         self.peek_required()?;
-        let length = self.measure()?;
+        let length = self.buffer_value()?;
         self.advance(length);
         Ok(())
     }
@@ -189,11 +220,11 @@ impl<R: Read> JsonStream<R> {
     /// Parses the next value. Logs that cut strings short contain invalid Unicode, which is replaced.
     fn parse_leniently<T: DeserializeOwned>(&mut self) -> Result<T, StreamError> {
         self.peek_required()?;
-        let (value, length) = match self.parse() {
+        let (value, length) = match self.peek_value() {
             Ok(parsed) => parsed,
             Err(error @ StreamError::Other(_)) => return Err(error),
             Err(error) => {
-                let length = self.measure()?;
+                let length = self.buffer_value()?;
                 let repaired = repair_unicode(&self.unread()[..length]);
                 let Ok(value) = serde_json::from_str(&repaired) else { return Err(error) };
                 (value, length)
@@ -204,9 +235,10 @@ impl<R: Read> JsonStream<R> {
     }
 
     /// Parses the next value without consuming it, and returns it with its length in bytes.
-    fn parse<T: DeserializeOwned>(&mut self) -> Result<(T, usize), StreamError> {
+    fn peek_value<T: DeserializeOwned>(&mut self) -> Result<(T, usize), StreamError> {
         self.fill(LOOKAHEAD_BYTES)?;
-        // Most values are too short to exceed a limit, and are read only once.
+
+        // Fast path: a value that ends within `SAFE_BYTES` cannot exceed the size limit, so one pass is enough.
         let start = &self.unread()[..self.unread().len().min(SAFE_BYTES)];
         let mut values = serde_json::Deserializer::from_slice(start).into_iter();
         match values.next() {
@@ -214,17 +246,20 @@ impl<R: Read> JsonStream<R> {
             Some(Err(error)) if !error.is_eof() => return Err(self.syntax_error(&error)),
             _ => {}
         }
-        let length = self.measure()?;
+
+        // The value may be longer, so its size is checked before it is built.
+        let length = self.buffer_value()?;
         let text = &self.unread()[..length];
         if json_size::is_too_large(text) {
-            let message = format!("found one record with more than {}; remove it from the log", limit::parsed_size());
+            let message =
+                format!("found one record with more than {}; remove it from the log", limit::json_size_text());
             return Err(error_at(self.position, message));
         }
         serde_json::from_slice(text).map(|value| (value, length)).map_err(|error| self.syntax_error(&error))
     }
 
-    /// The length of the next value in bytes. The whole value is then in the buffer.
-    fn measure(&mut self) -> Result<usize, StreamError> {
+    /// Reads until the whole next value is in the buffer, and returns its length in bytes.
+    fn buffer_value(&mut self) -> Result<usize, StreamError> {
         let mut wanted = LOOKAHEAD_BYTES;
         loop {
             self.fill(wanted)?;
@@ -236,16 +271,22 @@ impl<R: Read> JsonStream<R> {
                     return Ok(values.byte_offset());
                 }
                 Some(Err(error)) if !error.is_eof() => return Err(self.syntax_error(&error)),
-                _ if self.is_exhausted => return Err(StreamError::Truncated),
-                _ if available > VALUE_BYTES_MAX => {
-                    let message = format!("found one value of more than {} MiB", VALUE_BYTES_MAX >> 20);
-                    return Err(error_at(self.position, message));
-                }
-                _ => wanted = (4 * available).min(VALUE_BYTES_MAX),
+                _ => {}
             }
+
+            // The value does not end within the buffer.
+            if self.is_exhausted {
+                return Err(StreamError::Truncated);
+            }
+            if available > VALUE_BYTES_MAX {
+                let message = format!("found one value of more than {} MiB", VALUE_BYTES_MAX >> 20);
+                return Err(error_at(self.position, message));
+            }
+            wanted = (4 * available).min(VALUE_BYTES_MAX);
         }
     }
 
+    /// `serde_json` counts lines and columns from the start of the value. This counts them from the start of the file.
     fn syntax_error(&self, error: &serde_json::Error) -> StreamError {
         let text = error.to_string();
         let problem = text.rsplit_once(" at line ").map_or(text.as_str(), |(problem, _)| problem);
@@ -283,7 +324,7 @@ impl<'de> Visitor<'de> for KeyCollector<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
         while let Some(key) = members.next_key::<String>()? {
-            // Nothing else has this key, and its value is most of the file.
+            // This key alone identifies an OTLP file, and skipping its value would scan most of that file.
             let is_decisive = key == "resourceSpans";
             self.0.push(key);
             if is_decisive {

@@ -1,6 +1,6 @@
 //! Parses timestamps and durations to nanoseconds. Timestamps count from 1970.
 
-use chrono::{DateTime, NaiveDateTime};
+use chrono::{DateTime, NaiveDateTime, Utc};
 use serde_json::Value;
 
 pub(in crate::import) const NANOSECOND_NS: u64 = 1;
@@ -9,41 +9,50 @@ pub(in crate::import) const MILLISECOND_NS: u64 = 1_000_000;
 pub(in crate::import) const SECOND_NS: u64 = 1_000_000_000;
 /// The latest accepted time, in 2262. The sum of two such times cannot overflow.
 pub(in crate::import) const LATEST_NS: u64 = i64::MAX.unsigned_abs();
-/// As seconds, this is in the year 5138. As milliseconds, it is in 1973.
-const CALENDAR_MILLISECONDS_FROM: u64 = 100_000_000_000;
+/// A timestamp below this counts seconds. The limit is in the year 5138 as seconds, and in 1973 as milliseconds.
+const SECONDS_LIMIT: u64 = 100_000_000_000;
 
 pub(in crate::import) const TIMESTAMP_EXAMPLE: &str = "an ISO 8601 time from 1970 on, such as 2026-03-01T12:00:00.250Z";
 
 /// Parses an ISO 8601 date and time. Without an offset it is read as UTC.
 pub(in crate::import) fn timestamp(text: &str) -> Option<u64> {
     let text = text.trim();
-    let parsed = DateTime::parse_from_rfc3339(text).ok().map(|time| time.to_utc()).or_else(|| {
-        let text = text.replacen(' ', "T", 1).replacen(',', ".", 1);
-        let with_offset = DateTime::parse_from_str(&text, "%Y-%m-%dT%H:%M:%S%.f%#z").map(|time| time.to_utc());
-        with_offset
-            .or_else(|_| NaiveDateTime::parse_from_str(&text, "%Y-%m-%dT%H:%M:%S%.f").map(|time| time.and_utc()))
-            .ok()
-    });
-    u64::try_from(parsed?.timestamp_nanos_opt()?).ok()
+    let time = match DateTime::parse_from_rfc3339(text) {
+        Ok(time) => time.to_utc(),
+        Err(_) => parse_leniently(text)?,
+    };
+    u64::try_from(time.timestamp_nanos_opt()?).ok()
 }
 
-/// Parses a timestamp that is text, or a number since 1970 in the unit that its size implies.
+/// Also accepts a space for the `T`, a decimal comma, and a short or missing offset: `2024-02-29 12:30:05,25+01`.
+fn parse_leniently(text: &str) -> Option<DateTime<Utc>> {
+    let text = text.replacen(' ', "T", 1).replacen(',', ".", 1);
+    if let Ok(with_offset) = DateTime::parse_from_str(&text, "%Y-%m-%dT%H:%M:%S%.f%#z") {
+        return Some(with_offset.to_utc());
+    }
+    let without_offset = NaiveDateTime::parse_from_str(&text, "%Y-%m-%dT%H:%M:%S%.f").ok()?;
+    Some(without_offset.and_utc())
+}
+
+/// Parses a timestamp that is text, or a number since 1970. The size of a number implies its unit: 1709209805 counts
+/// seconds, and 1709209805251 counts milliseconds.
 pub(in crate::import) fn any_timestamp(value: &Value) -> Option<u64> {
-    let Some(number) = Number::of(value) else { return timestamp(value.as_str()?) };
-    number.in_unit(if number.whole < CALENDAR_MILLISECONDS_FROM { SECOND_NS } else { number.subsecond_unit_ns() })
+    let Some(number) = UnitlessTime::parse(value) else { return timestamp(value.as_str()?) };
+    let unit_ns = if number.whole < SECONDS_LIMIT { SECOND_NS } else { number.guess_unit_ns() };
+    number.to_ns(unit_ns)
 }
 
 /// A time or a duration whose unit is not known yet. It is not negative.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::import) struct Number {
+pub(in crate::import) struct UnitlessTime {
     whole: u64,
     fraction: f64,
 }
 
-impl Number {
+impl UnitlessTime {
     /// Reads a JSON number, or a number in a string. JavaScript and protobuf quote integers that a float would round.
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the range is checked")]
-    pub(in crate::import) fn of(value: &Value) -> Option<Self> {
+    pub(in crate::import) fn parse(value: &Value) -> Option<Self> {
         let text = value.as_str().map(str::trim);
         if let Some(whole) = value.as_u64().or_else(|| text?.parse().ok()) {
             return Some(Self { whole, fraction: 0.0 });
@@ -52,9 +61,11 @@ impl Number {
         (0.0..1e19).contains(&number).then(|| Self { whole: number as u64, fraction: number.fract() })
     }
 
-    /// Milliseconds, microseconds or nanoseconds: the unit in which the number is a date, or else the largest that
-    /// fits.
-    pub(in crate::import) fn subsecond_unit_ns(self) -> u64 {
+    /// Guesses the unit of a number that does not count seconds, and returns the length of that unit.
+    ///
+    /// The unit is milliseconds, unless the number is too large for that. It is then microseconds if that gives a date
+    /// in this century, and otherwise nanoseconds.
+    pub(in crate::import) fn guess_unit_ns(self) -> u64 {
         if self.whole <= LATEST_NS / MILLISECOND_NS {
             MILLISECOND_NS
         } else if self.is_date_in(MICROSECOND_NS) {
@@ -76,7 +87,7 @@ impl Number {
         clippy::cast_precision_loss,
         reason = "the fraction is below 1, and a unit is at most a second"
     )]
-    pub(in crate::import) fn in_unit(self, unit_ns: u64) -> Option<u64> {
+    pub(in crate::import) fn to_ns(self, unit_ns: u64) -> Option<u64> {
         // A float holds a date only to about a microsecond. Its further digits would make 30 s into 29.9999998 s.
         let step_ns = if self.is_date_in(unit_ns) { MICROSECOND_NS } else { 1 };
         let fraction_ns = (self.fraction * unit_ns as f64 / step_ns as f64).round() as u64 * step_ns;
@@ -89,6 +100,7 @@ pub(in crate::import) fn is_date(ns: u64) -> bool {
     (946_684_800 * SECOND_NS..4_102_444_800 * SECOND_NS).contains(&ns)
 }
 
+/// Converts to nanoseconds. `None` if `ms` is negative, or so large that the result would approach [`LATEST_NS`].
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the range is checked")]
 pub(in crate::import) fn from_milliseconds(ms: f64) -> Option<u64> {
     (0.0..9e12).contains(&ms).then(|| (ms * 1e6).round() as u64)

@@ -16,7 +16,7 @@ const RECORD_SEPARATOR: u8 = 0x1e;
 /// How much of a file is searched for [mentions of calls](mentions_calls).
 pub(in crate::import) const SEARCHED_BYTES: u64 = 1 << 20;
 
-/// A format that is not read. It becomes an [`ImportError::Unsupported`], which has only the words.
+/// A format that is not read. It becomes an [`ImportError::Unsupported`], which omits the category.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::import) struct Unsupported {
     category: Category,
@@ -48,18 +48,18 @@ impl Unsupported {
     pub(super) const COMPRESSED_REPEATEDLY: Self =
         Self { category: Category::Packed, found: "data that is compressed several times", advice: DECOMPRESS };
     /// A collector file that has metrics or logs but no traces.
-    pub(super) const OTHER_SIGNALS: Self = Self {
+    pub(super) const OTLP_WITHOUT_SPANS: Self = Self {
         category: Category::NoLog,
         found: "OTLP metrics or logs but no spans",
         advice: "add the file exporter to the collector's traces pipeline",
     };
 
-    /// Whether such a file may have tool calls if it is named like a log, so that it must not be skipped.
+    /// Whether the file may have tool calls that were not read, as an archive may. Skipping it could hide a duplicate.
     pub(in crate::import) const fn may_hide_calls(self) -> bool {
         matches!(self.category, Category::Packed | Category::UnreadCalls)
     }
 
-    /// Whether a result of [`by_first_bytes`] may only concern the start of the file.
+    /// Whether JSON may still follow the bytes that [`by_first_bytes`] judged, as it does after a banner.
     pub(super) fn may_be_preamble(self) -> bool {
         self.category == Category::Unidentified
     }
@@ -76,10 +76,11 @@ impl From<Unsupported> for ImportError {
     }
 }
 
-/// Whether text quotes a name that logs of calls have, so that it is a log that cannot be read and not some other file.
+/// Whether the text has a quoted name such as `"tool_calls"`. That tells an unreadable log from an unrelated file.
 pub(in crate::import) fn mentions_calls(text: &[u8]) -> bool {
     const MEMBERS: &str = "tool tool_name toolName tool_use tool_use_id tool_calls tool_call_id toolCallId call_id \
         functionCall function_call tools/call spanId";
+    // The backslash is for JSON inside a string: `\"tool_calls\"`.
     let is_quote = |byte: Option<&u8>| matches!(byte, Some(b'"' | b'\'' | b'\\'));
     MEMBERS.split(' ').any(|member| {
         let mut places = memchr::memmem::find_iter(text, member).filter(|at| *at > 0);
@@ -89,35 +90,51 @@ pub(in crate::import) fn mentions_calls(text: &[u8]) -> bool {
 
 /// The format of a file that cannot be JSON, judged by its first bytes.
 pub(super) fn by_first_bytes(head: &[u8]) -> Option<Unsupported> {
-    use Category::{OtherFormat, Packed, Unidentified};
-
     let text = head.trim_ascii_start();
     let is_binary = head.iter().copied().any(is_binary_byte);
     let starts_like_json = matches!(text.first().copied(), None | Some(b'{' | b'[' | RECORD_SEPARATOR));
-    // In protobuf, 0x0a starts the first field, and the length after it may happen to be a bracket.
+    // OTLP protobuf starts with 0x0a, which is a newline, and then a length. A length of 123 is the byte `{`.
     let may_be_protobuf = head.starts_with(b"\n") && is_binary;
     if starts_like_json && !may_be_protobuf {
         return None;
     }
 
+    if let Some(format) = by_signature(head) {
+        return Some(format);
+    }
+
     let first_line = text.split(|byte| *byte == b'\n').next().unwrap_or_default();
-    let has_columns = first_line.split(|byte| b",;\t".contains(byte)).nth(2).is_some();
-    let (category, found, advice) = match head {
-        [b'P', b'K', 3, 4, ..] => (Packed, "a zip archive", EXTRACT),
-        _ if head.get(257..262) == Some(b"ustar") => (Packed, "a tar archive", EXTRACT),
-        [b'B', b'Z', b'h', ..] => (Packed, "bzip2 data", DECOMPRESS),
-        [0xfd, b'7', b'z', b'X', b'Z', ..] => (Packed, "xz data", DECOMPRESS),
-        [b'P', b'A', b'R', b'1', ..] => (OtherFormat, "a Parquet file", "export its rows as JSON Lines"),
-        _ if head.starts_with(b"SQLite format") => {
-            (OtherFormat, "a SQLite database", "export the conversation or spans as JSON")
-        }
-        [0xd4, 0xc3, 0xb2, 0xa1, ..] | [0x0a, 0x0d, 0x0d, 0x0a, ..] => {
-            (OtherFormat, "a packet capture", "record the requests as HAR, with a browser or mitmproxy")
-        }
-        _ if is_binary => (Unidentified, "binary data, perhaps OTLP protobuf", TO_JSON_EXPORTER),
-        _ if text.starts_with(b"<") => (OtherFormat, "XML or HTML", TO_EVENTS),
-        _ if has_columns => (Unidentified, "text that may be CSV", TO_EVENTS),
-        _ => (Unidentified, "plain text, not JSON", TO_EVENTS),
+    let column_count = first_line.split(|byte| b",;\t".contains(byte)).count();
+    let (category, found, advice) = if is_binary {
+        (Category::Unidentified, "binary data, perhaps OTLP protobuf", TO_JSON_EXPORTER)
+    } else if text.starts_with(b"<") {
+        (Category::OtherFormat, "XML or HTML", TO_EVENTS)
+    } else if column_count >= 3 {
+        (Category::Unidentified, "text that may be CSV", TO_EVENTS)
+    } else {
+        (Category::Unidentified, "plain text, not JSON", TO_EVENTS)
+    };
+    Some(Unsupported { category, found, advice })
+}
+
+/// Recognises a binary format by its magic number.
+fn by_signature(head: &[u8]) -> Option<Unsupported> {
+    let (category, found, advice) = if head.starts_with(b"PK\x03\x04") {
+        (Category::Packed, "a zip archive", EXTRACT)
+    } else if head.get(257..262) == Some(b"ustar") {
+        (Category::Packed, "a tar archive", EXTRACT)
+    } else if head.starts_with(b"BZh") {
+        (Category::Packed, "bzip2 data", DECOMPRESS)
+    } else if head.starts_with(b"\xfd7zXZ") {
+        (Category::Packed, "xz data", DECOMPRESS)
+    } else if head.starts_with(b"PAR1") {
+        (Category::OtherFormat, "a Parquet file", "export its rows as JSON Lines")
+    } else if head.starts_with(b"SQLite format") {
+        (Category::OtherFormat, "a SQLite database", "export the conversation or spans as JSON")
+    } else if head.starts_with(b"\xd4\xc3\xb2\xa1") || head.starts_with(b"\x0a\x0d\x0d\x0a") {
+        (Category::OtherFormat, "a packet capture", "record the requests as HAR, with a browser or mitmproxy")
+    } else {
+        return None;
     };
     Some(Unsupported { category, found, advice })
 }
@@ -129,22 +146,22 @@ const fn is_binary_byte(byte: u8) -> bool {
 
 /// The known format of a JSON object that is not read, judged by its keys.
 pub(super) fn by_keys(keys: &[String]) -> Option<Unsupported> {
-    let has = |wanted: &[&str]| wanted.iter().all(|wanted| keys.iter().any(|key| key == wanted));
-    let (found, advice) = if has(&["traceEvents"]) || has(&["ph", "pid", "ts"]) {
+    let has_all = |wanted: &[&str]| wanted.iter().all(|wanted| keys.iter().any(|key| key == wanted));
+    let (found, advice) = if has_all(&["traceEvents"]) || has_all(&["ph", "pid", "ts"]) {
         ("a Chrome or Perfetto trace", "save the requests as HAR from the browser's Network panel")
-    } else if has(&["constants", "events"]) {
+    } else if has_all(&["constants", "events"]) {
         ("a Chromium NetLog", "save the requests as HAR from the browser's Network panel")
-    } else if has(&["context", "start_time", "kind"]) || has(&["traceId", "id", "attributes"]) {
+    } else if has_all(&["context", "start_time", "kind"]) || has_all(&["traceId", "id", "attributes"]) {
         ("the output of OpenTelemetry's console exporter", TO_OTLP)
-    } else if has(&["binaryAnnotations"]) {
+    } else if has_all(&["binaryAnnotations"]) {
         ("Zipkin v1 JSON", "fetch the traces from Zipkin's /api/v2/traces")
-    } else if has(&["Segments"]) || has(&["Traces"]) || has(&["trace_id", "subsegments"]) {
+    } else if has_all(&["Segments"]) || has_all(&["Traces"]) || has_all(&["trace_id", "subsegments"]) {
         ("an AWS X-Ray trace", TO_OTLP)
-    } else if has(&["trace_id", "span_id", "resource", "service"]) {
+    } else if has_all(&["trace_id", "span_id", "resource", "service"]) {
         ("a Datadog trace", TO_OTLP)
-    } else if has(&["mapping", "current_node"]) {
+    } else if has_all(&["mapping", "current_node"]) {
         ("a ChatGPT data export", "convert it to an array of OpenAI chat messages")
-    } else if has(&["strategy"]) && has(&["fault"]) {
+    } else if has_all(&["strategy"]) && has_all(&["fault"]) {
         let found = "a scenario or the result of a run";
         return Some(Unsupported {
             category: Category::NoLog,

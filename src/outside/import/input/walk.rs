@@ -1,6 +1,14 @@
-//! Finds the records in a file: spans, HAR entries, events, messages and tool runs.
+//! Finds the records in a JSON file, and passes them to a [`Sink`] one at a time.
 //!
-//! Objects that only hold records are streamed, never held.
+//! A *record* is an object that is parsed as a whole: a span, a HAR entry, an event, a message or a tool run. A
+//! *container* is an object or array around records. It is streamed, and never held in memory. A *document* is a
+//! top-level value, so JSON Lines has one on each line. This document is a container with one record:
+//!
+//! ```text
+//! {"session_id": "s1",                                  metadata, passed to `Sink::end_container`
+//!  "messages": [{"role": "user", "content": "Hi"}],     a record, passed to `Sink::record`
+//!  "version": 2}                                        skipped
+//! ```
 
 mod documents;
 
@@ -21,15 +29,15 @@ use crate::import::transcript::unread;
 /// How deeply containers may be nested.
 const DEPTH_MAX: usize = 32;
 /// The members of a container that describe its records.
-const METADATA: [&str; 5] = ["resource", "processes", "sessionId", "session_id", "conversation_id"];
-const OTHER_SIGNALS: [&str; 6] =
+const METADATA_KEYS: [&str; 5] = ["resource", "processes", "sessionId", "session_id", "conversation_id"];
+const OTLP_NON_SPAN_KEYS: [&str; 6] =
     ["resourceMetrics", "resourceLogs", "resourceProfiles", "resource_metrics", "resource_logs", "resource_profiles"];
 
 /// Where a record is.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::import) struct Place<'a> {
     pub line: usize,
-    /// Numbers the innermost container, whose messages form one conversation.
+    /// The id of the innermost container. Messages with the same container form one conversation.
     pub container: usize,
     /// That container's path, such as `[3]`.
     pub container_path: &'a str,
@@ -40,16 +48,17 @@ pub(in crate::import) trait Sink {
     /// Takes a record. The path of an error is relative to the record.
     fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError>;
 
-    /// Takes an object with one member, in which no record was expected but which may have a tool call.
+    /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call.
     fn skipped(&mut self, member: &Value);
 
     /// The number of spans so far.
     fn span_count(&self) -> usize;
 
-    /// Takes the metadata of a container that has ended. Its spans start at `first_span`.
+    /// Takes the metadata of a container that has ended. `first_span` is the span count at its start.
     fn end_container(&mut self, id: usize, first_span: usize, metadata: Map<String, Value>) -> Result<(), ImportError>;
 
-    /// Takes the numbers of lines that are not JSON. Their spans, from `first_span` on, may lack their service names.
+    /// Takes the numbers of lines that are not JSON. The spans from index `first_span` on came from those lines. Their
+    /// container may not have ended, so they may lack the service name in its metadata.
     fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize);
 
     /// Notes that the file is meant to be a log, even if no record follows.
@@ -61,7 +70,7 @@ pub(in crate::import) trait Sink {
 pub(in crate::import) struct Leftovers {
     /// The error for the first top-level object that holds no record.
     pub unrecognised: Option<ImportError>,
-    /// The format to report if the file has nothing else.
+    /// An unsupported format that some object resembled. It is reported if the file has no records.
     pub hint: Option<Unsupported>,
 }
 
@@ -77,16 +86,17 @@ pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl Sink) -> Result
         record_count: 0,
         leftovers: Leftovers::default(),
     };
-    match walker.documents() {
+    match walker.read_documents() {
         Ok(()) => Ok(walker.leftovers),
         Err(StreamError::Other(error)) => Err(error),
-        Err(error) => Err(walker.locate(error)),
+        Err(error) => Err(walker.with_location(error)),
     }
 }
 
 #[derive(Clone, Copy, Default)]
 struct Container {
     id: usize,
+    /// The length of the container's path, which is a prefix of the walker's `path`.
     path_length: usize,
 }
 
@@ -116,21 +126,23 @@ struct Walker<'a, R, S> {
 }
 
 impl<R: Read, S: Sink> Walker<'_, R, S> {
-    fn value(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+    fn read_value(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         let first_byte = self.stream.peek_required()?;
         if self.depth > DEPTH_MAX {
             return Err(error_at(self.stream.position(), format!("found more than {DEPTH_MAX} levels of nesting")));
         }
-        if matches!(expected, Expected::Groups | Expected::Records(_)) {
+        if matches!(expected, Expected::SpanGroups | Expected::Records(_)) {
             self.sink.expect_records();
         }
+
         self.depth += 1;
         match (first_byte, expected) {
-            (b'[', _) => self.array(expected, slot)?,
-            (b'{', Expected::Groups) => self.container(expected, slot)?,
-            (b'{', Expected::Records(kind)) => self.record(kind)?,
-            (b'{', _) => self.object(expected, slot)?,
-            (_, Expected::Anything) | (b'n', Expected::Groups | Expected::Records(_)) => self.stream.skip()?,
+            (b'[', _) => self.read_array(expected, slot)?,
+            (b'{', Expected::SpanGroups) => self.read_container(expected, slot)?,
+            (b'{', Expected::Records(kind)) => self.read_record(kind)?,
+            (b'{', _) => self.read_object(expected, slot)?,
+            // An `n` starts `null`, which counts as an empty list.
+            (_, Expected::Anything) | (b'n', Expected::SpanGroups | Expected::Records(_)) => self.stream.skip()?,
             _ => {
                 let position = self.stream.position();
                 let found = json::described(&self.stream.value()?);
@@ -141,33 +153,36 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
-    fn array(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+    fn read_array(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         let outer = self.container;
-        // The members of one object share a conversation, as `input` and `output` do. Other arrays start their own.
+        // In `{"input": [...], "output": [...]}`, both arrays are one conversation, so the object stays their
+        // container. An array that is not a member of an object is a container itself.
         if matches!(slot, Slot::Document | Slot::Element) {
             self.enter_container();
         }
         let path_length = self.path.len();
-        self.stream.advance(1);
         let mut index = 0_u64;
-        while self.stream.has_next(b']', index == 0)? {
+        let mut has_element = self.stream.enter(b']')?;
+        while has_element {
             _ = write!(self.path, "[{index}]");
-            self.value(expected, Slot::Element)?;
+            self.read_value(expected, Slot::Element)?;
             self.path.truncate(path_length);
             index += 1;
+            has_element = self.stream.has_next(b']')?;
         }
         self.container = outer;
         Ok(())
     }
 
-    fn object(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+    fn read_object(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         let keys = self.stream.peek_keys(|key| Expected::under(key).is_some())?;
         if let Some(kind) = record_kind(&keys, expected) {
-            return self.record(kind);
+            return self.read_record(kind);
         }
+
         let position = self.stream.position();
         let records_before = self.record_count;
-        self.container(expected, slot)?;
+        self.read_container(expected, slot)?;
         if self.leftovers.hint.is_none() {
             self.leftovers.hint = unsupported::by_keys(&keys);
         }
@@ -177,21 +192,23 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
+    /// Notes an object in which no record was found, for a later error message.
     fn note_unrecognised(&mut self, keys: &[String], position: Position, expected: Expected) {
-        if keys.iter().any(|key| OTHER_SIGNALS.contains(&key.as_str())) {
-            self.leftovers.hint.get_or_insert(Unsupported::OTHER_SIGNALS);
+        if keys.iter().any(|key| OTLP_NON_SPAN_KEYS.contains(&key.as_str())) {
+            self.leftovers.hint.get_or_insert(Unsupported::OTLP_WITHOUT_SPANS);
             return;
         }
 
+        // `{"messages": []}` and `{"spans": [], "total": 0}` have no records, but their formats are known.
         let is_empty_container = keys.iter().all(|key| Expected::under(key).is_some())
-            || keys.iter().any(|key| matches!(Expected::under(key), Some(Expected::Groups | Expected::Records(_))));
+            || keys.iter().any(|key| matches!(Expected::under(key), Some(Expected::SpanGroups | Expected::Records(_))));
         if expected == Expected::Document && !is_empty_container && self.leftovers.unrecognised.is_none() {
             let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
             let message = format!(
                 "found an object in no known format, with the keys {keys}; allowed: an agent transcript, OTLP, Jaeger \
                  or Zipkin spans, HAR, or an event log (see retryscope import --help)"
             );
-            self.leftovers.unrecognised = Some(self.locate(error_at(position, message)));
+            self.leftovers.unrecognised = Some(self.with_location(error_at(position, message)));
         }
     }
 
@@ -200,26 +217,25 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         self.container = Container { id: self.container_count, path_length: self.path.len() };
     }
 
-    fn container(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+    fn read_container(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
         let outer = self.container;
         self.enter_container();
         let first_span = self.sink.span_count();
         let path_length = self.path.len();
-        let joint = if slot == Slot::Document { "" } else { "." };
+        let separator = if slot == Slot::Document { "" } else { "." };
 
         let mut metadata = Map::new();
-        self.stream.advance(1);
-        let mut has_member = self.stream.has_next(b'}', true)?;
+        let mut has_member = self.stream.enter(b'}')?;
         while has_member {
             let key = self.stream.key()?;
-            _ = write!(self.path, "{joint}{}", fit(&Text::new(&key), 60, "..."));
+            _ = write!(self.path, "{separator}{}", fit(&Text::new(&key), 60, "..."));
             match self.expected_under(&key, expected, slot)? {
-                Some(inner) => self.value(inner, if key == "log" { Slot::Log } else { Slot::Member })?,
-                None if METADATA.contains(&key.as_str()) => _ = metadata.insert(key, self.stream.value()?),
+                Some(inner) => self.read_value(inner, if key == "log" { Slot::Log } else { Slot::Member })?,
+                None if METADATA_KEYS.contains(&key.as_str()) => _ = metadata.insert(key, self.stream.value()?),
                 None => self.skip_member(key)?,
             }
             self.path.truncate(path_length);
-            has_member = self.stream.has_next(b'}', false)?;
+            has_member = self.stream.has_next(b'}')?;
         }
 
         self.sink.end_container(self.container.id, first_span, metadata)?;
@@ -229,15 +245,17 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
     /// What the next member of a container may hold. `None` if it holds no records.
     fn expected_under(&mut self, key: &str, container: Expected, slot: Slot) -> Result<Option<Expected>, StreamError> {
+        // Only `log.entries` holds HAR entries.
         if key == "entries" && slot != Slot::Log {
             return Ok(None);
         }
         if let Some(expected) = Expected::under(key) {
             return Ok(Some(expected));
         }
-        // A program may keep its messages under any name.
-        let may_hold_messages =
-            container == Expected::Document && !OTHER_SIGNALS.contains(&key) && self.stream.peek_required()? == b'[';
+        // A program may keep its messages under any name, so the other arrays of a document are searched too.
+        let may_hold_messages = container == Expected::Document
+            && !OTLP_NON_SPAN_KEYS.contains(&key)
+            && self.stream.peek_required()? == b'[';
         Ok(may_hold_messages.then_some(Expected::Anything))
     }
 
@@ -248,7 +266,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
-    fn record(&mut self, kind: RecordKind) -> Result<(), StreamError> {
+    fn read_record(&mut self, kind: RecordKind) -> Result<(), StreamError> {
         let position = self.stream.position();
         let value = if kind == RecordKind::Span { self.stream.span()? } else { self.stream.value()? };
         let Value::Object(record) = value else { return Ok(()) };
@@ -264,14 +282,14 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     }
 
     /// Adds the current path to an error, and the current position if it has none.
-    fn locate(&self, error: StreamError) -> ImportError {
+    fn with_location(&self, error: StreamError) -> ImportError {
         let mut error = match error {
             StreamError::Truncated => json::Error::at_path("", "the file is truncated: it ends inside a JSON value"),
             StreamError::Syntax(error) | StreamError::Other(ImportError::Invalid(error)) => error,
             StreamError::Other(other) => return other,
         };
-        let joint = if self.path.is_empty() || error.path.is_empty() { "" } else { "." };
-        error.path = format!("{}{joint}{}", self.path, error.path);
+        let separator = if self.path.is_empty() || error.path.is_empty() { "" } else { "." };
+        error.path = format!("{}{separator}{}", self.path, error.path);
         let Position { line, column } = self.stream.position();
         error.at.get_or_insert((line, column));
         error.into()

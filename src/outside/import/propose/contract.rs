@@ -19,9 +19,25 @@ const TYPICAL_RETENTION: SimDuration = SimDuration::hours(24);
 /// No service that stores keys forgets them sooner.
 const SHORTEST_RETENTION: SimDuration = SimDuration::secs(600);
 
+/// A key that took effect for a second request.
+///
+/// For example, a key takes effect at 9:00, is replayed at 10:00, and takes effect again at 12:00. It was
+/// `recognised_for` 1 hour and `repeated_after` 3 hours, so the service is assumed to keep keys for 2 hours.
+#[derive(Clone, Copy)]
+struct KeyReuse {
+    /// How long after the first effect the second request arrived.
+    repeated_after: SimDuration,
+    /// How long before the first effect the second request arrived. Zero if it arrived afterwards.
+    overlap: SimDuration,
+    /// How long after the first effect the key was last recognised. Zero if it never was.
+    recognised_for: SimDuration,
+    /// Whether the first request got an error. Some services store no key then.
+    follows_error: bool,
+}
+
 impl Proposal {
     pub(super) fn infer_contract(&mut self, task: &Task) {
-        // Faults only add time, so the shortest is the normal one.
+        // Faults only add time, so the shortest time from arrival to effect is the normal processing time.
         let durations = task
             .deliveries()
             .filter_map(|delivery| Some(delivery.effects.first()?.saturating_sub(delivery.arrived_at)));
@@ -35,7 +51,7 @@ impl Proposal {
             self.explain("contract.keys", plain(&json!(keys)), Certainty::Inferred, reason);
         } else if let Some(reuse) = by_key.iter().find_map(|deliveries| KeyReuse::find(deliveries)) {
             self.rename_contract();
-            self.explain_reuse(&reuse);
+            self.infer_from_key_reuse(&reuse);
         } else if task.deliveries().any(|delivery| delivery.is_replay) {
             let certainty = if task.format == Format::Record { Certainty::Observed } else { Certainty::Inferred };
             self.explain("contract", "keyed", certainty, "a repeated request had no new effect");
@@ -66,13 +82,14 @@ impl Proposal {
     }
 
     /// A key that takes effect twice was ignored, had expired, or raced with its first request.
-    fn explain_reuse(&mut self, reuse: &KeyReuse) {
-        let KeyReuse { after, overlap, recognised_for, follows_error } = *reuse;
+    fn infer_from_key_reuse(&mut self, reuse: &KeyReuse) {
+        let KeyReuse { repeated_after, overlap, recognised_for, follows_error } = *reuse;
         // A service that offers lookups by key stores keys.
         let may_ignore_keys = self.scenario.strategy.verify != Verify::ByKey;
         let contract = &mut self.scenario.contract;
 
         if overlap > SimDuration::ZERO {
+            // The requests raced, which a simulation can show only if processing takes time.
             contract.in_progress = InProgress::BothRun;
             if contract.processing == SimDuration::ZERO {
                 contract.processing = overlap;
@@ -87,29 +104,29 @@ impl Proposal {
             return self.explain("contract.inProgress", "both-run", Certainty::Inferred, reason);
         }
 
-        let fits_typical = recognised_for < TYPICAL_RETENTION && TYPICAL_RETENTION <= after;
+        let fits_typical_retention = recognised_for < TYPICAL_RETENTION && TYPICAL_RETENTION <= repeated_after;
         // The service never recognised the key, and the repeat came too soon for a typical expiry to explain it.
-        if may_ignore_keys && !fits_typical && recognised_for == SimDuration::ZERO {
+        if may_ignore_keys && !fits_typical_retention && recognised_for == SimDuration::ZERO {
             contract.keys = Keys::Ignored;
-            let certainty =
-                if after < SHORTEST_RETENTION && !follows_error { Certainty::Observed } else { Certainty::Inferred };
+            let is_only_explanation = repeated_after < SHORTEST_RETENTION && !follows_error;
+            let certainty = if is_only_explanation { Certainty::Observed } else { Certainty::Inferred };
             return self.explain("contract.keys", "ignored", certainty, "one key took effect more than once");
         }
 
         // The key expired between its last recognition and its second effect.
-        let midpoint = SimDuration::ms(recognised_for.as_ms().midpoint(after.as_ms()));
-        let retention = if fits_typical { TYPICAL_RETENTION } else { midpoint };
+        let midpoint = SimDuration::ms(recognised_for.as_ms().midpoint(repeated_after.as_ms()));
+        let retention = if fits_typical_retention { TYPICAL_RETENTION } else { midpoint };
         contract.retention = Retention::For(retention);
         let recognised = match recognised_for {
             SimDuration::ZERO => String::new(),
             duration => format!(", but was still recognised after {}", duration.human()),
         };
-        let reason = format!("a key took effect again after {}{recognised}", after.human());
+        let reason = format!("a key took effect again after {}{recognised}", repeated_after.human());
         self.explain("contract.retention", retention.human(), Certainty::Inferred, reason);
     }
 }
 
-/// If every request without a key, or every request with one, got HTTP 400, that is taken to be the cause.
+/// Infers from HTTP 400 responses that the service requires keys, or refuses them. Also returns the reason.
 fn key_requirement(task: &Task) -> Option<(Keys, &'static str)> {
     if all_got_400(task.calls.iter().filter(|call| call.key == Key::Absent)) {
         return Some((Keys::Required, "every request without a key got HTTP 400"));
@@ -139,7 +156,8 @@ fn deliveries_by_key(task: &Task) -> Vec<Vec<Delivery>> {
     for call in &task.calls {
         let Some(key) = call.key.text() else { continue };
         for delivery in &call.deliveries {
-            // An event log may omit the arrival. The request may then have been in progress since it was sent.
+            // If an event log omits the arrival, `arrived_at` is the time of the effect. The request may really have
+            // been in progress since it was sent.
             let lacks_arrival = task.format == Format::EventLog
                 && call.deliveries.len() == 1
                 && delivery.effects.contains(&delivery.arrived_at);
@@ -161,38 +179,27 @@ fn conflicts(deliveries: &[Delivery]) -> impl Iterator<Item = &Delivery> {
     })
 }
 
-/// A key that took effect for a second request.
-#[derive(Clone, Copy)]
-struct KeyReuse {
-    /// How long after the first effect the second request arrived.
-    after: SimDuration,
-    /// How long before the first effect it arrived, if the two overlapped.
-    overlap: SimDuration,
-    /// How long after the first effect the key was last recognised. Zero if it never was.
-    recognised_for: SimDuration,
-    /// Whether the first request got an error. Some services store no key then.
-    follows_error: bool,
-}
-
 impl KeyReuse {
     fn find(deliveries: &[Delivery]) -> Option<Self> {
         let mut effective = deliveries.iter().filter(|delivery| !delivery.effects.is_empty());
         let first = effective.next()?;
-        let effect = first.effects[0];
+        let first_effect_at = first.effects[0];
         // A request that came after the first effect says more than one that raced with it.
-        let second = effective.clone().find(|delivery| delivery.arrived_at > effect).or_else(|| effective.next())?;
+        let second =
+            effective.clone().find(|delivery| delivery.arrived_at > first_effect_at).or_else(|| effective.next())?;
 
         // A replay or a conflict shows that the service still knew the key.
         let recognised = deliveries.iter().filter(|delivery| delivery.is_replay).chain(conflicts(deliveries));
         let last_recognised = recognised.map(|delivery| delivery.arrived_at).filter(|at| *at < second.arrived_at).max();
         let recognised_for = match last_recognised {
-            Some(at) => rounded(at.saturating_sub(effect)).max(SimDuration::ms(1)),
+            // At least 1 ms, because zero means "never recognised".
+            Some(at) => rounded(at.saturating_sub(first_effect_at)).max(SimDuration::ms(1)),
             None => SimDuration::ZERO,
         };
 
         Some(Self {
-            after: rounded(second.arrived_at.saturating_sub(effect)),
-            overlap: rounded(effect.saturating_sub(second.arrived_at)),
+            repeated_after: rounded(second.arrived_at.saturating_sub(first_effect_at)),
+            overlap: rounded(first_effect_at.saturating_sub(second.arrived_at)),
             recognised_for,
             follows_error: first.status.is_some_and(|status| status >= 400),
         })

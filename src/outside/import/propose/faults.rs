@@ -3,6 +3,8 @@
 //! A call's fault has three parts: what happened to its request, at the service, and to its response. For example, a
 //! call that took effect in time and still timed out has lost its response. A *lookup* is a read that checks on a call.
 //! It is *stale* if it misses an effect that has already happened.
+//!
+//! A call's `deliveries` are its arrivals at the service. The log's times are nanoseconds.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::contract::InProgress;
@@ -21,32 +23,36 @@ use crate::import::task::{Call, Delivery, Evidence, Found, Outcome, Task, is_suc
 /// Real latencies vary. A difference within this is no fault.
 const JITTER: SimDuration = SimDuration::ms(50);
 
-/// `baseline` gives the normal latency and processing time.
-pub(super) fn of_calls(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
+/// The faults of those calls that had one. `baseline` gives the normal latency and processing time.
+pub(super) fn call_faults(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
     let may_be_duplicate =
         matches!(FindingKind::of(task), Some(FindingKind::Duplicate | FindingKind::PossibleDuplicate));
     let faults = task.calls.iter().enumerate().filter_map(|(index, call)| {
         let no_fault = CallFault::none(fault::Call::try_from(index as u64 + 1).ok()?);
-        let view = CallView {
+        let evidence = CallEvidence {
             task,
             call,
             next_sent_at: task.calls.get(index + 1).map(|next| next.sent_at),
-            first: call.deliveries.first().filter(|first| !first.is_from_response),
+            first_delivery: call.deliveries.first().filter(|first| !first.is_from_response),
             effect_at: call.deliveries.iter().find_map(|delivery| delivery.effects.first()).copied(),
             may_be_duplicate,
             baseline,
         };
-        let fault =
-            CallFault { request: view.request(), service: view.service(), response: view.response(), ..no_fault };
+        let fault = CallFault {
+            request: evidence.request_delivery(),
+            service: evidence.service_outcome(),
+            response: evidence.response_delivery(),
+            ..no_fault
+        };
         (fault != no_fault).then_some(fault)
     });
     faults.collect()
 }
 
-/// If a read came after the effect, and the client still retried or gave up, that read is assumed to have been stale.
-pub(super) fn of_lookups(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
+/// The faults of those lookups that failed, were lost or were stale.
+pub(super) fn lookup_faults(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
     let first_effect = task.deliveries().flat_map(|delivery| &delivery.effects).min();
-    let latency = baseline.network.latency.as_ms() * MILLISECOND_NS;
+    let latency_ns = baseline.network.latency.as_ms() * MILLISECOND_NS;
     let gave_up = task.reported().is_some_and(|status| status != Report::Completed);
 
     let mut faults = Vec::new();
@@ -58,14 +64,17 @@ pub(super) fn of_lookups(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
             Found::Failed => faults.push(LookupFault { service: LookupOutcome::Error, ..no_fault }),
             Found::Lost => faults.push(LookupFault { request: MessageDelivery::Lost, ..no_fault }),
             Found::Unknown | Found::Nothing => {
-                let carried_on = gave_up || task.calls.last().is_some_and(|call| call.sent_at >= lookup.at);
-                let missed_effect =
-                    task.is_timed && carried_on && first_effect.is_some_and(|at| *at <= lookup.at + latency);
-                if !missed_effect {
+                // A lookup is assumed to be stale if it came after the effect, and the client still retried or gave up.
+                let retried = task.calls.last().is_some_and(|call| call.sent_at >= lookup.at);
+                let is_stale = task.is_timed
+                    && (retried || gave_up)
+                    && first_effect.is_some_and(|at| *at <= lookup.at + latency_ns);
+                if !is_stale {
                     continue;
                 }
-                // One more second, because the simulation's times differ.
-                let lag = rounded((lookup.at + latency + SECOND_NS).saturating_sub(task.calls[0].sent_at));
+                // A lookup with a lag sees the ledger as it was that long ago. This lag goes back to the first call,
+                // and one second further, because the simulation's times differ from the log's.
+                let lag = rounded((lookup.at + latency_ns + SECOND_NS).saturating_sub(task.calls[0].sent_at));
                 if lag > baseline.contract.reads.lag {
                     faults.push(LookupFault { service: LookupOutcome::Lag(lag), ..no_fault });
                 }
@@ -76,15 +85,16 @@ pub(super) fn of_lookups(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
     faults
 }
 
-/// Makes each simulated lookup stale that would otherwise end the task before the log's last attempt.
+/// Makes lookups stale, one at a time, until the simulation has as many attempts as the log.
 ///
-/// [`of_lookups`] needs the time of the effect, which a client's log does not have.
+/// [`lookup_faults`] finds a stale lookup by the time of the effect, which a client's log does not have. Without a
+/// fault, the simulated lookup would find the effect, and the simulated client would stop too early.
 pub(super) fn add_stale_lookups(task: &Task, scenario: &mut Scenario) {
     if task.lookups.is_empty() || task.lookups.iter().any(|lookup| lookup.found == Found::Something) {
         return;
     }
     for _ in 0..Fault::LONGEST_PLAN {
-        let Some(stale) = premature_lookup(scenario, task.attempts().len()) else { return };
+        let Some(stale) = next_stale_lookup(scenario, task.attempts().len()) else { return };
         let lookups = &mut scenario.fault.plan.lookups;
         match lookups.binary_search_by_key(&stale.lookup, |fault| fault.lookup) {
             Ok(index) => lookups[index] = stale,
@@ -94,8 +104,9 @@ pub(super) fn add_stale_lookups(task: &Task, scenario: &mut Scenario) {
     }
 }
 
-/// The fault that hides the effect from the first lookup that finds it, if the simulation then lacks an attempt.
-fn premature_lookup(scenario: &Scenario, logged_attempts: usize) -> Option<LookupFault> {
+/// Simulates the scenario. If it has too few attempts, returns a fault that makes stale the first lookup that
+/// found the effect.
+fn next_stale_lookup(scenario: &Scenario, logged_attempts: usize) -> Option<LookupFault> {
     let trace = RunSpec::of(scenario.clone()).simulate().ok()?;
     let attempts = trace.events().iter().filter(|event| matches!(event.what, EventKind::AttemptStarted { .. }));
     if attempts.count() >= logged_attempts {
@@ -113,20 +124,20 @@ fn premature_lookup(scenario: &Scenario, logged_attempts: usize) -> Option<Looku
 }
 
 /// One call, with the facts about its task that its fault depends on.
-struct CallView<'a> {
+struct CallEvidence<'a> {
     task: &'a Task,
     call: &'a Call,
     next_sent_at: Option<u64>,
-    /// The call's first delivery in the service's log.
-    first: Option<&'a Delivery>,
+    /// The call's first arrival in the service's log. An arrival that was only inferred from a response does not count.
+    first_delivery: Option<&'a Delivery>,
     effect_at: Option<u64>,
     /// Whether the task is a duplicate or a possible duplicate.
     may_be_duplicate: bool,
     baseline: &'a Scenario,
 }
 
-impl CallView<'_> {
-    fn had_no_effect(&self) -> bool {
+impl CallEvidence<'_> {
+    fn is_known_to_have_no_effect(&self) -> bool {
         self.task.evidence == Evidence::Observed && self.effect_at.is_none()
     }
 
@@ -134,98 +145,130 @@ impl CallView<'_> {
         self.task.evidence == Evidence::Unobserved || self.task.deliveries().any(|delivery| delivery.is_from_response)
     }
 
-    /// Whether the call had an effect that the log does not show, if the suspected duplicate is real.
+    /// Whether to assume an effect that the log cannot show, so that the simulation reproduces the suspected duplicate.
     fn is_suspected_of_effect(&self) -> bool {
         self.may_be_duplicate && self.is_service_unobserved() && self.call.is_ambiguous()
     }
 
-    fn service(&self) -> ServiceOutcome {
+    fn service_outcome(&self) -> ServiceOutcome {
         // The status that the client received counts, even if a gateway sent it.
-        match self.call.status().or(self.first.and_then(|first| first.status)) {
+        match self.call.status().or(self.first_delivery.and_then(|first| first.status)) {
             Some(500..=599) if self.effect_at.is_some() || self.is_suspected_of_effect() => ServiceOutcome::ErrorAfter,
             Some(503) => ServiceOutcome::Unavailable,
             Some(500..=599) => ServiceOutcome::ErrorBefore,
             Some(429) => {
-                // `Retry-After` is in whole seconds.
+                // The client is assumed to have waited as long as `Retry-After` said, which is in whole seconds.
                 let delay = self.task.backoff_after(self.call, self.next_sent_at).map_or(SimDuration::ZERO, rounded);
                 let retry_after = SimDuration::secs(delay.as_ms() / 1_000).min(ServiceOutcome::RETRY_AFTER_MAX);
                 ServiceOutcome::RateLimited { retry_after }
             }
-            // The request arrived, but the service neither acted nor responded.
-            None if self.first.is_some() && self.had_no_effect() && self.call.timed_out_at().is_some() => {
-                ServiceOutcome::Crash
-            }
+            None if self.arrived_but_was_dropped() => ServiceOutcome::Crash,
             _ => ServiceOutcome::Works,
         }
     }
 
-    fn request(&self) -> RequestDelivery {
-        let call = self.call;
-        // A reset without an effect is simulated on the request, even if the service logged an arrival.
-        let was_cut_off = self.had_no_effect() && call.outcome() == Some(Outcome::Reset);
-        let first = match (self.first, call.outcome()) {
-            (Some(first), _) if !was_cut_off => first,
-            (_, Some(Outcome::NotSent)) => return RequestDelivery::Refused,
-            // Without the service's log, nothing shows that the request was lost.
-            _ if self.is_service_unobserved() => return RequestDelivery::Once(MessageDelivery::Delivered),
-            (_, Some(Outcome::Reset)) => return RequestDelivery::Once(MessageDelivery::Reset),
-            (_, Some(Outcome::TimedOut) | None) => return RequestDelivery::Once(MessageDelivery::Lost),
-            (_, Some(_)) => return RequestDelivery::Once(MessageDelivery::Delivered),
-        };
+    /// Whether the request arrived, but had no effect and timed out.
+    fn arrived_but_was_dropped(&self) -> bool {
+        self.first_delivery.is_some() && self.is_known_to_have_no_effect() && self.call.timed_out_at().is_some()
+    }
 
-        if let [_, between @ .., last] = call.deliveries.as_slice() {
-            let apart = rounded(last.arrived_at.saturating_sub(first.arrived_at) / (between.len() as u64 + 1));
+    fn request_delivery(&self) -> RequestDelivery {
+        let call = self.call;
+        let Some(first) = self.first_delivery else { return self.request_without_arrival() };
+        // A reset without an effect is simulated on the request, even if the service logged an arrival.
+        if self.is_known_to_have_no_effect() && call.outcome() == Some(Outcome::Reset) {
+            return self.request_without_arrival();
+        }
+
+        // Several arrivals are simulated as evenly spaced copies.
+        if let [_, .., last] = call.deliveries.as_slice() {
+            let gap_count = call.deliveries.len() as u64 - 1;
+            let apart = rounded(last.arrived_at.saturating_sub(first.arrived_at) / gap_count);
             return RequestDelivery::Copied { copies: Copies::nearest(call.deliveries.len()), apart };
         }
-        let delay = match self.effect_at.filter(|effect| call.timed_out_at().is_some_and(|at| *effect > at)) {
-            Some(effect_at) => self.delay_until(effect_at),
-            None => self.unusual_latency(first.arrived_at.saturating_sub(call.sent_at)),
+
+        let delay = match (self.effect_at, call.timed_out_at()) {
+            (Some(effect_at), Some(timed_out_at)) if effect_at > timed_out_at => self.delay_for_late_effect(effect_at),
+            _ => self.unusual_latency(first.arrived_at.saturating_sub(call.sent_at)),
         };
         RequestDelivery::Once(delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed))
     }
 
-    /// To the client, an effect after its timeout looks like a slow request, whatever the cause.
-    fn delay_until(&self, effect_at: u64) -> Option<SimDuration> {
+    /// Judges the request by how the call ended for the client.
+    fn request_without_arrival(&self) -> RequestDelivery {
+        if self.call.outcome() == Some(Outcome::NotSent) {
+            return RequestDelivery::Refused;
+        }
+        // Without the service's log, nothing shows that the request was lost.
+        if self.is_service_unobserved() {
+            return RequestDelivery::Once(MessageDelivery::Delivered);
+        }
+        RequestDelivery::Once(match self.call.outcome() {
+            Some(Outcome::Reset) => MessageDelivery::Reset,
+            Some(Outcome::TimedOut) | None => MessageDelivery::Lost,
+            Some(_) => MessageDelivery::Delivered,
+        })
+    }
+
+    /// The request delay that puts the effect at `effect_at`. `None` if the normal latency is enough.
+    ///
+    /// To the client, an effect after its timeout looks like a slow request, whatever the real cause.
+    fn delay_for_late_effect(&self, effect_at: u64) -> Option<SimDuration> {
         let latency = self.baseline.network.latency;
         let processing = self.baseline.contract.processing;
         let strategy = &self.baseline.strategy;
         let delay = rounded(effect_at.saturating_sub(self.call.sent_at + processing.as_ms() * MILLISECOND_NS));
 
-        // Simulated requests all take equally long, so two only race if the first arrives in the middle of the next.
-        let middle_of_next =
+        // If the log shows two requests racing, the simulated ones must race too. This request must then arrive no
+        // later than halfway through the processing of the retry.
+        let middle_of_retry =
             strategy.timeout + strategy.backoff.first + latency + SimDuration::ms(processing.as_ms() / 2);
         let must_race = self.next_sent_at.is_some() && self.baseline.contract.in_progress == InProgress::BothRun;
-        let delay = if must_race { delay.min(middle_of_next) } else { delay };
+        let delay = if must_race { delay.min(middle_of_retry) } else { delay };
         (delay > latency).then_some(delay)
     }
 
-    fn response(&self) -> MessageDelivery {
-        let acted_at = self.effect_at.or(self.first.map(|first| first.arrived_at));
-        let may_have_arrived = acted_at.is_some() || self.is_service_unobserved();
-        let received = received_response(self.call).filter(|received| received.outcome.status().is_some());
-        if let Some((received, first)) = received.zip(self.first) {
-            let sent_at = first.responded_at.or(acted_at).unwrap_or(received.at);
+    fn response_delivery(&self) -> MessageDelivery {
+        // If both sides logged the exchange, the response can only have been delayed.
+        if let Some(received) = received_response(self.call)
+            && received.outcome.status().is_some()
+            && let Some(delivery) = self.first_delivery
+        {
+            let sent_at = delivery.responded_at.or(self.effect_at).unwrap_or(delivery.arrived_at);
             let delay = self.unusual_latency(received.at.saturating_sub(sent_at));
             return delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed);
         }
 
-        let is_lost = match (self.call.end, self.first) {
-            (Some(end), _) if end.outcome == Outcome::Reset && may_have_arrived && !self.had_no_effect() => {
-                return MessageDelivery::Reset;
-            }
-            (Some(end), _) if end.outcome == Outcome::TimedOut => {
-                // A copy arrives in time, however slow the original was.
-                let was_in_time = self.call.deliveries.len() > 1 || acted_at.is_none_or(|at| at <= end.at);
-                may_have_arrived && was_in_time && self.service() != ServiceOutcome::Crash
-            }
-            // A client that had received the success would not have called again.
-            (None, Some(first)) => {
-                first.is_response_lost || (self.next_sent_at.is_some() && first.status.is_some_and(is_success))
-            }
-            (None, None) => self.next_sent_at.is_some() && self.is_suspected_of_effect(),
-            _ => false,
-        };
-        if is_lost { MessageDelivery::Lost } else { MessageDelivery::Delivered }
+        let may_have_taken_effect = self.may_have_arrived() && !self.is_known_to_have_no_effect();
+        if self.call.outcome() == Some(Outcome::Reset) && may_have_taken_effect {
+            return MessageDelivery::Reset;
+        }
+        if self.is_response_lost() { MessageDelivery::Lost } else { MessageDelivery::Delivered }
+    }
+
+    fn may_have_arrived(&self) -> bool {
+        self.effect_at.is_some() || self.first_delivery.is_some() || self.is_service_unobserved()
+    }
+
+    fn is_response_lost(&self) -> bool {
+        // A timeout means a lost response, unless a lost request, a late request or a crash already explains it.
+        if let Some(timed_out_at) = self.call.timed_out_at() {
+            let acted_at = self.effect_at.or(self.first_delivery.map(|delivery| delivery.arrived_at));
+            // A request with copies is never simulated as late.
+            let has_copies = self.call.deliveries.len() > 1;
+            let was_late = !has_copies && acted_at.is_some_and(|at| at > timed_out_at);
+            return self.may_have_arrived() && !was_late && self.service_outcome() != ServiceOutcome::Crash;
+        }
+        if self.call.end.is_some() {
+            return false;
+        }
+
+        // The log does not say how the call ended. But a client that had received a success would not have retried.
+        let was_retried = self.next_sent_at.is_some();
+        match self.first_delivery {
+            Some(delivery) => delivery.is_response_lost || (was_retried && delivery.status.is_some_and(is_success)),
+            None => was_retried && self.is_suspected_of_effect(),
+        }
     }
 
     /// `None` if the latency is between half and twice the normal one, give or take `JITTER`.

@@ -1,7 +1,8 @@
 //! Infers the client's retry policy.
 //!
 //! An *attempt* is a call together with any resends by its HTTP library, so it is a slice of calls. Each method sets
-//! one field of the strategy, and explains how certain that value is.
+//! one field of the strategy, and explains how certain that value is. For example, two attempts that each timed out
+//! after 30 s give a `strategy.timeout` of 30 s, marked as observed. The log's times are nanoseconds.
 
 use retryscope_core::model::json::plain;
 use retryscope_core::model::number::{WholeNumber, counted};
@@ -39,14 +40,17 @@ impl Proposal {
 
     fn infer_max_attempts(&mut self, task: &Task, attempts: &[&[Call]]) {
         let default = self.scenario.strategy.max_attempts.get() as usize;
-        let (least, certainty, reason) = match attempts {
-            _ if was_satisfied_by_lookup(task) => (default, Certainty::Default, "the client stopped after a read"),
-            [.., [.., last]] if !last.succeeded() => (1, Certainty::Observed, "no attempt followed the last failure"),
-            [_, _, ..] => (1, Certainty::Inferred, "the last attempt succeeded, so the limit may be higher"),
-            _ => (default, Certainty::Default, "the first attempt succeeded"),
+        let last_call_failed = task.calls.last().is_some_and(|call| !call.succeeded());
+        let (count, certainty, reason) = if was_satisfied_by_lookup(task) {
+            (default.max(attempts.len()), Certainty::Default, "the client stopped after a read")
+        } else if last_call_failed {
+            (attempts.len(), Certainty::Observed, "no attempt followed the last failure")
+        } else if attempts.len() > 1 {
+            (attempts.len(), Certainty::Inferred, "the last attempt succeeded, so the limit may be higher")
+        } else {
+            (default, Certainty::Default, "the first attempt succeeded")
         };
 
-        let count = least.max(attempts.len());
         let limit = Attempts::nearest(count);
         self.scenario.strategy.max_attempts = limit;
         if count > limit.get() as usize {
@@ -58,14 +62,15 @@ impl Proposal {
     }
 
     fn infer_timeout(&mut self, attempts: &[&[Call]]) {
-        let waits = durations(attempts, Call::timed_out_at);
+        let waits = attempt_durations(attempts, Call::timed_out_at);
         let (timeout, certainty, reason) = if let Some(median) = median(&waits) {
-            let close = waits.iter().filter(|wait| wait.abs_diff(median) <= median / 5).count();
-            let certainty = if close == waits.len() { Certainty::Observed } else { Certainty::Inferred };
-            let reason = format!("{close} of {} took about this long", counted(waits.len(), "timeout"));
+            // A wait within 20 % of the median counts as the same timeout.
+            let near_median = waits.iter().filter(|wait| wait.abs_diff(median) <= median / 5).count();
+            let certainty = if near_median == waits.len() { Certainty::Observed } else { Certainty::Inferred };
+            let reason = format!("{near_median} of {} took about this long", counted(waits.len(), "timeout"));
             (rounded(median).max(SimDuration::ms(1)), certainty, reason)
         } else {
-            let longest = durations(attempts, Call::ended_at).into_iter().max().map(rounded);
+            let longest = attempt_durations(attempts, Call::ended_at).into_iter().max().map(rounded);
             let reason = match longest {
                 Some(longest) => format!("no attempt timed out; the longest took {}", longest.human()),
                 None => "no attempt has both a start and an end".to_owned(),
@@ -104,17 +109,18 @@ impl Proposal {
         self.explain("strategy.backoff", backoff, certainty, reason);
     }
 
+    /// The *transport* is the HTTP library, which may resend a request within one attempt.
     fn infer_transport(&mut self, attempts: &[&[Call]]) {
         let most_resends = attempts.iter().map(|attempt| attempt.len() - 1).max().unwrap_or(0);
         if most_resends == 0 {
             return;
         }
+
         let mut delays = Vec::new();
         let mut waits = Vec::new();
         let mut repeats_key = true;
         for pair in attempts.iter().flat_map(|attempt| attempt.windows(2)) {
-            let call = &pair[0];
-            let resend = &pair[1];
+            let [call, resend] = pair else { continue };
             let Some(end) = call.ended_at() else { continue };
             delays.push(resend.sent_at.saturating_sub(end));
             waits.extend(call.timed_out_at().map(|at| at.saturating_sub(call.sent_at)));
@@ -154,15 +160,14 @@ impl Proposal {
         self.explain("strategy.verify", plain(&json!(verify)), Certainty::Inferred, reason);
     }
 
-    /// What the client does after a refusal.
+    /// Infers what the client does after a refusal, such as HTTP 409 or 429.
     fn infer_reaction(&mut self, task: &Task, attempts: &[&[Call]]) {
         let Some((last, earlier)) = attempts.split_last() else { return };
-        let setting_after = |attempt: &&[Call]| ReactionSetting::for_status(attempt.last()?.status()?);
-        if let Some(setting) = earlier.iter().find_map(setting_after) {
+        if let Some(setting) = earlier.iter().find_map(|attempt| ReactionSetting::for_refused(attempt)) {
             self.explain(setting.path, "retry", Certainty::Observed, "a call followed a refusal");
-        } else if let Some(setting) = setting_after(last) {
+        } else if let Some(setting) = ReactionSetting::for_refused(last) {
             let reaction = match task.reported() {
-                // The client reported success because of a later read, so it did not take the refusal for one.
+                // The client reported success because of a later read, and not because of the refusal.
                 Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
                 Some(Report::Completed) => Reaction::Completed,
                 Some(Report::UnknownEscalate) => Reaction::Escalate,
@@ -173,8 +178,9 @@ impl Proposal {
         }
     }
 
+    /// Infers what the client reports when it has run out of attempts.
     fn infer_exhaustion(&mut self, task: &Task) {
-        let is_satisfied = task.calls.last().is_some_and(Call::succeeded) || was_satisfied_by_lookup(task);
+        let saw_success = task.calls.last().is_some_and(Call::succeeded) || was_satisfied_by_lookup(task);
         let (exhausted, certainty, reason) = match task.reported() {
             Some(Report::UnknownEscalate) => {
                 (OnExhausted::Escalate, Certainty::Observed, "the client reported unknown")
@@ -182,7 +188,7 @@ impl Proposal {
             Some(Report::Failed | Report::FailedBecause(_)) => {
                 (OnExhausted::Failed, Certainty::Observed, "the client reported failure")
             }
-            Some(Report::Completed) if !is_satisfied => {
+            Some(Report::Completed) if !saw_success => {
                 (OnExhausted::Completed, Certainty::Observed, "the client reported success after a failed attempt")
             }
             _ => (OnExhausted::Failed, Certainty::Default, "the log does not show the client running out of attempts"),
@@ -218,7 +224,7 @@ fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
 }
 
 /// The nanoseconds from the start of each attempt to the `end` of its last call, if the log has both.
-fn durations(attempts: &[&[Call]], end: fn(&Call) -> Option<u64>) -> Vec<u64> {
+fn attempt_durations(attempts: &[&[Call]], end: fn(&Call) -> Option<u64>) -> Vec<u64> {
     let timed = attempts.iter().filter(|attempt| attempt[0].has_client);
     timed.filter_map(|attempt| Some(end(attempt.last()?)?.saturating_sub(attempt[0].sent_at))).collect()
 }
@@ -231,12 +237,15 @@ fn roughly_doubles(delay_ns: u64, next_ns: u64) -> bool {
 
 /// The setting of a strategy that applies to one kind of refusal.
 struct ReactionSetting {
+    /// The setting's path in a scenario file.
     path: &'static str,
     field: fn(&mut Strategy) -> &mut Reaction,
 }
 
 impl ReactionSetting {
-    fn for_status(status: u16) -> Option<Self> {
+    /// `None` unless the attempt ended with a refusal.
+    fn for_refused(attempt: &[Call]) -> Option<Self> {
+        let status = attempt.last()?.status()?;
         refusal(status)?;
         Some(match status {
             409 => Self { path: "strategy.onConflict", field: |strategy| &mut strategy.on_conflict },
@@ -255,6 +264,7 @@ fn was_satisfied_by_lookup(task: &Task) -> bool {
     task.lookups.iter().any(may_have_found) && task.reported() == Some(Report::Completed)
 }
 
+/// With an even number of values, this is the lower of the middle two.
 fn median(values: &[u64]) -> Option<u64> {
     let mut sorted = values.to_vec();
     sorted.sort_unstable();

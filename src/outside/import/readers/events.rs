@@ -14,7 +14,7 @@ use retryscope_core::trace::Report;
 use serde_json::{Map, Value};
 use strum::EnumString;
 
-use self::units::Reading;
+use self::units::LoggedTime;
 use crate::evidence::history::{self, Link};
 use crate::evidence::{Fingerprint, Source, json_size, spelling};
 use crate::import::count::{self, Coverage};
@@ -27,18 +27,26 @@ use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Delivery, End, Key, Outcome, Task, TimedReport, split_into_tasks};
 use crate::import::tool::Payload;
 
+/// The task name of the calls for which the log names no task.
+const UNNAMED: &str = "";
+
 /// In the order in which they happen to one call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString)]
 #[strum(serialize_all = "kebab-case")]
 enum EventKind {
+    /// The client sends the request.
     Sent,
+    /// The request reaches the service. Each such arrival is a *delivery*.
     Received,
     Effect,
+    /// The service sends its response.
     Replied,
     TimedOut,
+    /// The connection breaks.
     Broke,
     /// The response reaches the client.
     Answered,
+    /// The client reports how the whole task ended.
     Reported,
 }
 
@@ -48,9 +56,11 @@ struct Event {
     /// In nanoseconds. It is final once the whole file has been read.
     at: u64,
     /// The `at` of the line, whose unit may be in doubt: 1772366400 can be seconds or milliseconds.
-    reading: Reading,
+    logged_at: LoggedTime,
     line: usize,
+    /// The id of the call. Only a report may leave it empty.
     call: String,
+    /// The name of the task, or empty if the line has none.
     task: String,
     payload: Payload,
     status: Option<u16>,
@@ -58,10 +68,10 @@ struct Event {
     report: Option<Report>,
 }
 
-/// A call and its value of `--task-field`.
 struct NamedCall {
     call: Call,
-    task_name: Option<Fingerprint>,
+    /// The value of the argument that `--task-field` names, such as an order id.
+    task_field: Option<Fingerprint>,
 }
 
 /// The events of one file.
@@ -69,7 +79,7 @@ struct NamedCall {
 pub(in crate::import) struct EventLog {
     events: Vec<Event>,
     /// Log shippers may deliver a line twice.
-    seen: HashSet<Fingerprint>,
+    seen_lines: HashSet<Fingerprint>,
 }
 
 impl Event {
@@ -78,6 +88,8 @@ impl Event {
         let name = item.text("event")?;
         let kind = keyword(&spelling::unified(&name)).to_lowercase().parse();
         let kind = kind.map_err(|_| invalid("event", &name.into(), KINDS))?;
+
+        // A report may give a reason after a colon, as in "failed: card declined".
         let report_text = item.text("report")?;
         let report = report_text.to_lowercase().split(':').next().and_then(Report::named);
         if kind == EventKind::Reported && report.is_none() {
@@ -86,8 +98,8 @@ impl Event {
 
         let allowed_times = format!("a number that is not negative, or {TIMESTAMP_EXAMPLE}");
         let at = item.take("at").ok_or_else(|| missing("at", &allowed_times))?;
-        let reading = Reading::of(&at).ok_or_else(|| invalid("at", &at, &allowed_times))?;
-        let at = reading.default_ns();
+        let logged_at = LoggedTime::parse(&at).ok_or_else(|| invalid("at", &at, &allowed_times))?;
+        let at = logged_at.provisional_ns();
 
         let call = match kind {
             EventKind::Reported => item.text("call")?,
@@ -101,12 +113,19 @@ impl Event {
         let replayed = item.take("replayed").unwrap_or(false.into());
         let is_replay = replayed.as_bool().ok_or_else(|| invalid("replayed", &replayed, "true or false"))?;
 
+        // An event names no tool. Its `key` member takes precedence over a key among its arguments.
         let mut payload = Payload::new("", arguments(&mut item)?, options);
         let mut key = Key::new(&item.text("key")?);
         key.merge(&payload.key);
         payload.key = key;
         let task = spelling::unified(&item.text("task")?).into_owned();
-        Ok(Self { kind, at, reading, line, call, task, payload, status, is_replay, report })
+        Ok(Self { kind, at, logged_at, line, call, task, payload, status, is_replay, report })
+    }
+
+    /// Whether the event starts its call, or has something by which to recognise a retry: arguments, a key or a task.
+    fn describes_call(&self) -> bool {
+        let has_payload = self.payload.arguments.is_some() || self.payload.key.text().is_some();
+        matches!(self.kind, EventKind::Sent | EventKind::Received) || has_payload || !self.task.is_empty()
     }
 }
 
@@ -117,7 +136,7 @@ fn arguments(item: &mut Item) -> Result<Map<String, Value>, Error> {
         return Ok(Map::new());
     }
     json_size::parse(text).ok_or_else(|| {
-        let allowed = format!("an object, or the JSON text of an object with up to {}", limit::parsed_size());
+        let allowed = format!("an object, or the JSON text of an object with up to {}", limit::json_size_text());
         invalid("args", &text.as_str().into(), &allowed)
     })
 }
@@ -134,7 +153,7 @@ impl EventLog {
         line: usize,
         options: &TrackedOptions,
     ) -> Result<usize, Error> {
-        if !self.seen.insert(Fingerprint::of(&members)) {
+        if !self.seen_lines.insert(Fingerprint::of(&members)) {
             return Ok(0);
         }
         let event = Event::parse(Item(members), line, options)?;
@@ -145,27 +164,29 @@ impl EventLog {
         Ok(bytes)
     }
 
-    /// The line of each event that ends a call of which the log has neither the start nor anything to match a retry by.
+    /// The line numbers of results whose call is missing from the log, such as a `timed-out` without a `sent`.
     pub(in crate::import) fn results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
-        let describes_call = |event: &&Event| {
-            let has_payload = event.payload.arguments.is_some() || event.payload.key.text().is_some();
-            matches!(event.kind, EventKind::Sent | EventKind::Received) || has_payload || !event.task.is_empty()
-        };
         // Such a call belongs to no task that `--trace` could name.
         if options.given.selection.trace.is_some() {
             return Vec::new();
         }
 
-        let mut known: HashSet<&str> = self.events.iter().filter(describes_call).map(|event| &*event.call).collect();
-        let is_ending =
-            |event: &&Event| matches!(event.kind, EventKind::TimedOut | EventKind::Broke | EventKind::Answered);
-        // Inserting each call makes it count once, even if several events end it.
-        self.events.iter().filter(is_ending).filter(|event| known.insert(&event.call)).map(|event| event.line).collect()
+        let mut known_calls: HashSet<&str> =
+            self.events.iter().filter(|event| event.describes_call()).map(|event| &*event.call).collect();
+        let mut lines = Vec::new();
+        for event in &self.events {
+            let is_result = matches!(event.kind, EventKind::TimedOut | EventKind::Broke | EventKind::Answered);
+            // Inserting the call makes it count once, even if it has several results.
+            if is_result && known_calls.insert(&event.call) {
+                lines.push(event.line);
+            }
+        }
+        lines
     }
 
     /// Passes each task to `emit`. Returns warnings.
     pub(in crate::import) fn analyze(mut self, options: &TrackedOptions, emit: &mut dyn FnMut(Task)) -> Vec<String> {
-        let mut warnings = Vec::from_iter(units::settle(&mut self.events));
+        let mut warnings = Vec::from_iter(units::resolve_ambiguous_times(&mut self.events));
         self.events.sort_by_key(|event| (event.at, event.kind));
 
         // Tasks keep the order of their first events.
@@ -184,7 +205,8 @@ impl EventLog {
             if position == tasks.len() {
                 tasks.push((name, Vec::new()));
             }
-            tasks[position].1.push(event);
+            let (_, task_events) = &mut tasks[position];
+            task_events.push(event);
         }
 
         for (name, events) in tasks {
@@ -197,9 +219,7 @@ impl EventLog {
     }
 }
 
-/// The task of each event: its own, its call's, the only one in the file, or for a report the only one in progress.
-///
-/// The name is empty for a call that names no task, and `None` for a report that could belong to several.
+/// The name of the task of each event. `None` for a report that could belong to several tasks.
 fn task_names(events: &[Event]) -> Vec<Option<&str>> {
     let mut all_names: BTreeSet<&str> = BTreeSet::new();
     let mut by_call: HashMap<&str, &str> = HashMap::new();
@@ -213,13 +233,19 @@ fn task_names(events: &[Event]) -> Vec<Option<&str>> {
     let mut in_progress = BTreeSet::new();
     let mut names = Vec::with_capacity(events.len());
     for event in events {
-        let stated = if event.task.is_empty() { by_call.get(&*event.call).copied() } else { Some(&*event.task) };
-        let name = match stated {
-            Some(name) => Some(name),
-            None if all_names.len() < 2 => Some(all_names.first().copied().unwrap_or_default()),
-            None if !event.call.is_empty() => Some(""),
-            None if in_progress.len() == 1 => in_progress.first().copied(),
-            None => None,
+        let name = if !event.task.is_empty() {
+            Some(event.task.as_str())
+        } else if let Some(&task_of_call) = by_call.get(event.call.as_str()) {
+            Some(task_of_call)
+        } else if all_names.len() == 1 {
+            all_names.first().copied()
+        } else if all_names.is_empty() || !event.call.is_empty() {
+            Some(UNNAMED)
+        } else if in_progress.len() == 1 {
+            // A report that names neither a task nor a call is about the only task that has not reported yet.
+            in_progress.first().copied()
+        } else {
+            None
         };
         match (event.kind, name) {
             (EventKind::Sent, Some(name)) => _ = in_progress.insert(name),
@@ -246,29 +272,31 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<NamedCall> {
         if position == calls.len() {
             calls.push(NamedCall {
                 call: Call { sent_at: event.at, line: event.line, ..Call::default() },
-                task_name: None,
+                task_field: None,
             });
         }
-        let NamedCall { call, task_name } = &mut calls[position];
-        *task_name = task_name.or(event.payload.task_name);
-        apply(event, call);
+        let NamedCall { call, task_field } = &mut calls[position];
+        *task_field = task_field.or(event.payload.task_name);
+        apply_to_call(event, call);
     }
     calls.sort_by_key(|named| named.call.sent_at);
     calls
 }
 
-/// Emits the task of this name or, if the name is empty, the tasks that the calls' keys, arguments and order give.
+/// Emits the events of one name as one task. [`UNNAMED`] calls are split into tasks by their keys, arguments and order.
 fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
     let last_report = events.iter().rfind(|event| event.kind == EventKind::Reported);
     let report = last_report.and_then(|event| Some(TimedReport { at: event.at, status: event.report? }));
     let calls = collect_calls(events);
 
-    let route = Fingerprint::of(name);
+    // `history::group` compares calls on the same route, and puts those with the same `name` in one task. An event log
+    // has no routes, so all of these calls get the same one.
+    let name_fingerprint = Fingerprint::of(name);
     let logged: Vec<_> = calls
         .iter()
-        .map(|NamedCall { call, task_name }| history::LoggedCall {
-            name: if name.is_empty() { *task_name } else { Some(route) },
-            ..call.logged(route)
+        .map(|NamedCall { call, task_field }| history::LoggedCall {
+            name: if name == UNNAMED { *task_field } else { Some(name_fingerprint) },
+            ..call.logged(name_fingerprint)
         })
         .collect();
     let memberships = history::group(&logged);
@@ -276,10 +304,10 @@ fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
 
     let is_only_task = groups.len() == 1;
     for group in groups {
-        let operation: Arc<str> = if name.is_empty() { "calls" } else { name }.into();
+        let operation: Arc<str> = if name == UNNAMED { "calls" } else { name }.into();
         let mut task =
             Task::new(Format::EventLog, Arc::clone(&operation), group.into_iter().map(|named| named.call).collect());
-        task.trace = (!name.is_empty()).then_some(operation);
+        task.trace = if name == UNNAMED { None } else { Some(operation) };
         // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
@@ -290,7 +318,7 @@ fn emit_tasks(name: &str, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
     }
 }
 
-fn apply(event: &Event, call: &mut Call) {
+fn apply_to_call(event: &Event, call: &mut Call) {
     let at = event.at;
     call.key.merge(&event.payload.key);
     if call.arguments.is_none() {

@@ -11,14 +11,13 @@ use crate::import::input::time::{self, TIMESTAMP_EXAMPLE};
 use crate::import::spans::record::{Kind, SpanId, SpanRecord};
 use crate::import::spans::request::{payload_from_form, payload_from_pairs};
 
-/// `number` must be unique in the file and not 0.
+/// Converts one entry. `number` becomes the span's id, so it must be unique in the file and not 0.
 pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Result<SpanRecord, Error> {
     let mut entry = Item(members);
     let started = entry.required_text("startedDateTime", TIMESTAMP_EXAMPLE)?;
     let start =
         time::timestamp(&started).ok_or_else(|| invalid("startedDateTime", &started.into(), TIMESTAMP_EXAMPLE))?;
     let duration = entry.take("time").ok_or_else(|| missing("time", "milliseconds"))?;
-    // Browsers write -1 if they do not know it.
     let duration = duration
         .as_f64()
         .or_else(|| duration.as_str()?.trim().parse().ok())
@@ -44,6 +43,7 @@ pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Re
     let send_ms = timings.take("send").and_then(|time| time.as_f64());
     let wait_ms = timings.take("wait").and_then(|time| time.as_f64());
     let lacks_end = status.is_none() && send_ms.is_some_and(|ms| ms > 0.0) && wait_ms == Some(0.0);
+    // Browsers write -1 for an unknown duration, which gives no end either.
     let end = time::from_milliseconds(duration).map(|duration| start.saturating_add(duration));
 
     Ok(SpanRecord {
@@ -90,31 +90,43 @@ fn body(mut post_data: Item) -> Result<Option<Map<String, Value>>, Error> {
     let mime_type = post_data.text("mimeType")?;
     let text = post_data.text("text")?;
     let parameters = post_data.attributes("params")?;
-    let whole = |value: Value| Map::from_iter([("body".to_owned(), value)]);
-    Ok(match payload::parse(text.as_bytes()) {
-        Some(Value::Object(fields)) => Some(fields),
-        Some(other) => Some(whole(other)),
-        None if !parameters.is_empty() => Some(payload_from_pairs(parameters.into_iter())),
-        None if text.is_empty() => None,
-        // The boundary changes with each attempt.
-        None if mime_type.starts_with("multipart/") => {
-            Some(whole(text.replace(text.lines().next().unwrap_or("--"), "--").into()))
-        }
-        None if text.split('&').all(|pair| pair.contains('=')) && !text.contains('\n') => {
-            Some(payload_from_form(&text))
-        }
-        None => Some(whole(text.into())),
-    })
+
+    if let Some(json) = payload::parse(text.as_bytes()) {
+        return Ok(Some(match json {
+            Value::Object(fields) => fields,
+            other => single_field(other),
+        }));
+    }
+    if !parameters.is_empty() {
+        return Ok(Some(payload_from_pairs(parameters.into_iter())));
+    }
+    if text.is_empty() {
+        return Ok(None);
+    }
+    if mime_type.starts_with("multipart/") {
+        // The boundary between the parts changes with each attempt, and would make a retry look like a new request.
+        let boundary = text.lines().next().unwrap_or("--");
+        return Ok(Some(single_field(text.replace(boundary, "--").into())));
+    }
+    let looks_like_form = text.split('&').all(|pair| pair.contains('=')) && !text.contains('\n');
+    Ok(Some(if looks_like_form { payload_from_form(&text) } else { single_field(text.into()) }))
 }
 
+fn single_field(body: Value) -> Map<String, Value> {
+    Map::from_iter([("body".to_owned(), body)])
+}
+
+/// What a response shows about the call's effect: its outcome, and which object it describes.
 fn response_evidence(status: u16, headers: &Attributes, response: &mut Item) -> evidence::Response {
     let content = response.take("content").unwrap_or_default();
     let text = content["text"].as_str().unwrap_or_default();
     let decoded = if content["encoding"] == "base64" { STANDARD.decode(text).ok() } else { None };
     let body = decoded.as_deref().unwrap_or(text.as_bytes());
+    // Turns `http.response.header.location` back into `location`.
     let headers = || headers.iter().filter_map(|(name, value)| Some((name.rsplit('.').next()?, value.as_str()?)));
 
-    // Only an id shows that two responses describe different objects. Other bodies differ for many reasons.
+    // Two different bodies show two objects only if they have ids, such as `{"id": 17}` and `{"id": 18}`. A body
+    // without an id is therefore left out of the evidence, and only decides the outcome.
     let has_id = payload::parse(body).is_some_and(|body| evidence::object_id(&body).is_some());
     let mut evidence = evidence::Response::http(status, headers(), Some(if has_id { body } else { b"" }));
     evidence.outcome = evidence::Response::http(status, headers(), Some(body)).outcome;

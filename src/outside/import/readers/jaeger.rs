@@ -3,7 +3,7 @@
 use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
-use super::otlp::{add_event, hex_id};
+use super::otlp::{copy_event_attributes, hex_id};
 use crate::import::input::item::{Item, missing};
 use crate::import::spans::record::{Kind, SpanId, SpanRecord, text_of};
 
@@ -15,6 +15,7 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
     let id = SpanId { trace: hex_id(span.text("traceID")?), span: hex_id(span.required_text("spanID", "hex digits")?) };
     let start = microseconds(&mut span, "startTime")?.ok_or_else(|| missing("startTime", "microseconds since 1970"))?;
     let duration = microseconds(&mut span, "duration")?.ok_or_else(|| missing("duration", "microseconds"))?;
+    // A span names its service, or has a process id such as `p1`, which the caller later replaces with the name.
     let inline_service = span.object("process")?.text("serviceName")?;
     let mut record = SpanRecord {
         parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentSpanID")?) },
@@ -28,7 +29,9 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
     };
 
     let tag = |name: &str| record.text(&[name]).unwrap_or_default().into_owned();
-    let kind = Kind::parse(&tag("span.kind")).unwrap_or_default().unwrap_or_else(|| record.implied_kind());
+    // An invalid `span.kind` counts as absent.
+    let stated_kind = Kind::parse(&tag("span.kind")).ok().flatten();
+    let kind = stated_kind.unwrap_or_else(|| record.implied_kind());
     let has_failed = tag("error") == "true" || tag("otel.status_code") == "ERROR";
     record.message = tag("otel.status_description");
     record.kind = kind;
@@ -36,11 +39,12 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
 
     add_logs(&mut record, span.objects("logs")?)?;
 
-    // `FOLLOWS_FROM` is a link, not a parent. But the only link of a server or consumer names the sender.
+    // The parent is the first `CHILD_OF` reference. `FOLLOWS_FROM` normally points to a span that is merely related.
+    // But if a server or a message consumer has just one reference, it points to the sender, whatever its type.
     let references = span.objects("references")?;
-    let follows_only_link = references.len() == 1 && record.kind.receives();
+    let refers_to_sender = references.len() == 1 && record.kind.receives();
     for mut reference in references {
-        if reference.text("refType")? != "FOLLOWS_FROM" || follows_only_link {
+        if reference.text("refType")? != "FOLLOWS_FROM" || refers_to_sender {
             record.parent =
                 SpanId { trace: hex_id(reference.text("traceID")?), span: hex_id(reference.text("spanID")?) };
             break;
@@ -59,7 +63,7 @@ fn add_logs(record: &mut SpanRecord, logs: Vec<Item>) -> Result<(), Error> {
         // `event: error` only marks the kind of log, and says nothing about the cause.
         logged_errors.extend(texts.filter(|text| !["error", "exception"].contains(&text.as_str())));
         let event_name = field("event").unwrap_or_default().into_owned();
-        add_event(&mut record.attributes, &event_name, fields);
+        copy_event_attributes(&mut record.attributes, &event_name, fields);
     }
 
     if record.has_failed && record.message.is_empty() {

@@ -26,7 +26,7 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
 
     let mut attributes = span.attributes("attributes")?;
     for mut event in span.objects("events")? {
-        add_event(&mut attributes, &event.text("name")?, event.attributes("attributes")?);
+        copy_event_attributes(&mut attributes, &event.text("name")?, event.attributes("attributes")?);
     }
 
     let mut status = span.object("status")?;
@@ -54,7 +54,7 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
     Ok(record)
 }
 
-/// An id in lower-case hex. The generic protobuf mapping writes ids in base64, which always pads 8 and 16 bytes.
+/// An id in lower-case hex. Some exporters write base64 instead, which for an id of 8 or 16 bytes always ends in `=`.
 pub(in crate::import) fn hex_id(mut id: String) -> String {
     if id.ends_with('=')
         && let Ok(bytes) = STANDARD.decode(id.replace('-', "+").replace('_', "/"))
@@ -66,7 +66,7 @@ pub(in crate::import) fn hex_id(mut id: String) -> String {
 }
 
 /// Copies an exception, or a tool's arguments, from a span event to the span. The last event wins.
-pub(super) fn add_event(attributes: &mut Attributes, event_name: &str, event: Attributes) {
+pub(super) fn copy_event_attributes(attributes: &mut Attributes, event_name: &str, event: Attributes) {
     for (name, value) in event {
         let name = match name.as_str() {
             "content" if event_name == ARGUMENTS_EVENT => ARGUMENTS_EVENT.to_owned(),
@@ -89,6 +89,7 @@ fn is_error(code: &str) -> Result<bool, Error> {
 
 /// The service name in a resource.
 pub(in crate::import) fn service_name(resource: Value) -> Result<Option<String>, Error> {
+    // The wrapper makes an error name the member `resource`.
     let mut container = Item(Map::from_iter([("resource".to_owned(), resource)]));
     let attributes = container.object("resource")?.attributes("attributes")?;
     let name = attributes.into_iter().find(|(name, _)| name == "service.name");

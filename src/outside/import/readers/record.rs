@@ -1,7 +1,8 @@
-//! The tasks in a record that the lab or the simulator saved. The record's own verdict is kept.
+//! Reads the tasks in a *record*, which is a run that the lab or the simulator saved.
 //!
-//! A *record* is a saved trace. This module reads its events back into calls, with their *deliveries*: their arrivals
-//! at the service.
+//! Each agent's events are read back into calls, with their *deliveries*: their arrivals at the service. The calls are
+//! then grouped into tasks in a way that keeps the record's verdict. For example, two equal calls that both took effect
+//! are one task if the verdict is "duplicate", and two tasks otherwise.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -23,15 +24,16 @@ use crate::import::task::{
 
 /// The tasks of the agents that `--trace` allows.
 pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<Task> {
-    let is_selected =
-        |agent: &AgentId| options.given.selection.trace.as_ref().is_none_or(|only| *only == number(*agent));
-    let whole: Vec<Task> = trace.agents().filter(is_selected).filter_map(|agent| read_agent(trace, agent)).collect();
-    let mut tasks: Vec<Task> = whole.iter().flat_map(|task| split(trace, task.clone())).collect();
+    let selected_agent = options.given.selection.trace.as_ref();
+    let agents = trace.agents().filter(|agent| selected_agent.is_none_or(|selected| *selected == agent_number(*agent)));
+    let one_per_agent: Vec<Task> = agents.filter_map(|agent| read_agent(trace, agent)).collect();
+    let mut tasks: Vec<Task> = one_per_agent.iter().flat_map(|task| split_by_operation(trace, task.clone())).collect();
 
-    let has_duplicate = tasks.iter().any(|task| task.effects() > 1);
-    if trace.verdict() == Verdict::Duplicate && !has_duplicate && options.given.selection.trace.is_none() {
-        // Several agents share the task, or the lab knew more about the calls than the record does.
-        tasks = merged(whole).into_iter().collect();
+    // The grouping can hide the record's duplicate, as when two agents each charged the same invoice once, or when the
+    // lab knew more about the calls than it saved. All calls then count as one task.
+    let hides_duplicate = trace.verdict() == Verdict::Duplicate && tasks.iter().all(|task| task.effects() <= 1);
+    if hides_duplicate && selected_agent.is_none() {
+        tasks = merged(one_per_agent).into_iter().collect();
     }
 
     for task in &mut tasks {
@@ -40,13 +42,14 @@ pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<T
             task.effect_source = Some(Source::Observed);
         } else {
             let responses: Vec<evidence::Response> = task.calls.iter().map(Call::client_view).collect();
-            task.uncertain_effects = (evidence::estimate(&responses).max as usize).saturating_sub(task.effects());
+            let most_possible_effects = evidence::estimate(&responses).max as usize;
+            task.uncertain_effects = most_possible_effects.saturating_sub(task.effects());
         }
     }
     tasks
 }
 
-fn number(agent: AgentId) -> String {
+fn agent_number(agent: AgentId) -> String {
     (agent.index() + 1).to_string()
 }
 
@@ -59,16 +62,17 @@ fn merged(tasks: Vec<Task>) -> Option<Task> {
     Some(merged)
 }
 
-/// A simulated agent has one task. A real client may have had many.
-fn split(trace: &Trace, mut whole: Task) -> Vec<Task> {
-    if trace.observed().is_none() {
-        return vec![whole];
+/// Splits one agent's calls into tasks. A simulated agent has one task, but a real client may have had many.
+fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
+    let is_simulated = trace.observed().is_none();
+    if is_simulated {
+        return vec![agent_task];
     }
 
-    let calls = std::mem::take(&mut whole.calls);
-    let route = Fingerprint::of(&whole.operation);
+    let calls = std::mem::take(&mut agent_task.calls);
+    let route = Fingerprint::of(&agent_task.operation);
     let logged = calls.iter().map(|call| LoggedCall {
-        // For the lab's own service, each customer is one task.
+        // The contract is known if the client called the lab's own service. There, each customer is one task.
         name: trace.knows_contract().then(|| Fingerprint::of(payee(&call.argument_map()))),
         ..call.logged(route)
     });
@@ -76,7 +80,8 @@ fn split(trace: &Trace, mut whole: Task) -> Vec<Task> {
 
     let mut tasks: Vec<Task> = Vec::new();
     for calls in split_into_tasks(calls, &memberships, |call| call) {
-        // Without a duplicate in the record, each effect but the last ends a task.
+        // Unless the verdict is a duplicate, no task may have two effects. So a call with an effect ends its task if
+        // another effect follows.
         let mut effects_left: usize = calls.iter().map(Call::effects).sum();
         let mut current = Vec::new();
         for call in calls {
@@ -84,25 +89,26 @@ fn split(trace: &Trace, mut whole: Task) -> Vec<Task> {
             effects_left -= effects;
             current.push(call);
             if trace.verdict() != Verdict::Duplicate && effects > 0 && effects_left > 0 {
-                tasks.push(Task { calls: std::mem::take(&mut current), ..whole.clone() });
+                tasks.push(Task { calls: std::mem::take(&mut current), ..agent_task.clone() });
             }
         }
-        tasks.push(Task { calls: current, ..whole.clone() });
+        tasks.push(Task { calls: current, ..agent_task.clone() });
     }
     tasks
 }
 
 /// `None` if the agent made no call.
 fn read_agent(trace: &Trace, agent: AgentId) -> Option<Task> {
-    let mut task = Task::new(Format::Record, (*trace.tool_call_of(agent).0).into(), Vec::new());
-    task.trace = (trace.agents().len() > 1).then(|| number(agent).into());
+    let (tool, _) = trace.tool_call_of(agent);
+    let mut task = Task::new(Format::Record, tool.into(), Vec::new());
+    task.trace = (trace.agents().len() > 1).then(|| agent_number(agent).into());
     let mut reader = Reader {
         trace,
         task,
-        last_calls: HashMap::new(),
-        calls: HashMap::new(),
-        deliveries: BTreeMap::new(),
-        lookups: BTreeMap::new(),
+        last_call_by_attempt: HashMap::new(),
+        call_by_number: HashMap::new(),
+        delivery_by_request: BTreeMap::new(),
+        lookup_by_message: BTreeMap::new(),
     };
     for event in trace.events().iter().filter(|event| event.agent == agent) {
         reader.read(event);
@@ -116,16 +122,14 @@ struct DeliveryIndex {
     delivery: usize,
 }
 
-/// The maps hold indices into the task.
+/// Builds a task from one agent's events. The maps hold indices into the task's calls, deliveries and lookups.
 struct Reader<'a> {
     trace: &'a Trace,
     task: Task,
-    /// The latest call of each attempt.
-    last_calls: HashMap<u32, usize>,
-    /// Each call by its number.
-    calls: HashMap<u32, usize>,
-    deliveries: BTreeMap<MessageId, DeliveryIndex>,
-    lookups: BTreeMap<MessageId, usize>,
+    last_call_by_attempt: HashMap<u32, usize>,
+    call_by_number: HashMap<u32, usize>,
+    delivery_by_request: BTreeMap<MessageId, DeliveryIndex>,
+    lookup_by_message: BTreeMap<MessageId, usize>,
 }
 
 fn outcome(response: Response) -> Outcome {
@@ -136,37 +140,82 @@ fn outcome(response: Response) -> Outcome {
 }
 
 impl Reader<'_> {
+    fn read(&mut self, event: &Event) {
+        let at = event.at.as_ms().saturating_mul(MILLISECOND_NS);
+        match event.what {
+            EventKind::Sent(message) => self.read_sent(at, &message),
+            EventKind::Arrived(id) => self.read_arrived(at, id),
+            EventKind::Committed { request, .. } => {
+                if let Some(delivery) = self.delivery(request) {
+                    delivery.effects.push(at);
+                }
+            }
+            EventKind::TimedOut { attempt } | EventKind::Resending { attempt, .. } => {
+                self.end_attempt(attempt, End { at, outcome: Outcome::TimedOut });
+            }
+            EventKind::Reported(status) => self.task.report = Some(TimedReport { at, status }),
+            // A response arrived after the client had stopped waiting.
+            EventKind::ArrivedToNobody(id) => {
+                if let Payload::Response { to, answer, .. } = self.trace.message(id).payload
+                    && let Some(index) = self.delivery_by_request.get(&to)
+                    && let call = &mut self.task.calls[index.call]
+                    && call.timed_out_at().is_some()
+                {
+                    call.late_response = answer.status().map(|status| End { at, outcome: Outcome::Status(status) });
+                }
+            }
+            EventKind::ReadFailed { lookup } => self.end_lookup(lookup, Found::Failed),
+            // The service was down, so the message did not reach it after all.
+            EventKind::Unheard { message } => {
+                self.end_lookup(message, Found::Lost);
+                if let Some(index) = self.delivery_by_request.remove(&message) {
+                    self.task.calls[index.call].deliveries.pop();
+                }
+            }
+            // These events add nothing to the calls. The macros expand to patterns for several kinds.
+            agent_event!()
+            | any_event!(Refused | Began | Held | Failed | ServiceCrashed | Read)
+            | EventKind::Stood { .. }
+            | EventKind::AttemptStarted { .. }
+            | EventKind::Replayed { .. }
+            | EventKind::LookupTimedOut { .. }
+            | EventKind::Ended { .. } => {}
+        }
+    }
+
     fn delivery(&mut self, request: MessageId) -> Option<&mut Delivery> {
-        let index = self.deliveries.get(&request)?;
+        let index = self.delivery_by_request.get(&request)?;
         self.task.calls[index.call].deliveries.get_mut(index.delivery)
     }
 
     fn end_lookup(&mut self, lookup: MessageId, found: Found) {
-        if let Some(index) = self.lookups.get(&lookup) {
+        if let Some(index) = self.lookup_by_message.get(&lookup) {
             self.task.lookups[*index].found = found;
         }
     }
 
     fn end_attempt(&mut self, attempt: u32, end: End) {
-        if let Some(index) = self.last_calls.get(&attempt) {
+        if let Some(index) = self.last_call_by_attempt.get(&attempt) {
             self.task.calls[*index].end.get_or_insert(end);
         }
     }
 
-    fn sent(&mut self, at: u64, message: &Message) {
+    fn read_sent(&mut self, at: u64, message: &Message) {
         let is_lost = message.delivery == trace::Delivery::Lost;
         match message.payload {
             Payload::Request { copy_of: None, attempt, call, key, args } => {
                 let index = self.task.calls.len();
-                let previous = self.last_calls.insert(attempt, index);
+                let previous = self.last_call_by_attempt.insert(attempt, index);
                 let arguments = self.trace.args(args).map();
-                self.calls.insert(call, index);
+                self.call_by_number.insert(call, index);
                 self.task.calls.push(Call {
                     sent_at: at,
                     has_client: true,
                     key: key.map_or(Key::Absent, |key| Key::Known(self.trace.key_text(key).into())),
                     arguments: (!arguments.is_empty()).then(|| Arc::new(Arguments::from_payload(arguments.clone()))),
+                    // Two calls in a row within one attempt mean that the HTTP library sent the request again.
                     is_resend: previous.is_some_and(|previous| previous + 1 == index),
+                    // Each later call certainly belongs with the first, as if the log had named their task.
                     link: (index > 0).then_some(Link::Name),
                     ..Call::default()
                 });
@@ -181,7 +230,7 @@ impl Reader<'_> {
             }
             // A read before the first call does not check on it.
             Payload::Lookup { .. } if !self.task.calls.is_empty() => {
-                self.lookups.insert(message.id, self.task.lookups.len());
+                self.lookup_by_message.insert(message.id, self.task.lookups.len());
                 // A later event replaces `Nothing` if the lookup fails or finds an effect.
                 let found = if is_lost { Found::Lost } else { Found::Nothing };
                 self.task.lookups.push(Lookup { at, operation: "lookup".into(), by_key: false, found });
@@ -191,12 +240,12 @@ impl Reader<'_> {
         }
     }
 
-    fn arrived(&mut self, at: u64, id: MessageId) {
+    fn read_arrived(&mut self, at: u64, id: MessageId) {
         match self.trace.message(id).payload {
             Payload::Request { call, .. } => {
-                let Some(&call) = self.calls.get(&call) else { return };
+                let Some(&call) = self.call_by_number.get(&call) else { return };
                 let deliveries = &mut self.task.calls[call].deliveries;
-                self.deliveries.insert(id, DeliveryIndex { call, delivery: deliveries.len() });
+                self.delivery_by_request.insert(id, DeliveryIndex { call, delivery: deliveries.len() });
                 deliveries.push(Delivery { arrived_at: at, ..Delivery::default() });
             }
             Payload::Response { attempt, answer, .. } => {
@@ -204,47 +253,6 @@ impl Reader<'_> {
             }
             Payload::Finding { to, found: Some(_), .. } => self.end_lookup(to, Found::Something),
             _ => {}
-        }
-    }
-
-    fn read(&mut self, event: &Event) {
-        let at = event.at.as_ms().saturating_mul(MILLISECOND_NS);
-        match event.what {
-            EventKind::Sent(message) => self.sent(at, &message),
-            EventKind::Arrived(id) => self.arrived(at, id),
-            EventKind::Committed { request, .. } => {
-                if let Some(delivery) = self.delivery(request) {
-                    delivery.effects.push(at);
-                }
-            }
-            EventKind::TimedOut { attempt } | EventKind::Resending { attempt, .. } => {
-                self.end_attempt(attempt, End { at, outcome: Outcome::TimedOut });
-            }
-            EventKind::Reported(status) => self.task.report = Some(TimedReport { at, status }),
-            EventKind::ArrivedToNobody(id) => {
-                if let Payload::Response { to, answer, .. } = self.trace.message(id).payload
-                    && let Some(index) = self.deliveries.get(&to)
-                    && let call = &mut self.task.calls[index.call]
-                    && call.timed_out_at().is_some()
-                {
-                    call.late_response = answer.status().map(|status| End { at, outcome: Outcome::Status(status) });
-                }
-            }
-            EventKind::ReadFailed { lookup } => self.end_lookup(lookup, Found::Failed),
-            // The service was down, so the message did not reach it after all.
-            EventKind::Unheard { message } => {
-                self.end_lookup(message, Found::Lost);
-                if let Some(index) = self.deliveries.remove(&message) {
-                    self.task.calls[index.call].deliveries.pop();
-                }
-            }
-            agent_event!()
-            | any_event!(Refused | Began | Held | Failed | ServiceCrashed | Read)
-            | EventKind::Stood { .. }
-            | EventKind::AttemptStarted { .. }
-            | EventKind::Replayed { .. }
-            | EventKind::LookupTimedOut { .. }
-            | EventKind::Ended { .. } => {}
         }
     }
 }

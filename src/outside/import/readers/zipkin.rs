@@ -11,7 +11,7 @@ use crate::import::spans::record::{Kind, SpanId, SpanRecord};
 pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
     let mut span = Item(members);
     let id = SpanId { trace: hex_id(span.text("traceId")?), span: hex_id(span.required_text("id", "16 hex digits")?) };
-    // The timestamp is optional. `SpanTree` places a span that has none.
+    // The timestamp is optional. A span without one starts at 0 here, and `SpanTree` gives it a time later.
     let start = microseconds(&mut span, "timestamp")?.unwrap_or_default();
     let mut record = SpanRecord {
         parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentId")?) },
@@ -24,7 +24,8 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         ..SpanRecord::default()
     };
     record.kind = Kind::parse(&span.text("kind")?)?.unwrap_or_else(|| record.implied_kind());
-    // The presence of the tag marks an error. Its value is the message, and may be empty.
+
+    // An `error` tag marks a failure, unless it is "false". Any value but "true" is also the message, even if empty.
     let error = record.text(&["error"]).filter(|error| error != "false").map(String::from);
     record.has_failed = error.is_some() || record.string(&["otel.status_code"]) == Some("ERROR");
     record.message = error.filter(|error| error != "true").unwrap_or_default();

@@ -1,7 +1,14 @@
-//! Builds the events of a trace from a task's calls.
+//! Builds the events of a trace from the calls in a log.
 //!
-//! Each *delivery* of a call, which is one arrival at the service, becomes a request with its commits and its response.
-//! Times are the log's nanoseconds until the events are recorded. Adding 1 or 2 ns keeps an arrival after its sending.
+//! A *delivery* is one arrival of a call at the service, and a *commit* is one effect. Each delivery becomes a request
+//! with its commits and its response. For example, a call that took effect but whose response was lost becomes:
+//!
+//! ```text
+//! AttemptStarted, Sent(request), Arrived(request), Committed, Sent(response), TimedOut
+//! ```
+//!
+//! Events are collected kind by kind, with the log's times in nanoseconds. At the end they are sorted by time, and
+//! their times become milliseconds since the first call.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,20 +19,21 @@ use retryscope_core::trace::{
     ChargeId, Delivery, Event, EventKind, Key, Message, MessageId, Payload, Recorder as _, Response, Trace,
 };
 
-use super::{ReceivedResponse, received_response, refusal, scenario_args};
+use super::{ONE_WAY_MIN_NS, ROUND_TRIP_MIN_NS, ReceivedResponse, received_response, refusal, scenario_args};
 use crate::import::input::time::MILLISECOND_NS;
 use crate::import::task::{self, Call, Outcome, Task};
 
 /// `source` names the file, and `scenario` is the one that explains the task.
 pub(in crate::import) fn trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
     let mut builder = TraceBuilder::new(task, scenario);
-    // Responses come after all commits, because a replay may name any of them.
+    // Responses are added after all commits, because a replayed response may refer to the commit of any call.
     let responses: Vec<PendingResponse> = (0..task.calls.len()).flat_map(|call| builder.add_requests(call)).collect();
     builder.add_commits();
     for response in &responses {
         builder.add_response(response);
     }
     builder.add_attempts();
+    builder.add_report();
     builder.finish(source)
 }
 
@@ -50,13 +58,15 @@ struct PendingEvent {
 }
 
 struct PendingResponse {
+    /// The index into the task's calls.
     call: usize,
     request: MessageId,
-    /// Whether the service's log has it.
+    /// False if only the client logged the response, which a gateway may then have sent.
     is_from_service: bool,
     is_replay: bool,
     outcome: Outcome,
     sent_at: u64,
+    /// `None` if the log does not show the response reaching the client.
     arrives_at: Option<u64>,
 }
 
@@ -79,18 +89,23 @@ struct Commit {
 struct TraceBuilder<'a> {
     task: &'a Task,
     trace: Trace,
-    contents: Vec<CallContent>,
+    call_contents: Vec<CallContent>,
     commits: Vec<Commit>,
     /// Messages are numbered as they are added, and renumbered at the end.
     message_count: u32,
-    /// The messages of which only one end was logged.
+    /// The messages of which the log has only the sending or only the arrival.
     half_logged: Vec<MessageId>,
     events: Vec<PendingEvent>,
+    /// When the first call was sent.
     start: u64,
 }
 
-fn narrow(index: usize) -> u32 {
+fn saturating_u32(index: usize) -> u32 {
     u32::try_from(index).unwrap_or(u32::MAX)
+}
+
+fn no_later_than(at: u64, limit: Option<u64>) -> u64 {
+    at.min(limit.unwrap_or(at))
 }
 
 impl<'a> TraceBuilder<'a> {
@@ -99,16 +114,17 @@ impl<'a> TraceBuilder<'a> {
         let mut known_keys = BTreeMap::new();
         let mut trace = Trace::new(Arc::new(scenario));
 
-        let mut contents = Vec::new();
+        let mut call_contents = Vec::new();
         let mut attempt = 0;
         for call in &task.calls {
+            // A resend by the HTTP library belongs to the attempt before it.
             if attempt == 0 || !call.is_resend {
                 attempt += 1;
             }
             let mut learn = |key: &str| Key::Given(trace.learn_key(Text::new(key)));
             let key = match &call.key {
                 task::Key::Absent => None,
-                // Each is a key of its own, because they may differ.
+                // Two keys that the log hides may differ, so each gets an id of its own.
                 task::Key::Unknown => Some(learn("[not known]")),
                 task::Key::Known(key) => Some(*known_keys.entry(key).or_insert_with(|| learn(key))),
             };
@@ -119,14 +135,14 @@ impl<'a> TraceBuilder<'a> {
             } else {
                 *known_args.entry(key::canonical(&args.to_value())).or_insert_with(|| trace.learn_args(args))
             };
-            contents.push(CallContent { attempt, key, args });
+            call_contents.push(CallContent { attempt, key, args });
         }
 
         let start = task.calls.iter().map(|call| call.sent_at).min().unwrap_or_default();
         Self {
             task,
             trace,
-            contents,
+            call_contents,
             commits: Vec::new(),
             message_count: 0,
             half_logged: Vec::new(),
@@ -135,11 +151,11 @@ impl<'a> TraceBuilder<'a> {
         }
     }
 
-    fn time(&self, at: u64) -> Time {
+    fn trace_time(&self, at: u64) -> Time {
         if self.task.is_timed { Time::from_ms(at.saturating_sub(self.start) / MILLISECOND_NS) } else { Time::ZERO }
     }
 
-    fn add(&mut self, at: u64, phase: Phase, kind: EventKind) {
+    fn add_event(&mut self, at: u64, phase: Phase, kind: EventKind) {
         self.events.push(PendingEvent { at, phase, kind });
     }
 
@@ -147,46 +163,46 @@ impl<'a> TraceBuilder<'a> {
     fn add_requests(&mut self, index: usize) -> Vec<PendingResponse> {
         let call = &self.task.calls[index];
         let received = received_response(call);
-        // The first request. Every further delivery is a copy of it.
-        let mut original = None;
+        // Every further delivery is shown as a copy of the first request.
+        let mut first_request = None;
         let mut responses = Vec::new();
-        for (position, delivery) in call.deliveries.iter().enumerate() {
-            let received = received.filter(|received| received.delivery == Some(position));
-            let arrives_at = received.map(|received| received.at);
+        for (delivery_index, delivery) in call.deliveries.iter().enumerate() {
+            let own_response = received.filter(|response| response.delivery_index == Some(delivery_index));
+            let received_at = own_response.map(|response| response.at);
 
             // Whatever the clocks say, the service worked after the request left and before its response arrived.
-            let clamp = |at: u64| at.min(arrives_at.unwrap_or(at)).max(call.sent_at + 1);
-            let reached_at = clamp(delivery.arrived_at);
-            let request = self.add_request(index, original, Some(reached_at));
-            original = original.or(Some(request));
+            let during_call = |at: u64| no_later_than(at, received_at).max(call.sent_at + ONE_WAY_MIN_NS);
+            let arrived_at = during_call(delivery.arrived_at);
+            let request = self.add_request(index, first_request, Some(arrived_at));
+            first_request.get_or_insert(request);
 
-            let sent_at = delivery.responded_at.or(arrives_at).map(|at| clamp(at).max(reached_at));
-            let outcome = delivery.status.map(Outcome::Status).or(received.map(|received| received.outcome));
-            if let (Some(sent_at), Some(outcome)) = (sent_at, outcome) {
-                let is_replay = delivery.is_replay;
+            // If the service did not log the time or the status of its response, the client's log supplies it.
+            let responded_at = delivery.responded_at.or(received_at).map(|at| during_call(at).max(arrived_at));
+            let outcome = delivery.status.map(Outcome::Status).or(own_response.map(|response| response.outcome));
+            if let (Some(sent_at), Some(outcome)) = (responded_at, outcome) {
                 responses.push(PendingResponse {
                     call: index,
                     request,
                     is_from_service: true,
-                    is_replay,
+                    is_replay: delivery.is_replay,
                     outcome,
                     sent_at,
-                    arrives_at,
+                    arrives_at: received_at,
                 });
             }
 
-            for &at in &delivery.effects {
-                // A service may respond first and act later.
-                let is_deferred = delivery.responded_at.is_some_and(|responded_at| at > responded_at);
-                let at = if is_deferred { at } else { clamp(at).min(sent_at.unwrap_or(at)) };
-                self.commits.push(Commit { at: at.max(reached_at), request, key: self.contents[index].key });
+            for &effect_at in &delivery.effects {
+                // A service may respond first and act later. Any other effect must stay before the response.
+                let is_deferred = delivery.responded_at.is_some_and(|at| effect_at > at);
+                let at = if is_deferred { effect_at } else { no_later_than(during_call(effect_at), responded_at) };
+                self.commits.push(Commit { at: at.max(arrived_at), request, key: self.call_contents[index].key });
             }
         }
 
-        // The service's log may lack the request, and a gateway may have sent the response.
-        let request = original.unwrap_or_else(|| self.add_request(index, None, None));
-        if let Some(ReceivedResponse { at, outcome, delivery: None }) = received {
-            let arrives_at = Some(at);
+        // A call without a delivery still has a request, which never arrives.
+        let request = first_request.unwrap_or_else(|| self.add_request(index, None, None));
+        // The client may have received a response that no delivery sent, such as a gateway's 504.
+        if let Some(ReceivedResponse { at, outcome, delivery_index: None }) = received {
             responses.push(PendingResponse {
                 call: index,
                 request,
@@ -194,7 +210,7 @@ impl<'a> TraceBuilder<'a> {
                 is_replay: false,
                 outcome,
                 sent_at: at,
-                arrives_at,
+                arrives_at: Some(at),
             });
         }
         responses
@@ -203,19 +219,19 @@ impl<'a> TraceBuilder<'a> {
     fn add_message(&mut self, at: u64, phase: Phase, arrives_at: Option<u64>, payload: Payload) -> MessageId {
         let id = MessageId::from_index(self.message_count);
         self.message_count += 1;
-        let delivery = arrives_at.map_or(Delivery::Lost, |at| Delivery::Arrives(self.time(at)));
-        let message = Message { id, agent: AgentId::default(), sent_at: self.time(at), delivery, payload };
-        self.add(at, phase, EventKind::Sent(message));
+        let delivery = arrives_at.map_or(Delivery::Lost, |at| Delivery::Arrives(self.trace_time(at)));
+        let message = Message { id, agent: AgentId::default(), sent_at: self.trace_time(at), delivery, payload };
+        self.add_event(at, phase, EventKind::Sent(message));
         id
     }
 
     fn add_request(&mut self, index: usize, copy_of: Option<MessageId>, arrives_at: Option<u64>) -> MessageId {
         let call = &self.task.calls[index];
-        let CallContent { attempt, key, args } = self.contents[index];
-        let payload = Payload::Request { attempt, call: narrow(index + 1), copy_of, key, args };
+        let CallContent { attempt, key, args } = self.call_contents[index];
+        let payload = Payload::Request { attempt, call: saturating_u32(index + 1), copy_of, key, args };
         let id = self.add_message(call.sent_at, Phase::RequestLeaves, arrives_at, payload);
         match arrives_at {
-            Some(at) => self.add(at, Phase::RequestArrives, EventKind::Arrived(id)),
+            Some(at) => self.add_event(at, Phase::RequestArrives, EventKind::Arrived(id)),
             None if call.outcome() == Some(Outcome::NotSent) => {}
             None => self.half_logged.push(id),
         }
@@ -224,48 +240,60 @@ impl<'a> TraceBuilder<'a> {
 
     fn add_response(&mut self, pending: &PendingResponse) {
         let PendingResponse { call, request, is_from_service, outcome, sent_at, arrives_at, .. } = *pending;
-        let (answer, action) = match (outcome.status(), outcome.status().and_then(refusal)) {
-            (None, _) => (Response::Broken { refused: outcome == Outcome::NotSent }, None),
-            (_, Some(refusal)) => (Response::Refused(refusal), Some(EventKind::Refused { refusal, request })),
-            _ if outcome.is_success() => self.success(pending),
-            _ => (Response::Error { replayed: false }, Some(EventKind::Failed { request, replayed: false })),
+        let (answer, service_event) = if outcome.status().is_none() {
+            (Response::Broken { refused: outcome == Outcome::NotSent }, None)
+        } else if let Some(refusal) = outcome.status().and_then(refusal) {
+            (Response::Refused(refusal), Some(EventKind::Refused { refusal, request }))
+        } else if outcome.is_success() {
+            self.success_response(pending)
+        } else {
+            (Response::Error { replayed: false }, Some(EventKind::Failed { request, replayed: false }))
         };
-        if is_from_service && let Some(action) = action {
-            self.add(sent_at, Phase::ServiceActs, action);
+        if is_from_service && let Some(service_event) = service_event {
+            self.add_event(sent_at, Phase::ServiceActs, service_event);
         }
-        let payload =
-            Payload::Response { to: request, attempt: self.contents[call].attempt, call: narrow(call + 1), answer };
+
+        let payload = Payload::Response {
+            to: request,
+            attempt: self.call_contents[call].attempt,
+            call: saturating_u32(call + 1),
+            answer,
+        };
         let id = self.add_message(sent_at, Phase::ResponseLeaves, arrives_at, payload);
         if let Some(at) = arrives_at {
             let is_late = self.task.calls[call].late_response.is_some();
-            self.add(
+            self.add_event(
                 at,
                 Phase::ResponseArrives,
                 if is_late { EventKind::ArrivedToNobody(id) } else { EventKind::Arrived(id) },
             );
         }
+
         let has_both_ends = is_from_service && arrives_at.is_some();
         if outcome.status().is_some() && !has_both_ends {
             self.half_logged.push(id);
         }
     }
 
-    /// A success names its own effect. A replay names the effect with its key, or else the latest.
-    fn success(&self, pending: &PendingResponse) -> (Response, Option<EventKind>) {
+    /// The response for a success and, if it is a replay, the service's `Replayed` event.
+    ///
+    /// The response refers to the commit of its own request. A replay has none, so it refers to the first commit with
+    /// the same key, or else to the latest commit.
+    fn success_response(&self, pending: &PendingResponse) -> (Response, Option<EventKind>) {
         let request = pending.request;
-        let earlier = &self.commits[..self.commits.partition_point(|commit| commit.at <= pending.sent_at)];
-        let charge = |index: usize| Some(ChargeId::from_index(narrow(index)));
+        let earlier_commits = &self.commits[..self.commits.partition_point(|commit| commit.at <= pending.sent_at)];
+        let charge = |index: usize| Some(ChargeId::from_index(saturating_u32(index)));
         if pending.is_from_service
-            && let Some(own) = earlier.iter().rposition(|commit| commit.request == request)
+            && let Some(own_commit) = earlier_commits.iter().rposition(|commit| commit.request == request)
         {
-            return (Response::Success { charge: charge(own), replayed: false }, None);
+            return (Response::Success { charge: charge(own_commit), replayed: false }, None);
         }
-        if !pending.is_replay || earlier.is_empty() {
+        if !pending.is_replay || earlier_commits.is_empty() {
             return (Response::Success { charge: None, replayed: false }, None);
         }
-        let key = self.contents[pending.call].key;
-        let same_key = earlier.iter().position(|commit| key.is_some() && commit.key == key);
-        let charge = charge(same_key.unwrap_or(earlier.len() - 1));
+        let key = self.call_contents[pending.call].key;
+        let same_key = earlier_commits.iter().position(|commit| key.is_some() && commit.key == key);
+        let charge = charge(same_key.unwrap_or(earlier_commits.len() - 1));
         (Response::Success { charge, replayed: true }, Some(EventKind::Replayed { charge, request }))
     }
 
@@ -273,19 +301,20 @@ impl<'a> TraceBuilder<'a> {
         self.commits.sort_by_key(|commit| commit.at);
         for index in 0..self.commits.len() {
             let Commit { at, request, key } = self.commits[index];
-            let charge = ChargeId::from_index(narrow(index));
+            let charge = ChargeId::from_index(saturating_u32(index));
             let kind =
                 EventKind::Committed { charge, request, key, task: TaskId::default(), nth: None, earlier: false };
-            self.add(at, Phase::ServiceActs, kind);
+            self.add_event(at, Phase::ServiceActs, kind);
         }
     }
 
+    /// Adds the client's own events: the start of each attempt, its timeout, and the pause before the next call.
     fn add_attempts(&mut self) {
         let task = self.task;
         for (index, call) in task.calls.iter().enumerate() {
-            let CallContent { attempt, key, .. } = self.contents[index];
+            let CallContent { attempt, key, .. } = self.call_contents[index];
             if index == 0 || !call.is_resend {
-                self.add(
+                self.add_event(
                     call.sent_at,
                     Phase::AttemptStarts,
                     EventKind::AttemptStarted { attempt, key, times_out_at: None },
@@ -293,28 +322,34 @@ impl<'a> TraceBuilder<'a> {
             }
 
             let Some(end) = call.end else { continue };
-            let at = end.at.max(call.sent_at + 2);
+            let at = end.at.max(call.sent_at + ROUND_TRIP_MIN_NS);
             let next = task.calls.get(index + 1);
             if let Some(resend) = next.filter(|next| next.is_resend) {
                 // Some libraries send again before the first request has ended.
                 if at <= resend.sent_at {
-                    self.add(at, Phase::Backoff, EventKind::Resending { attempt, until: self.time(resend.sent_at) });
+                    self.add_event(
+                        at,
+                        Phase::Backoff,
+                        EventKind::Resending { attempt, until: self.trace_time(resend.sent_at) },
+                    );
                 }
                 continue;
             }
             if end.outcome == Outcome::TimedOut {
-                self.add(at, Phase::Timeout, EventKind::TimedOut { attempt });
+                self.add_event(at, Phase::Timeout, EventKind::TimedOut { attempt });
             }
             if task.is_timed
                 && let Some(next) = next.filter(|next| at < next.sent_at && next.has_client)
             {
-                self.add(at, Phase::Backoff, EventKind::Paused { until: self.time(next.sent_at) });
+                self.add_event(at, Phase::Backoff, EventKind::Paused { until: self.trace_time(next.sent_at) });
             }
         }
+    }
 
-        if let Some(report) = task.report {
-            let last_end = task.calls.iter().filter_map(Call::ended_at).max().unwrap_or_default();
-            self.add(report.at.max(last_end), Phase::Report, EventKind::Reported(report.status));
+    fn add_report(&mut self) {
+        if let Some(report) = self.task.report {
+            let last_end = self.task.calls.iter().filter_map(Call::ended_at).max().unwrap_or_default();
+            self.add_event(report.at.max(last_end), Phase::Report, EventKind::Reported(report.status));
         }
     }
 
@@ -344,7 +379,7 @@ impl<'a> TraceBuilder<'a> {
             {
                 renumber(id);
             }
-            self.trace.record(Event { at: self.time(at), agent: AgentId::default(), what: kind });
+            self.trace.record(Event { at: self.trace_time(at), agent: AgentId::default(), what: kind });
         }
         self.half_logged.iter_mut().for_each(renumber);
         self.half_logged.sort_unstable();

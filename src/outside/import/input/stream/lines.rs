@@ -23,18 +23,32 @@ impl<R: Read> JsonStream<R> {
     /// Whether the rest of the line is one JSON object. A very long line only has to start like one.
     pub(in crate::import::input) fn is_at_object_line(&mut self) -> Result<bool, StreamError> {
         self.fill(LOOKAHEAD_BYTES)?;
-        let line = self.unread().split(|byte| *byte == b'\n').next().unwrap_or_default();
+        let line = first_line(self.unread());
         Ok(line.starts_with(b"{")
             && (line.len() >= LOOKAHEAD_BYTES || serde_json::from_slice::<IgnoredAny>(line).is_ok()))
     }
 
-    /// Whether the line stops where a value is due, so that the parser would take the next line for that value.
+    /// Whether this line was cut off just before a value, and a new record follows. A parser would take that record
+    /// for the missing value:
+    ///
+    /// ```text
+    /// {"event": "sent", "args":
+    /// {"event": "sent", "args": {}}
+    /// ```
     pub(in crate::import::input) fn is_cut_before_value(&self) -> bool {
         let Some(newline) = memchr::memchr(b'\n', self.unread()) else { return false };
-        let (line, rest) = self.unread().split_at(newline);
-        let is_open = line.starts_with(b"{") && matches!(line.trim_ascii_end().last(), Some(b':' | b'[' | b','));
-        // An element on a line of its own is followed by a comma.
-        let is_record = |next: &[u8]| next.starts_with(b"{") && !next.trim_ascii_end().ends_with(b",");
-        is_open && rest.split(|byte| *byte == b'\n').nth(1).is_some_and(is_record)
+        let line = &self.unread()[..newline];
+        let awaits_value = line.starts_with(b"{") && matches!(line.trim_ascii_end().last(), Some(b':' | b'[' | b','));
+        if !awaits_value {
+            return false;
+        }
+
+        // If the next line ends with a comma, it is an element of an array that spans several lines, and no new record.
+        let next_line = first_line(&self.unread()[newline + 1..]);
+        next_line.starts_with(b"{") && !next_line.trim_ascii_end().ends_with(b",")
     }
+}
+
+fn first_line(text: &[u8]) -> &[u8] {
+    text.split(|byte| *byte == b'\n').next().unwrap_or_default()
 }

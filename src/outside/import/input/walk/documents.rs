@@ -23,20 +23,19 @@ enum Layout {
 #[derive(Clone, Copy)]
 struct Start {
     line: usize,
-    /// The number of spans before it.
-    span: usize,
+    spans_before: usize,
 }
 
 impl<R: Read, S: Sink> Walker<'_, R, S> {
-    pub(super) fn documents(&mut self) -> Result<(), StreamError> {
-        let mut layout = Layout::Unknown;
+    pub(super) fn read_documents(&mut self) -> Result<(), StreamError> {
+        let mut previous_layout = Layout::Unknown;
         while let Some(first_byte) = self.stream.peek()? {
-            let start = Start { line: self.stream.position().line, span: self.sink.span_count() };
-            layout = match self.document(first_byte, layout) {
+            let start = Start { line: self.stream.position().line, spans_before: self.sink.span_count() };
+            previous_layout = match self.read_document(first_byte, previous_layout) {
                 Ok(()) if self.stream.position().line == start.line => Layout::OneLine,
                 Ok(()) => Layout::SeveralLines,
                 Err(error) => {
-                    self.skip_damaged(error, start, layout)?;
+                    self.skip_damaged(error, start, previous_layout)?;
                     Layout::OneLine
                 }
             };
@@ -44,33 +43,38 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
-    fn document(&mut self, first_byte: u8, layout: Layout) -> Result<(), StreamError> {
-        if layout == Layout::OneLine && (!b"{[".contains(&first_byte) || self.stream.is_cut_before_value()) {
+    fn read_document(&mut self, first_byte: u8, previous_layout: Layout) -> Result<(), StreamError> {
+        // In JSON Lines, two kinds of damage could still parse: the tail of a record, such as `42}`, and a line such as
+        // `{"args":`, which would take the next line for its value.
+        if previous_layout == Layout::OneLine && (!b"{[".contains(&first_byte) || self.stream.is_cut_before_value()) {
             return Err(self.stream.invalid("expected a record"));
         }
-        self.value(Expected::Document, Slot::Document)
+        self.read_value(Expected::Document, Slot::Document)
     }
 
     /// Moves to the line after a damaged value. Returns `error` if the file does not turn out to be JSON Lines.
-    fn skip_damaged(&mut self, error: StreamError, start: Start, layout: Layout) -> Result<(), StreamError> {
-        let is_skippable = match error {
+    fn skip_damaged(&mut self, error: StreamError, start: Start, previous_layout: Layout) -> Result<(), StreamError> {
+        let is_known_json_lines = match error {
             StreamError::Truncated => {
+                // The file ends inside this value. If any value came before, only the last one was cut off.
                 self.sink.expect_records();
-                layout != Layout::Unknown
+                previous_layout != Layout::Unknown
             }
-            StreamError::Syntax(_) => layout == Layout::OneLine,
-            StreamError::Other(_) => return Err(self.locate(error).into()),
+            StreamError::Syntax(_) => previous_layout == Layout::OneLine,
+            StreamError::Other(_) => return Err(self.with_location(error).into()),
         };
-        let error = self.locate(error);
+        let error = self.with_location(error);
 
-        // If the values before it do not show that the file is JSON Lines, the line after it still can.
+        // A single damaged line is also skipped if the next line is a whole object, as after a banner on line 1.
         let lines = start.line..self.finish_line(start)?;
-        let is_json_lines = is_skippable || (lines.len() == 1 && self.stream.is_at_object_line()?);
+        let is_json_lines = is_known_json_lines || (lines.len() == 1 && self.stream.is_at_object_line()?);
         if !is_json_lines {
             return Err(error.into());
         }
 
-        self.sink.skip_damaged(lines, start.span);
+        self.sink.skip_damaged(lines, start.spans_before);
+
+        // The error left the walker inside the damaged value.
         self.path.clear();
         self.depth = 0;
         self.container = Container::default();
@@ -80,7 +84,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     /// Moves past the last line of a damaged value, and returns the number of the line after it.
     fn finish_line(&mut self, start: Start) -> Result<usize, StreamError> {
         let stopped = self.stream.position();
-        if stopped.line > start.line && stopped.column == 1 {
+        let is_at_start_of_later_line = stopped.line > start.line && stopped.column == 1;
+        if is_at_start_of_later_line {
             return Ok(stopped.line);
         }
         self.stream.skip_line()?;

@@ -9,37 +9,36 @@ use retryscope_core::model::SimDuration;
 use serde_json::Value;
 
 use super::{Event, EventKind};
-use crate::import::input::time::{self, MILLISECOND_NS, NANOSECOND_NS, Number, SECOND_NS};
+use crate::import::input::time::{self, MILLISECOND_NS, NANOSECOND_NS, SECOND_NS, UnitlessTime};
 
 const REMEDY: &str = "To state the unit, write ISO 8601 times, or milliseconds since 1970.";
-/// If a call takes more units than this, they are more likely milliseconds than seconds.
+/// If the `at` values of one call differ by more than this, they are more likely milliseconds than seconds.
 const CALL_UNITS_MAX: u64 = 900;
 /// A timeout outside of this range suggests that the numbers are not milliseconds.
 const USUAL_TIMEOUT_MS: std::ops::Range<u64> = 100..900_000;
 
-/// The time of an event in nanoseconds.
+/// The `at` of an event, converted to nanoseconds.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Reading {
+pub(super) enum LoggedTime {
     /// An ISO 8601 time, or a number that is a date in only one unit.
     Date(u64),
     /// A number that counts from an unknown start, in milliseconds unless it is too large for that.
     Elapsed {
         ns: u64,
+        /// Whether the logged number was too large for milliseconds, and was read as nanoseconds.
         is_nanoseconds: bool,
     },
-    Ambiguous {
-        as_milliseconds: u64,
-        as_seconds: u64,
-    },
+    /// A number such as 1772366400, with the result of each way to read it.
+    Ambiguous { as_milliseconds: u64, as_seconds: u64 },
 }
 
-impl Reading {
-    pub(super) fn of(value: &Value) -> Option<Self> {
-        let Some(number) = Number::of(value) else { return time::timestamp(value.as_str()?).map(Self::Date) };
-        let unit_ns = number.subsecond_unit_ns();
-        let ns = number.in_unit(unit_ns)?;
+impl LoggedTime {
+    pub(super) fn parse(value: &Value) -> Option<Self> {
+        let Some(number) = UnitlessTime::parse(value) else { return time::timestamp(value.as_str()?).map(Self::Date) };
+        let unit_ns = number.guess_unit_ns();
+        let ns = number.to_ns(unit_ns)?;
         Some(if number.is_date_in(SECOND_NS) {
-            Self::Ambiguous { as_milliseconds: ns, as_seconds: number.in_unit(SECOND_NS)? }
+            Self::Ambiguous { as_milliseconds: ns, as_seconds: number.to_ns(SECOND_NS)? }
         } else if time::is_date(ns) {
             Self::Date(ns)
         } else {
@@ -47,8 +46,8 @@ impl Reading {
         })
     }
 
-    /// The time, unless [`settle`] finds that the log counts seconds.
-    pub(super) const fn default_ns(self) -> u64 {
+    /// The time, unless [`resolve_ambiguous_times`] finds that the log counts seconds.
+    pub(super) const fn provisional_ns(self) -> u64 {
         match self {
             Self::Date(ns) | Self::Elapsed { ns, .. } | Self::Ambiguous { as_milliseconds: ns, .. } => ns,
         }
@@ -56,15 +55,15 @@ impl Reading {
 }
 
 /// Gives each event its final time. Returns a warning if the unit is in doubt.
-pub(super) fn settle(events: &mut [Event]) -> Option<String> {
-    let has_date = events.iter().any(|event| matches!(event.reading, Reading::Date(_)));
-    let has_elapsed = events.iter().any(|event| matches!(event.reading, Reading::Elapsed { .. }));
-    let has_ambiguous = events.iter().any(|event| matches!(event.reading, Reading::Ambiguous { .. }));
+pub(super) fn resolve_ambiguous_times(events: &mut [Event]) -> Option<String> {
+    let has_date = events.iter().any(|event| matches!(event.logged_at, LoggedTime::Date(_)));
+    let has_elapsed = events.iter().any(|event| matches!(event.logged_at, LoggedTime::Elapsed { .. }));
+    let has_ambiguous = events.iter().any(|event| matches!(event.logged_at, LoggedTime::Ambiguous { .. }));
     if !has_ambiguous {
-        return if has_elapsed { unusual_timeout(events) } else { None };
+        return if has_elapsed { warn_of_unusual_timeout(events) } else { None };
     }
 
-    // A date beside the ambiguous numbers shows a wall clock.
+    // If other events have dates, the ambiguous numbers are dates too.
     if has_date {
         read_as_seconds(events);
         return None;
@@ -75,7 +74,7 @@ pub(super) fn settle(events: &mut [Event]) -> Option<String> {
         longest_wait(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration(events));
     let is_too_long_for_seconds = longest_call_ns > CALL_UNITS_MAX * MILLISECOND_NS;
 
-    // An elapsed time beside the ambiguous numbers shows a clock that started at zero.
+    // If other events have elapsed times, the ambiguous numbers are elapsed times too.
     let (unit, other) = if has_elapsed || is_too_long_for_seconds {
         ("milliseconds", "seconds since 1970")
     } else {
@@ -87,7 +86,7 @@ pub(super) fn settle(events: &mut [Event]) -> Option<String> {
 
 fn read_as_seconds(events: &mut [Event]) {
     for event in events {
-        if let Reading::Ambiguous { as_seconds, .. } = event.reading {
+        if let LoggedTime::Ambiguous { as_seconds, .. } = event.logged_at {
             event.at = as_seconds;
         }
     }
@@ -98,14 +97,14 @@ fn total_duration(events: &[Event]) -> u64 {
     times.clone().max().unwrap_or(0) - times.min().unwrap_or(0)
 }
 
-fn unusual_timeout(events: &[Event]) -> Option<String> {
+fn warn_of_unusual_timeout(events: &[Event]) -> Option<String> {
     let timeout_ms = longest_wait(events, |kind| kind == EventKind::TimedOut)? / MILLISECOND_NS;
     if USUAL_TIMEOUT_MS.contains(&timeout_ms) {
         return None;
     }
 
     let is_nanoseconds =
-        events.iter().any(|event| matches!(event.reading, Reading::Elapsed { is_nanoseconds: true, .. }));
+        events.iter().any(|event| matches!(event.logged_at, LoggedTime::Elapsed { is_nanoseconds: true, .. }));
     let unit = if is_nanoseconds { "nanoseconds" } else { "milliseconds" };
     let timeout = SimDuration::ms(timeout_ms).human();
     Some(format!("The unit of `at` is ambiguous. It was read as {unit}, which gives a timeout of {timeout}. {REMEDY}"))
