@@ -1,4 +1,5 @@
-//! HTTP for the network tools and the room: bodies, errors, a client, a listener and the formats that they read.
+//! HTTP for the network tools and the audience's server: bodies, errors, a client, a listener and the formats that they
+//! read.
 
 mod body;
 pub(crate) mod broken;

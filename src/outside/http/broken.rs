@@ -1,5 +1,8 @@
 //! Responses that break off in their body: the client gets the status, the headers and a part of the body, and then the
 //! connection ends.
+//!
+//! That happens in two ways. The lab injects it as a fault by tripping a [`Breaker`], or an upstream service's response
+//! really breaks off, and the proxy reproduces that for its client with [`pass_on`].
 
 use std::error::Error;
 use std::pin::Pin;
@@ -22,13 +25,13 @@ tokio::task_local! {
 
 /// Breaks off the response to one request. Clones share their state.
 ///
-/// The server gives each handler one as a task-local value, because the handlers reach the engine through released
-/// functions, which cannot take another argument.
+/// The server gives each handler one as a task-local value, because the functions between the handler and the code
+/// that injects faults are public API, and cannot take another argument.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Breaker(Arc<AtomicBool>);
 
 impl Breaker {
-    /// Runs the handler of this breaker's request.
+    /// Runs a request's handler, within which [`Self::current`] returns this breaker.
     pub(crate) async fn attach<F: Future>(&self, handler: F) -> F::Output {
         BREAKER.scope(self.clone(), handler).await
     }
@@ -47,7 +50,8 @@ impl Breaker {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Prepares a reply for `connection`. If its body fails, the client first gets everything before the failure.
+    /// Wraps a reply so that this breaker can cut it off. If its body fails, the client first gets everything before
+    /// the failure.
     pub(crate) fn guard(self, reply: Reply, connection: Connection) -> Reply {
         reply.map(|body| OutgoingBody { body, breaker: self, connection, failure: None }.boxed_unsync())
     }
@@ -85,6 +89,7 @@ fn early_close() -> BoxError {
 
 type FrameResult = Option<Result<Frame<Bytes>, BoxError>>;
 
+/// Yields the bytes that were received, and then the error.
 struct PartialBody {
     received: Bytes,
     error: Option<BoxError>,
@@ -107,11 +112,12 @@ struct OutgoingBody {
     body: ReplyBody,
     breaker: Breaker,
     connection: Connection,
+    /// The error that is held back, and the flush that it waits for.
     failure: Option<(BoxError, Flush)>,
 }
 
 impl OutgoingBody {
-    fn fail(&mut self, error: BoxError) {
+    fn fail_after_next_flush(&mut self, error: BoxError) {
         self.failure = Some((error, self.connection.next_flush()));
     }
 }
@@ -127,9 +133,10 @@ impl Body for OutgoingBody {
                 return Poll::Ready(self.failure.take().map(|(error, _)| Err(error)));
             }
             match ready!(Pin::new(&mut self.body).poll_frame(context)) {
-                Some(Err(error)) => self.fail(error),
+                Some(Err(error)) => self.fail_after_next_flush(error),
+                // Send the first half of this frame, and then close the connection.
                 frame if self.breaker.is_tripped() => {
-                    self.fail(early_close());
+                    self.fail_after_next_flush(early_close());
                     if let Some(data) = frame.and_then(|frame| frame.ok()?.into_data().ok()) {
                         return Poll::Ready(Some(Ok(Frame::data(data.slice(..data.len() / 2)))));
                     }

@@ -45,7 +45,8 @@ impl RequestBuffer {
         if body.size_hint().lower() > BODY_BYTES_MAX as u64 {
             return Err(too_large());
         }
-        let mut space = self.reserve(1).await?;
+
+        let mut space = self.reserve_kib(1).await?;
         let mut bytes = Vec::new();
         while let Some(frame) = timeout(BODY_TIMEOUT, body.frame()).await.map_err(stalled)? {
             let frame = frame.map_err(|_| ApiError::bad("the request body is truncated or malformed"))?;
@@ -54,14 +55,15 @@ impl RequestBuffer {
             if length > BODY_BYTES_MAX {
                 return Err(too_large());
             }
-            space.merge(self.reserve(length.div_ceil(KIB).saturating_sub(space.num_permits())).await?);
+            let missing_kib = length.div_ceil(KIB).saturating_sub(space.num_permits());
+            space.merge(self.reserve_kib(missing_kib).await?);
             bytes.extend_from_slice(data);
             on_progress(length);
         }
         Ok((bytes.into(), space))
     }
 
-    async fn reserve(&self, kib: usize) -> Result<OwnedSemaphorePermit, ApiError> {
+    async fn reserve_kib(&self, kib: usize) -> Result<OwnedSemaphorePermit, ApiError> {
         let reserving = Arc::clone(&self.0).acquire_many_owned(u32::try_from(kib).unwrap_or(u32::MAX));
         timeout(BODY_TIMEOUT, reserving).await.ok().and_then(Result::ok).ok_or_else(|| {
             let message = format!("the lab's request buffer of {TOTAL_MIB_MAX} MiB is full");

@@ -96,11 +96,15 @@ type BoxError = Box<dyn std::error::Error + Send + Sync>;
 impl Client {
     /// A client for the scheme, host and port of `url`. HTTPS trusts the system's roots and the PEM file `ca_cert`.
     pub fn new(url: &Uri, ca_cert: Option<&Path>) -> Result<Self, ClientError> {
-        let trusted = ca_cert.map(tls::read_certificates).transpose();
-        let trusted = trusted.map_err(|error| ClientError::CaFile(error.to_string()))?;
-        let is_https = url.scheme_str() == Some("https");
-        let tls = is_https.then(|| tls::config(trusted.unwrap_or_default())).transpose();
-        let tls = tls.map_err(|error| ClientError::Tls(error.to_string()))?;
+        let trusted = match ca_cert {
+            Some(path) => tls::read_certificates(path).map_err(|error| ClientError::CaFile(error.to_string()))?,
+            None => Vec::new(),
+        };
+        let tls = if url.scheme_str() == Some("https") {
+            Some(tls::config(trusted).map_err(|error| ClientError::Tls(error.to_string()))?)
+        } else {
+            None
+        };
         Ok(Self { url: url.clone(), tls })
     }
 
@@ -116,6 +120,7 @@ impl Client {
 
     /// Opens a connection with `TCP_NODELAY`, and completes the TLS handshake if there is one.
     pub async fn connect(&self) -> Result<Box<dyn Stream>, ClientError> {
+        // A URL has an IPv6 address in brackets, as in `[::1]`.
         let host = self.url.host().unwrap_or_default().trim_matches(['[', ']']);
         let port = self.url.port_u16().unwrap_or(if self.tls.is_some() { 443 } else { 80 });
         let connecting = async {

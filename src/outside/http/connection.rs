@@ -3,6 +3,16 @@
 //!
 //! An *interim* response has a 1xx status. In a *half-close*, a client shuts down its sending side after the request,
 //! and still waits for the response.
+//!
+//! To the server, a half-close and a disconnect both read as end of file. They differ only once it sends data, so the
+//! first byte of the response, which is always the `H` of `HTTP/1.1`, is sent early:
+//!
+//! ```text
+//! request, end of file ──▶ send "H" ─┬─ TCP reset: the client has gone
+//!                                    └─ no reset:  send "TTP/1.1 200 OK ..." when the response is ready
+//! ```
+//!
+//! That byte and interim responses are *sent ahead*: they are written to the socket without hyper's knowledge.
 
 use std::future::poll_fn;
 use std::io::{self, IoSlice};
@@ -24,7 +34,7 @@ const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(120);
 const RESET_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const UNSENT_BYTES_MAX: usize = 64 * 1024;
 /// The first byte of every response.
-const RESPONSE_START: &[u8] = b"H";
+const RESPONSE_FIRST_BYTE: &[u8] = b"H";
 
 /// Clones share the socket. hyper must be set to `half_close(true)`, because [`Self::drive`] detects disconnects.
 #[derive(Clone, Debug)]
@@ -33,17 +43,19 @@ pub(crate) struct Connection(Arc<Mutex<Socket>>);
 #[derive(Debug)]
 struct Socket {
     stream: TcpStream,
-    requests: u64,
-    /// When the current request arrived, until its response is ready.
+    /// The number of the current request on this connection, from 1.
+    request_number: u64,
+    /// When the current request arrived. `None` if no request is waiting for its response.
     pending_since: Option<Instant>,
-    /// Whether hyper has written only whole responses so far.
+    /// Whether hyper has flushed since its last write. If not, bytes sent ahead could land inside an earlier response.
     is_flushed: bool,
-    /// How often hyper has flushed, and the task that waits for the next time.
+    /// How often hyper has flushed.
     flushes: u64,
+    /// Wakes the task that waits for the next flush.
     flush_waker: Option<Waker>,
     /// Whether the next response's first byte was sent ahead.
-    has_sent_start: bool,
-    /// Bytes that precede hyper's next write.
+    has_sent_first_byte: bool,
+    /// Bytes to send ahead that the socket has not taken yet. They must go out before hyper's next write.
     unsent: Vec<u8>,
 }
 
@@ -56,19 +68,19 @@ pub(crate) struct Flush(u64);
 pub(crate) struct Interim {
     /// Weak, because a delayed request outlives its connection.
     socket: Weak<Mutex<Socket>>,
-    request: u64,
+    request_number: u64,
 }
 
 impl Connection {
     pub(crate) fn new(stream: TcpStream) -> Self {
         let socket = Socket {
             stream,
-            requests: 0,
+            request_number: 0,
             pending_since: None,
             is_flushed: true,
             flushes: 0,
             flush_waker: None,
-            has_sent_start: false,
+            has_sent_first_byte: false,
             unsent: Vec::new(),
         };
         Self(Arc::new(Mutex::new(socket)))
@@ -76,9 +88,9 @@ impl Connection {
 
     pub(crate) fn begin_request(&self) -> Interim {
         let mut socket = self.0.lock();
-        socket.requests += 1;
+        socket.request_number += 1;
         socket.pending_since = Some(Instant::now());
-        Interim { socket: Arc::downgrade(&self.0), request: socket.requests }
+        Interim { socket: Arc::downgrade(&self.0), request_number: socket.request_number }
     }
 
     /// Call this before the final response is handed to hyper.
@@ -104,17 +116,15 @@ impl Connection {
         _ = self.0.lock().stream.set_zero_linger();
     }
 
-    /// Runs hyper's side of the connection to its end. Returns `None`, and drops it, if the client has gone first.
-    ///
-    /// A half-close and a full close both read as end of file. Only a closed socket answers data with a reset, so this
-    /// sends the first byte of the response ahead.
+    /// Runs `http`, which is hyper's side of the connection. If the client disconnects first, returns `None`.
     pub(crate) async fn drive<F: Future + Unpin>(&self, mut http: F) -> Option<F::Output> {
         tokio::select! {
             biased;
             output = &mut http => return Some(output),
             () = poll_fn(|context| self.poll_end_of_file(context)) => {}
         }
-        let may_be_waiting = self.0.lock().send_start();
+
+        let may_be_waiting = self.0.lock().probe_for_half_close();
         // A request that arrived just before the end of file must still reach its handler.
         if let Poll::Ready(output) = poll_until_idle(&mut http) {
             return Some(output);
@@ -129,6 +139,7 @@ impl Connection {
         }
     }
 
+    /// Returns after a TCP reset or [`HALF_CLOSE_TIMEOUT`]. The longer it has waited, the less often it checks.
     async fn wait_for_reset(&self) {
         let started = Instant::now();
         while started.elapsed() < HALF_CLOSE_TIMEOUT && !self.was_reset() {
@@ -139,7 +150,7 @@ impl Connection {
     fn poll_end_of_file(&self, context: &mut Context<'_>) -> Poll<()> {
         match ready!(self.0.lock().stream.poll_peek(context, &mut ReadBuf::new(&mut [0]))) {
             Ok(0) | Err(_) => Poll::Ready(()),
-            // The task is polled again when hyper has a use for these bytes.
+            // There is unread data. No waker is needed: hyper runs in this task, and wakes it to read that data.
             Ok(_) => Poll::Pending,
         }
     }
@@ -170,31 +181,42 @@ fn poll_until_idle<F: Future + Unpin>(future: F) -> Poll<F::Output> {
 }
 
 impl Interim {
+    /// Sends an interim response if that is still possible, and otherwise drops it.
     pub(crate) fn send(&self, status: StatusCode, headers: &HeaderMap) {
         let Some(socket) = self.socket.upgrade() else { return };
         let mut socket = socket.lock();
-        if socket.requests != self.request || socket.pending_since.is_none() || !socket.is_flushed {
+        let is_request_pending = socket.request_number == self.request_number && socket.pending_since.is_some();
+        if !is_request_pending || !socket.is_flushed {
             return;
         }
+
         let reason = status.canonical_reason().unwrap_or_default();
         let mut head = format!("HTTP/1.1 {} {reason}\r\n", status.as_u16()).into_bytes();
         for (name, value) in headers {
             head.extend([name.as_str().as_bytes(), b": ", value.as_bytes(), b"\r\n"].concat());
         }
         head.extend(b"\r\n");
+
         if socket.unsent.len() + head.len() <= UNSENT_BYTES_MAX {
-            let sent = if std::mem::take(&mut socket.has_sent_start) { RESPONSE_START.len() } else { 0 };
-            socket.send_ahead(&head[sent..]);
+            // If an `H` was sent ahead, it becomes the start of this response, and the final one needs its own.
+            let already_sent =
+                if std::mem::take(&mut socket.has_sent_first_byte) { RESPONSE_FIRST_BYTE.len() } else { 0 };
+            socket.send_ahead(&head[already_sent..]);
         }
     }
 }
 
 impl Socket {
-    /// Sends the response's first byte, and returns true, if the end of file may be a half-close.
-    fn send_start(&mut self) -> bool {
-        let is_prompt = self.pending_since.is_some_and(|since| since.elapsed() < HALF_CLOSE_WINDOW);
-        self.has_sent_start = is_prompt && self.is_flushed;
-        self.has_sent_start && self.send_ahead(RESPONSE_START)
+    /// After an end of file, sends the response's first byte ahead, to which a closed socket answers with a reset.
+    /// Returns false if the client already counts as gone: the end of file came late, or the byte cannot be sent now.
+    fn probe_for_half_close(&mut self) -> bool {
+        let closely_follows_request = self.pending_since.is_some_and(|since| since.elapsed() < HALF_CLOSE_WINDOW);
+        let should_probe = closely_follows_request && self.is_flushed;
+        self.has_sent_first_byte = should_probe;
+        if !should_probe {
+            return false;
+        }
+        self.send_ahead(RESPONSE_FIRST_BYTE)
     }
 
     /// Returns whether everything was sent without waiting.
@@ -222,15 +244,15 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        let Socket { stream, is_flushed, has_sent_start, unsent, .. } = &mut *self.0.lock();
+        let Socket { stream, is_flushed, has_sent_first_byte, unsent, .. } = &mut *self.0.lock();
         *is_flushed = false;
         while !unsent.is_empty() {
             let sent = ready!(Pin::new(&mut *stream).poll_write(context, unsent))?;
             unsent.drain(..sent);
         }
         // The `H` of `HTTP/1.1` is already sent, so report it as written, and hyper continues after it.
-        if std::mem::take(has_sent_start) {
-            return Poll::Ready(Ok(RESPONSE_START.len()));
+        if std::mem::take(has_sent_first_byte) {
+            return Poll::Ready(Ok(RESPONSE_FIRST_BYTE.len()));
         }
         Pin::new(stream).poll_write_vectored(context, slices)
     }

@@ -1,4 +1,6 @@
 //! Parses `application/x-www-form-urlencoded` bodies with nested names such as `metadata[order]`.
+//!
+//! For example, `metadata[order]=7&tags[]=a` becomes `{"metadata": {"order": "7"}, "tags": {"0": "a"}}`.
 
 use std::fmt;
 
@@ -40,8 +42,8 @@ pub(crate) fn read(form: &str) -> Result<Map<String, Value>, FormError> {
             return Err(FormError::TooManyFields);
         }
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-        let name = decode(name).ok_or(FormError::Encoding)?;
-        let value = decode(value).ok_or(FormError::Encoding)?;
+        let name = percent_decode(name).ok_or(FormError::Encoding)?;
+        let value = percent_decode(value).ok_or(FormError::Encoding)?;
         let mut path: Vec<&str> = name.split('[').collect();
         for segment in path.iter_mut().skip(1) {
             *segment = segment.strip_suffix(']').unwrap_or(segment);
@@ -56,7 +58,7 @@ pub(crate) fn read(form: &str) -> Result<Map<String, Value>, FormError> {
 
 fn insert(fields: &mut Map<String, Value>, path: &[&str], value: String) {
     let [first, rest @ ..] = path else { return };
-    // `list[]=a&list[]=b` appends.
+    // An empty name, as in `list[]=a&list[]=b`, means the next index.
     let name = if first.is_empty() { fields.len().to_string() } else { (*first).to_owned() };
     if rest.is_empty() {
         fields.insert(name, Value::from(value));
@@ -65,7 +67,7 @@ fn insert(fields: &mut Map<String, Value>, path: &[&str], value: String) {
     }
 }
 
-fn decode(text: &str) -> Option<String> {
+fn percent_decode(text: &str) -> Option<String> {
     let text = text.replace('+', " ");
     let mut parts = text.split('%');
     let mut bytes = parts.next()?.as_bytes().to_vec();

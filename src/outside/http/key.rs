@@ -9,12 +9,13 @@ pub const KEY: HeaderName = HeaderName::from_static("idempotency-key");
 /// The longest key, as at Stripe.
 pub const KEY_BYTES_MAX: usize = 255;
 
-/// Shortens a key to [`KEY_BYTES_MAX`] characters for the record. An upstream may accept longer ones.
+/// Shortens a key to [`KEY_BYTES_MAX`] characters before it is stored. An upstream may accept longer ones.
 pub fn truncate_key(key: &str) -> String {
     key.chars().take(KEY_BYTES_MAX).collect()
 }
 
-/// Removes the first field that `names_key` accepts, at any depth, and returns its value.
+/// Removes the idempotency key from a payload, and returns it. The key is the first field, at any depth, for whose name
+/// `names_key` returns true.
 pub fn take_key(payload: &mut Value, names_key: &impl Fn(&str) -> bool) -> Option<String> {
     match payload {
         Value::Array(items) => items.iter_mut().find_map(|item| take_key(item, names_key)),

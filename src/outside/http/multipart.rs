@@ -1,5 +1,13 @@
 //! Splits a multipart body into its parts (RFC 2046, section 5.1). The body may be cut short.
 //!
+//! ```text
+//! --boundary                                    a delimiter
+//! Content-Disposition: form-data; name="item"   the part's head, which ends with a blank line
+//!
+//! tea                                           the part's content
+//! --boundary--                                  the closing delimiter
+//! ```
+//!
 //! Lines may also end with a bare line feed, as Python's `email` package writes them.
 
 use std::collections::BTreeMap;
@@ -32,6 +40,7 @@ impl<'a> Multipart<'a> {
             parse_content_type(&String::from_utf8_lossy(content_type.as_bytes())).params.remove("boundary")?;
         let delimiter = format!("--{boundary}");
 
+        // `--boundary` is ordinary content in the middle of a line, or as the start of `--boundary2`.
         let is_delimiter = |start: &usize| {
             let starts_line = *start == 0 || body[start - 1] == b'\n';
             let rest = &body[start + delimiter.len()..];
@@ -57,18 +66,20 @@ impl<'a> Part<'a> {
     /// `piece` is everything between two delimiters, starting with the end of the first one's line.
     fn read(piece: &'a [u8]) -> Option<Self> {
         let blank_line_end = |ending: &[u8]| memmem::find(piece, ending).map(|start| start + ending.len());
-        let (head, rest) = piece.split_at(blank_line_end(b"\n\r\n").into_iter().chain(blank_line_end(b"\n\n")).min()?);
+        let content_start = [blank_line_end(b"\n\r\n"), blank_line_end(b"\n\n")].into_iter().flatten().min()?;
+        let (head, content) = piece.split_at(content_start);
 
-        // If the delimiter's line ends with a bare line feed, a final carriage return belongs to the content.
+        // The line ending before the next delimiter is not content. If the sender uses bare line feeds, as the first
+        // delimiter's line shows, a carriage return before that line feed is content.
         let delimiter_line = piece.split_inclusive(|byte| *byte == b'\n').next()?;
-        let has_crlf = delimiter_line.ends_with(b"\r\n") && rest.ends_with(b"\r\n");
+        let has_crlf = delimiter_line.ends_with(b"\r\n") && content.ends_with(b"\r\n");
         let line_ending: &[u8] = if has_crlf { b"\r\n" } else { b"\n" };
 
         let mut parameters = disposition_parameters(head.trim_ascii_start()).unwrap_or_default();
         Some(Self {
             name: parameters.remove("name"),
             file_name: parameters.remove("filename"),
-            content: rest.strip_suffix(line_ending).unwrap_or(rest),
+            content: content.strip_suffix(line_ending).unwrap_or(content),
         })
     }
 

@@ -2,12 +2,16 @@
 
 /// Resolves a reference without a scheme or host against the path of a request.
 pub(crate) fn resolve(base_path: &str, reference: &str) -> String {
-    let (path, suffix) = reference.split_at(reference.find(['?', '#']).unwrap_or(reference.len()));
-    let merged = match path {
-        "" => base_path.to_owned(),
-        _ if path.starts_with('/') => path.to_owned(),
-        _ => format!("{}/{path}", base_path.rsplit_once('/').unwrap_or_default().0),
+    let (path, query_and_fragment) = reference.split_at(reference.find(['?', '#']).unwrap_or(reference.len()));
+    let merged = if path.is_empty() {
+        base_path.to_owned()
+    } else if path.starts_with('/') {
+        path.to_owned()
+    } else {
+        let (directory, _) = base_path.rsplit_once('/').unwrap_or_default();
+        format!("{directory}/{path}")
     };
+
     let mut segments = Vec::new();
     for segment in merged.split('/').skip(1) {
         match segment {
@@ -16,10 +20,11 @@ pub(crate) fn resolve(base_path: &str, reference: &str) -> String {
             name => segments.push(name),
         }
     }
+    // A final `.` or `..` names a directory, so the result ends with a slash.
     if merged.ends_with("/.") || merged.ends_with("/..") {
         segments.push("");
     }
-    format!("/{}{suffix}", segments.join("/"))
+    format!("/{}{query_and_fragment}", segments.join("/"))
 }
 
 /// Splits a reference into its scheme, its authority and the rest. Absent parts are empty.

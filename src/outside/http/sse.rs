@@ -1,5 +1,8 @@
 //! Server-sent events (<https://html.spec.whatwg.org/multipage/server-sent-events.html>).
 //!
+//! An event is a group of lines such as `event: message` and `data: {}`, and ends with a blank line. A line that starts
+//! with `:` is a comment. Lines end with LF, CR or CRLF.
+//!
 //! The parser keeps each event's original bytes, so that a proxy can forward or withhold it unchanged.
 
 use std::collections::VecDeque;
@@ -19,6 +22,7 @@ use super::{BoxError, Reply, reset};
 pub(crate) const MEDIA_TYPE: &str = "text/event-stream";
 /// How many events may wait for a slow client.
 const QUEUE_MAX: usize = 16;
+const BYTE_ORDER_MARK: char = '\u{feff}';
 
 pub(crate) fn is_event_stream(headers: &HeaderMap) -> bool {
     let media_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()?.split(';').next());
@@ -36,12 +40,12 @@ pub(crate) struct Event {
 }
 
 impl Event {
-    /// Clients ignore JSON-RPC in events of any other type.
+    /// Whether the event has the default type, `message`. MCP clients ignore JSON-RPC in events of any other type.
     pub(crate) fn is_message(&self) -> bool {
         matches!(self.name.as_str(), "" | "message")
     }
 
-    /// The bytes to end a stream with. Completes a final CRLF whose LF had not arrived yet.
+    /// The event's bytes, for use as the last event of a stream. Completes a final CRLF whose LF had not arrived yet.
     pub(crate) fn terminated(mut self) -> Bytes {
         if self.raw.ends_with(b"\r\n\r") {
             self.raw.push(b'\n');
@@ -57,8 +61,11 @@ pub(crate) fn encode(name: &str, data: &str) -> Bytes {
 /// An incremental parser. Chunks may end anywhere, even between CR and LF.
 #[derive(Debug, Default)]
 pub(crate) struct Parser {
+    /// The unfinished event.
     event: Event,
+    /// The unfinished line.
     line: Vec<u8>,
+    /// Whether `event` has a field yet. If so, a comment is a part of it, and is not returned on its own.
     has_fields: bool,
     follows_cr: bool,
     is_past_first_line: bool,
@@ -72,7 +79,8 @@ impl Parser {
             let ends_crlf = self.follows_cr && byte == b'\n';
             self.follows_cr = byte == b'\r';
             if ends_crlf && self.event.raw.is_empty() {
-                // The CR ended an event. Some clients wait for this LF before they dispatch it.
+                // The CR before this LF ended an event. Some clients wait for the LF, so it must not be held back. If
+                // the event was returned with the previous chunk, the LF is returned on its own.
                 match events.last_mut() {
                     Some(last) => last.raw.push(byte),
                     None => events.push(Event { raw: vec![byte], ..Event::default() }),
@@ -94,14 +102,16 @@ impl Parser {
         &self.event.raw
     }
 
+    /// Parses the line that has just ended. Returns the event if the line completes it.
     fn end_line(&mut self) -> Option<Event> {
         let bytes = mem::take(&mut self.line);
         let text = String::from_utf8_lossy(&bytes);
         let is_first = !mem::replace(&mut self.is_past_first_line, true);
-        let line = if is_first { text.strip_prefix('\u{feff}').unwrap_or(&text) } else { &text };
+        let line = if is_first { text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&text) } else { &text };
 
         // A keep-alive comment need not be followed by a blank line, and must not be held back.
-        if line.is_empty() || (line.starts_with(':') && !self.has_fields) {
+        let is_comment_between_events = line.starts_with(':') && !self.has_fields;
+        if line.is_empty() || is_comment_between_events {
             self.has_fields = false;
             // The last line of data keeps no line feed.
             self.event.data.pop();
@@ -164,6 +174,7 @@ impl<B: Body<Data = Bytes> + Unpin> EventReader<B> {
         }
     }
 
+    /// `None` if the body has ended or failed. A failure also sets `is_broken`.
     async fn next_chunk(&mut self) -> Option<Bytes> {
         let frame = self.body.frame().await?;
         self.is_broken |= frame.is_err();
@@ -187,6 +198,7 @@ impl EventStream {
         let mut reply = Response::new(self.boxed_unsync());
         reply.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
         reply.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+        // Tells nginx not to buffer the stream.
         reply.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
         reply
     }

@@ -15,6 +15,6 @@ pub fn header(text: &str) -> Result<Header, &'static str> {
 pub(crate) fn split_request(text: &str) -> Option<(&str, &str, &str)> {
     let (method, rest) = text.trim().split_once(' ')?;
     let (path, body) = rest.trim_start().split_once(' ').unwrap_or((rest.trim_start(), ""));
-    let plain = path.starts_with('/') && path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'#');
-    plain.then_some((method, path, body.trim_start()))
+    let is_valid_path = path.starts_with('/') && path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'#');
+    is_valid_path.then_some((method, path, body.trim_start()))
 }

@@ -47,7 +47,7 @@ pub(super) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'stati
     let mut pem = Vec::new();
     let read = File::open(path).and_then(|file| file.take(PEM_BYTES_MAX).read_to_end(&mut pem));
     read.map_err(|source| CaFileError::Unreadable { file: name(), source })?;
-    // PEM is ASCII, so this removes a byte order mark and converts UTF-16.
+    // PEM is ASCII. Dropping zeros and non-ASCII bytes removes a byte order mark, and turns UTF-16 into ASCII.
     pem.retain(|byte| byte.is_ascii() && *byte != 0);
     let certificates = CertificateDer::pem_slice_iter(&pem).collect::<Result<Vec<_>, _>>().unwrap_or_default();
     let (usable, _) = RootCertStore::empty().add_parsable_certificates(certificates.clone());
@@ -92,7 +92,8 @@ impl ServerCertVerifier for Verifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         match self.standard.verify_server_cert(certificate, intermediates, name, ocsp, now) {
-            // Expiry is checked first and has its own error, so it still fails.
+            // webpki's refusal of a CA arrives as `Other`. An expired certificate still fails, because expiry is
+            // checked first and has its own error.
             Err(Error::InvalidCertificate(CertificateError::Other(_))) if self.trusted.contains(certificate) => {
                 verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
                 Ok(ServerCertVerified::assertion())

@@ -2,6 +2,8 @@
 //!
 //! A name is split into words, which are looked up in the lists below. Many words are both verbs and nouns, so their
 //! position matters: `order_pizza` creates something, but in `get_order` the order is only the object of a read.
+//!
+//! Each list is a string of words with spaces between them. A word in a `*_NOUNS` list may be such an object.
 
 use serde_json::Value;
 
@@ -27,16 +29,17 @@ const OUTER_READ_VERBS: &str = "view show count compute translate download";
 const TRAILING_READ_VERBS: &str = "get read search fetch lookup describe retrieve";
 /// Words that read only at the start of a name: `check_stock` does, but `cash_check` does not.
 const LEADING_READ_VERBS: &str = "check validate preview wait poll watch diff stat health head estimate";
-/// Verbs that may act on their object, as in `ping_oncall`, unless that is a read noun.
+/// Verbs that read only alone or with one of the `READ_NOUNS`: `test_connection` reads, but `ping_oncall` may not.
 const WEAK_READ_VERBS: &str = "verify test ping snapshot ask scan";
 /// Nouns that read only on their own or after a read verb: `withdraw_balance` writes.
 const READ_NOUNS: &str = "status details info history weather balance calculator diagnostics build connection";
 const CREATE_VERBS: &str = "create add insert append send submit subscribe make publish enqueue pay buy reserve notify \
     register provision";
-/// Verbs that are also nouns.
+/// Words like `CREATE_VERBS` that are also nouns.
 const CREATE_NOUNS: &str = "book charge order post refund transfer ship purchase email schedule comment reply deposit \
     place issue invite";
 const WRITE_VERBS: &str = "delete remove cancel modify write put apply upsert save";
+/// Words like `WRITE_VERBS` that are also nouns.
 const WRITE_NOUNS: &str = "update set edit patch upload deploy merge exchange return";
 /// Verbs that keep a name from being a read. On their own they say too little: `execute_command` may be a shell.
 const CHANGE_VERBS: &str = "execute exec replace increment incr decrement decr bump increase decrease rename overwrite \
@@ -46,8 +49,8 @@ const CHANGE_VERBS: &str = "execute exec replace increment incr decrement decr b
 /// Words like `CHANGE_VERBS` that are also nouns, as `credit` is in `get_credit_score`.
 const CHANGE_NOUNS: &str = "reset sync import move copy archive lock claim mark credit debit grant push drop close fix \
     trigger rollback void share sign vote";
-/// Read verbs that are not the start of a compound noun, as `view` is in `view_count_reset`.
-const PLAIN_READ_VERBS: &str = "get list read describe show retrieve fetch lookup check";
+/// Read verbs that do not start a compound noun. `view` is not among them, because `view_count_reset` resets a count.
+const UNAMBIGUOUS_READ_VERBS: &str = "get list read describe show retrieve fetch lookup check";
 const UNDO_VERBS: &str = "cancel delete remove void revoke undo refund rollback";
 
 /// The part of a tool's name after an MCP prefix such as `mcp__shop__`.
@@ -69,7 +72,8 @@ impl Access {
         let words = words::split(name);
         let parts = words.split(|word| words::lists("or and then", word)).map(Self::of_words);
 
-        // In `get_or_create` the most harmful part counts, and in `find_and_ban` the unknown one.
+        // The most harmful part decides, so `get_or_create` creates. A name reads only if all its parts are known to
+        // read, so `find_and_ban` is unknown.
         let most_harmful = parts.clone().flatten().max()?;
         if most_harmful == Self::Read && parts.clone().any(|part| part.is_none()) {
             return None;
@@ -82,49 +86,46 @@ impl Access {
         matches!(Self::of_name(name), Some(Self::MayWrite | Self::Create))
     }
 
+    /// Classifies the words of one action, such as `get_order`. The first rule that applies decides.
     fn of_words(words: &[String]) -> Option<Self> {
         let last = words.last()?;
-        if words.windows(2).any(|pair| pair[0] == "check" && (pair[1] == "in" || pair[1] == "out")) {
+        // `check` usually reads, but `check_in_guest` does not.
+        if words.windows(2).any(|pair| pair == ["check", "in"] || pair == ["check", "out"]) {
             return Some(Self::MayWrite);
         }
-        let read_verb = read_verb_position(words);
+        let read_verb_index = read_verb_position(words);
 
         // A verb that writes decides, wherever it is.
         if words::lists_any(CREATE_VERBS, words) {
-            let may_only_read = read_verb == Some(0) && !words::lists(CREATE_VERBS, last);
+            // `list_add` creates, but `get_send_quota` may only read.
+            let may_only_read = read_verb_index == Some(0) && !words::lists(CREATE_VERBS, last);
             return Some(if may_only_read { Self::MayWrite } else { Self::Create });
         }
         if words::lists_any(WRITE_VERBS, words) {
             return Some(Self::MayWrite);
         }
 
-        // A word such as `refund` writes too, unless it is the object of a read: `get_refund`, `check_refund_status` or
-        // `refund_lookup`.
-        let leads_with_read = leads_with_read(words);
-        if let Some(noun) =
-            words.iter().position(|word| words::lists(CREATE_NOUNS, word) || words::lists(WRITE_NOUNS, word))
+        // A word such as `refund` or `update` writes too, unless it is the object of a read.
+        let noun_index = words.iter().position(|word| is_in_any_list(&[CREATE_NOUNS, WRITE_NOUNS], word));
+        if let Some(noun_index) = noun_index
+            && !is_object_of_read(words, noun_index, read_verb_index)
         {
-            let has_write_noun = words::lists_any(WRITE_NOUNS, words);
-            let is_object = read_verb.is_some_and(|verb| verb < noun)
-                || (leads_with_read && words::lists(READ_NOUNS, last))
-                || (words::lists(TRAILING_READ_VERBS, last) && !has_write_noun);
-            if !is_object {
-                let has_read_word = read_verb.is_some()
-                    || [LEADING_READ_VERBS, WEAK_READ_VERBS, READ_NOUNS]
-                        .iter()
-                        .any(|list| words::lists_any(list, words));
-                return Some(if has_read_word || has_write_noun { Self::MayWrite } else { Self::Create });
-            }
+            // `ship_parcel` creates. That is less certain for `refund_balance`, and for `order_update`.
+            let has_read_word = read_verb_index.is_some()
+                || words.iter().any(|word| is_in_any_list(&[LEADING_READ_VERBS, WEAK_READ_VERBS, READ_NOUNS], word));
+            let only_creates = !has_read_word && !words::lists_any(WRITE_NOUNS, words);
+            return Some(if only_creates { Self::Create } else { Self::MayWrite });
         }
 
         let has_only_read_nouns = words.iter().all(|word| words::lists(READ_NOUNS, word));
-        let looks_like_read = read_verb.is_some() || leads_with_read || has_only_read_nouns;
+        let looks_like_read = read_verb_index.is_some() || leads_with_read(words) || has_only_read_nouns;
         if !looks_like_read {
             return None;
         }
-        Some(if names_change(words) { Self::MayWrite } else { Self::Read })
+        Some(if also_changes_something(words) { Self::MayWrite } else { Self::Read })
     }
 
+    /// Classifies an HTTP method.
     pub(super) fn of_method(method: &str) -> Self {
         match method.to_ascii_uppercase().as_str() {
             "GET" | "HEAD" | "OPTIONS" | "TRACE" | "CONNECT" | "QUERY" => Self::Read,
@@ -133,7 +134,7 @@ impl Access {
         }
     }
 
-    /// Classifies an HTTP request. Searches, logins and telemetry use `POST` too.
+    /// Classifies an HTTP request. Searches, logins and telemetry count as reads, even if they use `POST`.
     pub(super) fn of_request(method: &str, path: &str) -> Self {
         const READ_ENDPOINTS: &str = "search msearch query lookup list get find count validate preview";
         let access = Self::of_method(method);
@@ -145,6 +146,7 @@ impl Access {
             return Self::Read;
         }
 
+        // The action comes last, as in `/orders/search`, `/orders:search` or `/orders.search`.
         let last_segment = path.trim_end_matches('/').rsplit(['/', ':', '.']).next().unwrap_or_default();
         let words = words::split(last_segment);
         let is_read =
@@ -162,13 +164,34 @@ impl Access {
             let is_query = ["{", "query", "fragment", "#"].iter().any(|start| query.trim_start().starts_with(start));
             return Some(if is_query && !names.any(|name| name == "mutation") { Self::Read } else { Self::MayWrite });
         }
+
+        // In JSON-RPC, MCP's `tools/call` has the tool's name in its parameters. Otherwise the method is the name.
         payload.get("jsonrpc")?;
         let name = payload["params"]["name"].as_str().or(payload["method"].as_str())?;
         Self::of_name(name)
     }
 }
 
-/// The index of the first word that reads in its position.
+fn is_in_any_list(lists: &[&str], word: &str) -> bool {
+    lists.iter().any(|list| words::lists(list, word))
+}
+
+/// Whether the word at `noun_index`, such as `refund`, names the thing that is read, and not an action.
+fn is_object_of_read(words: &[String], noun_index: usize, read_verb_index: Option<usize>) -> bool {
+    let Some(last) = words.last() else { return false };
+    // As in `get_refund`.
+    if read_verb_index.is_some_and(|verb_index| verb_index < noun_index) {
+        return true;
+    }
+    // As in `check_refund_status`.
+    if leads_with_read(words) && words::lists(READ_NOUNS, last) {
+        return true;
+    }
+    // As in `refund_lookup`, but not in `update_search`.
+    words::lists(TRAILING_READ_VERBS, last) && !words::lists_any(WRITE_NOUNS, words)
+}
+
+/// The index of the first word that acts as a read verb, such as 1 for `slack_list_orders`.
 fn read_verb_position(words: &[String]) -> Option<usize> {
     let last = words.len().checked_sub(1)?;
     let verb = words.iter().enumerate().position(|(index, word)| {
@@ -176,7 +199,7 @@ fn read_verb_position(words: &[String]) -> Option<usize> {
         words::lists(READ_VERBS, word) || (is_outer && words::lists(OUTER_READ_VERBS, word))
     })?;
 
-    // `tasks_list` reads, but in `share_list` the list is the object.
+    // A final `list` is a verb only after a plural: `tasks_list` lists tasks, but `share_list` shares a list.
     let ends_with_object =
         matches!(words, [.., before, noun] if words::lists("list view count", noun) && !before.ends_with('s'));
     if verb == last && ends_with_object { None } else { Some(verb) }
@@ -192,21 +215,20 @@ fn leads_with_read(words: &[String]) -> bool {
 
 /// Whether a name that looks like a read also changes something. `view_count_reset` does, and `get_credit_score` does
 /// not.
-fn names_change(words: &[String]) -> bool {
+fn also_changes_something(words: &[String]) -> bool {
     if words::lists_any(CHANGE_VERBS, words) {
         return true;
     }
     let Some(noun) = words::first_listed(CHANGE_NOUNS, words) else { return false };
-    let is_object_of_read = words::lists_any(PLAIN_READ_VERBS, &words[..noun]);
-    !is_object_of_read
+    let follows_read_verb = words::lists_any(UNAMBIGUOUS_READ_VERBS, &words[..noun]);
+    !follows_read_verb
 }
 
-/// Classifies a word that is certainly the verb, as in a subcommand.
+/// Classifies a word in the place of a verb, such as the subcommand `create` in `gh issue create`.
 pub(super) fn of_verb(word: &str) -> Option<Access> {
-    // These are not always the verb: `gcloud compute`, `disks snapshot`.
-    let is_read =
-        [READ_VERBS, OUTER_READ_VERBS, LEADING_READ_VERBS, WEAK_READ_VERBS].iter().any(|list| words::lists(list, word));
-    if is_read && !words::lists("compute snapshot", word) {
+    let is_read_verb = is_in_any_list(&[READ_VERBS, OUTER_READ_VERBS, LEADING_READ_VERBS, WEAK_READ_VERBS], word);
+    // Two of those verbs do not read as subcommands: `gcloud compute disks snapshot` creates a snapshot.
+    if is_read_verb && !matches!(word, "compute" | "snapshot") {
         Some(Access::Read)
     } else if words::lists(CREATE_VERBS, word) {
         Some(Access::Create)
@@ -226,8 +248,8 @@ pub(super) fn reports_status(tool: &str) -> bool {
     words.last().is_some_and(|last| words::lists("status state progress", last)) && !starts_with_write(&words)
 }
 
-/// Whether a function is named like `create_issue` or `sendEmail`. `create_app` and `add_argument` stay in their
-/// process.
+/// Whether a function's name says that it creates something at a service, as `create_issue` and `sendEmail` do.
+/// `create_app` and `add_argument` do not count, because they only change the program's own memory.
 pub(super) fn creates_record(function: &str) -> bool {
     const RECORDS: &str = "message mail sms payment payout invoice ticket booking subscription";
     let words = words::split(function);
@@ -237,22 +259,26 @@ pub(super) fn creates_record(function: &str) -> bool {
 
 /// Whether a name starts with a word that may write.
 pub(super) fn starts_with_write(words: &[String]) -> bool {
-    let lists = [CREATE_VERBS, CREATE_NOUNS, WRITE_VERBS, WRITE_NOUNS];
-    words.first().is_some_and(|first| lists.iter().any(|list| words::lists(list, first)))
+    words.first().is_some_and(|first| is_in_any_list(&[CREATE_VERBS, CREATE_NOUNS, WRITE_VERBS, WRITE_NOUNS], first))
 }
 
 /// Classifies a script or a project's task. `None` unless it is named like one that creates something.
 pub(super) fn of_script(name: &str) -> Option<Access> {
-    let stem = name.rsplit_once('.').filter(|(_, extension)| extension.len() <= 4).map_or(name, |(stem, _)| stem);
+    const EXTENSION_BYTES_MAX: usize = 4;
+    let stem = match name.rsplit_once('.') {
+        Some((stem, extension)) if extension.len() <= EXTENSION_BYTES_MAX => stem,
+        _ => name,
+    };
     let words = words::split(stem);
-    let is_test = [words.first()?, words.last()?].iter().any(|word| words::lists("test tests spec dev build", word));
-    // A script such as `make_plots.py` makes local files.
-    let is_creation = |word: &String| words::lists(CREATE_VERBS, word) || words::lists(CREATE_NOUNS, word);
-    let creates = words.iter().any(|word| is_creation(word) && word != "make");
-    if is_test || !creates {
+
+    let is_for_development =
+        [words.first()?, words.last()?].iter().any(|word| words::lists("test tests spec dev build", word));
+    // `make` does not count here, because a script such as `make_plots.py` only makes local files.
+    let creates = words.iter().any(|word| is_in_any_list(&[CREATE_VERBS, CREATE_NOUNS], word) && word != "make");
+    if is_for_development || !creates {
         return None;
     }
-    Access::of_name(stem).filter(|access| *access >= Access::MayWrite)
+    Access::of_name(stem).filter(|access| matches!(access, Access::MayWrite | Access::Create))
 }
 
 /// Whether a tool may undo an earlier call, so that repeating that call is a new task.

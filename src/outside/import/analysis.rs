@@ -1,4 +1,7 @@
 //! The result of an import: the findings, a count of all tasks, and the runs that can be opened.
+//!
+//! A *finding* is a task that needs attention: a duplicate, a possible duplicate or a missing effect. A *record* is a
+//! file with a run that the lab or the simulator saved.
 
 use std::cmp::Reverse;
 
@@ -62,10 +65,14 @@ impl Summary {
 
     fn add_calls(&mut self, calls: &[Call]) {
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| !call.is_counted_elsewhere) {
-            let is_ambiguous = call.is_ambiguous();
             self.writes += 1;
-            self.ambiguous_writes += usize::from(is_ambiguous);
-            self.repeated_writes += usize::from(is_ambiguous && index + 1 < calls.len());
+            if call.is_ambiguous() {
+                self.ambiguous_writes += 1;
+                let has_later_call = index + 1 < calls.len();
+                if has_later_call {
+                    self.repeated_writes += 1;
+                }
+            }
         }
     }
 }
@@ -81,6 +88,7 @@ pub struct Analysis {
     pub warnings: Vec<Text>,
     /// The task of each finding. Without findings, the task with the most calls.
     pub(super) tasks: Vec<Task>,
+    /// Whether secrets have been hidden.
     pub(super) is_masked: bool,
     files: Vec<SourceFile>,
 }
@@ -105,12 +113,15 @@ impl Analysis {
         let task = self.tasks.get(index)?;
         let file = &self.files[task.file];
         let proposal = propose::propose(task, file.record.as_ref().map(Trace::scenario));
-        let order_only = if task.is_timed { "" } else { ", no timestamps" };
-        let source = Text::new(&format!("{} ({}{order_only})", file.name, task.format));
+
+        let timing_note = if task.is_timed { "" } else { ", no timestamps" };
+        let source = Text::new(&format!("{} ({}{timing_note})", file.name, task.format));
         let task_trace = run::trace(task, proposal.scenario.clone(), source);
+
         let mut trace = file.record.as_ref().unwrap_or(&task_trace).clone();
         // A saved run of a real client does not say how that client retries, so it gets the inferred strategy.
-        if file.record.is_some() && trace.observed().is_some() {
+        let is_record_of_real_client = file.record.is_some() && trace.observed().is_some();
+        if is_record_of_real_client {
             trace.set_strategy(proposal.scenario.strategy.clone());
         }
         Some(ImportedRun { trace, task_trace, proposal, is_timed: task.is_timed })
@@ -127,7 +138,9 @@ impl Analysis {
 pub(super) struct AnalysisBuilder {
     pub summary: Summary,
     pub warnings: Vec<String>,
+    /// The calls that reached a limit, and were not examined in full.
     pub limits: Vec<Reached>,
+    /// The tasks that become findings.
     flagged: Vec<(FindingKind, Task)>,
     /// The task to show if there is no finding.
     most_notable: Option<Task>,
@@ -136,6 +149,7 @@ pub(super) struct AnalysisBuilder {
 impl AnalysisBuilder {
     pub(super) fn add(&mut self, task: Task) {
         let kind = FindingKind::of(&task);
+        // The task looks harmless, but its last call may have taken effect, and the search for a retry hit a limit.
         if kind.is_none()
             && let Some(last) = task.calls.last().filter(|call| call.may_have_unfound_retry && call.is_ambiguous())
         {
@@ -150,17 +164,15 @@ impl AnalysisBuilder {
             Some(FindingKind::PossibleDuplicate) => summary.possible_duplicates += 1,
             Some(FindingKind::Missing) => summary.missing += 1,
             None if !task.evidence.gives_verdict() => summary.unknown += 1,
+            // The client claimed no success, so the lack of an effect is counted, but is not a finding.
             None if task.effects() == 0 => summary.missing += 1,
             None => summary.exactly_once += 1,
         }
 
-        let interest = |task: &Task| (task.is_tool, task.calls.len(), task.effects());
-        match kind {
-            Some(kind) => self.flagged.push((kind, task)),
-            None if self.most_notable.as_ref().is_none_or(|other| interest(&task) > interest(other)) => {
-                self.most_notable = Some(task);
-            }
-            None => {}
+        if let Some(kind) = kind {
+            self.flagged.push((kind, task));
+        } else if self.most_notable.as_ref().is_none_or(|other| notability(&task) > notability(other)) {
+            self.most_notable = Some(task);
         }
     }
 
@@ -198,6 +210,8 @@ impl AnalysisBuilder {
                 file.record = file.record.as_ref().and_then(secrets::mask_record);
             }
         }
+
+        // Without findings, `kinds` is empty, so the most notable task does not become one.
         let findings =
             kinds.into_iter().zip(&tasks).map(|(kind, task)| Finding::new(kind, task, &files[task.file].name));
         let findings = findings.collect();
@@ -211,6 +225,11 @@ impl AnalysisBuilder {
             files,
         }
     }
+}
+
+/// Ranks the tasks without a finding: tool calls win, then the most calls, and then the most effects.
+fn notability(task: &Task) -> (bool, usize, usize) {
+    (task.is_tool, task.calls.len(), task.effects())
 }
 
 #[cfg(test)]

@@ -1,4 +1,8 @@
-//! The importer's policy for each kind of response that [`reader`] recognises.
+//! Decides from a logged result, error message or status how a call ended.
+//!
+//! The [`reader`] classifies a response as a [`Reading`]: a broad [`Kind`], and the specific [`Rule`] that matched.
+//! This module turns that into the importer's [`Outcome`]. For example, "timed out" has the kind `AmbiguousError` and
+//! the rule `Timeout`, and becomes `Outcome::TimedOut`.
 //!
 //! Agents meet ordinary errors all the time, and correct their calls. Such an error is [`Outcome::Failed`] or
 //! [`Outcome::Declined`], and counts as no effect until a repeat of the same call makes it suspect.
@@ -10,14 +14,16 @@ pub(super) use self::unconfirmed::Receipt;
 use super::task::Outcome;
 use crate::evidence::reader::{self, Call, Input, Kind, Reading, Rule};
 
+/// A *relayed* error is one that a tool passes on from a request of its own.
 pub(super) const fn to_outcome(reading: Reading) -> Outcome {
     match (reading.kind, reading.rule) {
         (Kind::Success, _) => Outcome::SUCCESS,
+        // Unfinished work may still take effect, just like a call that timed out.
         (Kind::Pending, _) | (_, Rule::Timeout | Rule::Aborted) => Outcome::TimedOut,
         (_, Rule::Disconnect) => Outcome::Reset,
         (_, Rule::NotSent | Rule::RelayedNotSent) => Outcome::NotSent,
         (_, Rule::ServerError(status) | Rule::RelayedStatus(status)) => Outcome::Status(status),
-        // Time alone lifts a rate limit, so a later success does not contradict it.
+        // A rate limit ends with time, so a repeat that succeeds casts no doubt on it, as it would on `Declined`.
         (Kind::Rejection, _) | (_, Rule::RateLimit) => Outcome::REJECTED,
         (_, Rule::WordedRefusal | Rule::NotStarted) => Outcome::Declined,
         // A partial failure says that some work was done, whatever the agent does next.
@@ -38,30 +44,38 @@ pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
     let reading = reader::read(Input::ClientError(message), Call::default());
     let outcome = to_outcome(reading);
     let names_status = matches!(reading.rule, Rule::ServerError(_) | Rule::RelayedStatus(_));
-    (names_status || outcome.status().is_none()).then_some(outcome)
+    let got_no_response = outcome.status().is_none();
+    if names_status || got_no_response { Some(outcome) } else { None }
 }
 
 /// The outcome of a failed span that is not an HTTP request. `None` if the message does not say.
 pub(super) fn of_span_error(message: &str) -> Option<Outcome> {
-    let reading = read_logged(message, true);
+    let reading = read_error(message);
     if reading.rule != Rule::OtherError {
         return Some(to_outcome(reading));
     }
 
-    // Any other sentence was written by whoever handled the call, so a response arrived.
-    let lower = message.to_lowercase();
-    let is_sentence = lower.contains([' ', '_']);
-    let has_response = is_sentence && !lower.contains("connect") && !lower.contains("error running tool");
-    if has_response { Some(to_outcome(reading)) } else { None }
+    // No specific rule matched. A message of several words was written by whoever handled the call, so a response
+    // arrived, unless the message is about the connection or only says that the tool failed.
+    let message = message.to_lowercase();
+    let has_several_words = message.contains([' ', '_']);
+    let may_lack_response = message.contains("connect") || message.contains("error running tool");
+    if has_several_words && !may_lack_response { Some(to_outcome(reading)) } else { None }
 }
 
 /// The outcome of a tool call, from its result and from whether the log flags that as an error.
 pub(super) fn of_tool_result(result: &str, is_flagged: bool) -> Outcome {
-    to_outcome(read_logged(result, is_flagged))
+    to_outcome(if is_flagged { read_error(result) } else { read_result(result) })
 }
 
-fn read_logged(text: &str, is_error: bool) -> Reading {
-    reader::read(Input::Logged { text, is_error }, Call::default())
+/// Classifies a text that is known to be an error message.
+fn read_error(text: &str) -> Reading {
+    reader::read(Input::Logged { text, is_error: true }, Call::default())
+}
+
+/// Classifies a text that may report a success or an error.
+fn read_result(text: &str) -> Reading {
+    reader::read(Input::Logged { text, is_error: false }, Call::default())
 }
 
 /// The outcome for a gRPC status code, after <https://cloud.google.com/apis/design/errors>.

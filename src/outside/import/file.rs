@@ -1,4 +1,11 @@
 //! Passes the records of one file to their readers, and keeps what they return.
+//!
+//! A *record* is one JSON object of a log: a span, a HAR entry, an event, a message, or a run from a tracing tool such
+//! as Langfuse. A *container* is an object around records, which may name their service or session. [`walk`] finds
+//! both, and hands them to a [`FileSink`].
+//!
+//! A directory may also hold files such as `package.json`. Those may be skipped, but an unreadable log must be
+//! reported, so a [`ReadError`] says whether the file looked like a log.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -65,16 +72,18 @@ pub(super) fn read(
         strings: Interner::default(),
         usage: *usage,
         has_typed_object: false,
-        expects_records: false,
+        looks_like_log: false,
     };
 
+    // The start of the text is kept, so that it can be searched for signs of a log after an error.
     let mut head = Vec::new();
     let text = open_text(reader);
+    // A format that cannot be opened, such as an archive, may still contain a log.
     let may_hide_calls = matches!(&text, Err(DecodeError::Unsupported(format)) if format.may_hide_calls());
     let result = text.map_err(ImportError::from).and_then(|mut text| {
         text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
         let leftovers = walk(with_line_feeds(&head, text), &mut sink)?;
-        sink.check(leftovers)
+        sink.refuse_if_unread(leftovers)
     });
 
     if let Err(mut error) = result {
@@ -83,6 +92,8 @@ pub(super) fn read(
         {
             error.message = secrets::mask_text(&error.message);
         }
+
+        // A file that mentions tool calls is not empty, but has a format that no reader understands.
         let has_calls = unsupported::mentions_calls(&head) || sink.unread_calls() > 0;
         if has_calls && matches!(error, ImportError::Empty) {
             error = Unsupported::UNREAD_CALLS.into();
@@ -90,7 +101,7 @@ pub(super) fn read(
         let is_log = match error {
             ImportError::Empty => false,
             ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
-                has_calls || sink.expects_records || sink.contents.has_records() || may_hide_calls
+                has_calls || sink.looks_like_log || sink.contents.has_records() || may_hide_calls
             }
             _ => true,
         };
@@ -110,30 +121,44 @@ struct FileSink<'a> {
     /// Whether any object looked like a message or a run, even if no reader understood it.
     has_typed_object: bool,
     /// Whether the file has the outline of a log, even if no record was read.
-    expects_records: bool,
+    looks_like_log: bool,
 }
 
 impl FileSink<'_> {
+    /// How many tool calls no reader understood, judging by the calls themselves or by their results.
     fn unread_calls(&self) -> usize {
         let transcripts = &self.contents.transcripts;
         transcripts.unread_calls().max(transcripts.calls_with_only_results())
     }
 
     /// Refuses a file whose calls were not read.
-    fn check(&mut self, Leftovers { unrecognised, hint }: Leftovers) -> Result<(), ImportError> {
+    ///
+    /// `unrecognised` is the error for the first top-level object without a record. `hint` is an unsupported format
+    /// that the file resembles.
+    fn refuse_if_unread(&mut self, Leftovers { unrecognised, hint }: Leftovers) -> Result<(), ImportError> {
         let transcripts = &self.contents.transcripts;
         let unread_calls = self.unread_calls();
         if unread_calls > 0 && !transcripts.has_calls() {
             return Err(ImportError::UnreadToolCalls(unread_calls));
         }
+
         if !self.contents.has_records() {
-            self.expects_records |= hint.is_some_and(Unsupported::is_log);
-            let unknown = self.has_typed_object.then_some(ImportError::Unsupported {
-                found: "JSON objects with a `type` in no known format",
-                advice: "retryscope import --help lists the formats",
-            });
-            return Err(hint.map(ImportError::from).or(unrecognised).or(unknown).unwrap_or(ImportError::Empty));
+            self.looks_like_log |= hint.is_some_and(Unsupported::is_log);
+            if let Some(format) = hint {
+                return Err(format.into());
+            }
+            if let Some(error) = unrecognised {
+                return Err(error);
+            }
+            if self.has_typed_object {
+                return Err(ImportError::Unsupported {
+                    found: "JSON objects with a `type` in no known format",
+                    advice: "retryscope import --help lists the formats",
+                });
+            }
+            return Err(ImportError::Empty);
         }
+
         // Transcripts have many lines that are not messages. Anywhere else, a skipped line could hide an effect.
         match unrecognised {
             Some(error) if !transcripts.is_recognised => Err(error),
@@ -148,6 +173,7 @@ impl FileSink<'_> {
         self.contents.span_count += 1;
         self.contents.span_formats.insert(format);
 
+        // `--trace` may give the id in base64, while the span has it in hexadecimal.
         let wanted = self.options.given.selection.trace.as_deref();
         let is_wanted_in_base64 = || wanted.is_some_and(|id| otlp::hex_id(id.to_owned()) == record.id.trace);
         if !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
@@ -161,8 +187,8 @@ impl FileSink<'_> {
         Ok(())
     }
 
-    /// Fills in the service of the spans from `first_span` on. Their container names it, so until that ends they have a
-    /// placeholder: an empty name in OTLP, or a process id such as `p1` in Jaeger.
+    /// Fills in the service of the spans from `first_span` on. Until their container ends, they have a placeholder:
+    /// an empty name in OTLP, or a process id such as `p1` in Jaeger. `name_of` maps that to the service's name.
     fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
         for span in &mut self.contents.spans[first_span..] {
             if let Some(name) = name_of(&span.service) {
@@ -175,19 +201,23 @@ impl FileSink<'_> {
 impl Sink for FileSink<'_> {
     fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError> {
         let line = place.line;
-        self.expects_records |= match kind {
+        self.looks_like_log |= match kind {
             // Any JSON file may have an `event` or a `type`, so those alone do not show a log.
             RecordKind::Event => record.contains_key("call"),
             RecordKind::Message | RecordKind::Run => false,
             RecordKind::Span | RecordKind::ZipkinSpan | RecordKind::HarEntry => true,
         };
         match kind {
+            // Jaeger spells it `spanID`, and OTLP `spanId`.
             RecordKind::Span if record.contains_key("spanID") => {
                 self.add_span(jaeger::span(record)?, Format::Jaeger, line)
             }
             RecordKind::Span => self.add_span(otlp::span(record)?, Format::Otlp, line),
             RecordKind::ZipkinSpan => self.add_span(zipkin::span(record)?, Format::Zipkin, line),
-            RecordKind::HarEntry => self.add_span(har::entry(record, self.contents.span_count + 1)?, Format::Har, line),
+            RecordKind::HarEntry => {
+                let entry_number = self.contents.span_count + 1;
+                self.add_span(har::entry(record, entry_number)?, Format::Har, line)
+            }
             RecordKind::Event => {
                 let text_bytes = self.contents.events.add(record, line, self.options)?;
                 self.usage.add(Usage { records: 1, text_bytes })
@@ -217,6 +247,7 @@ impl Sink for FileSink<'_> {
         let has_spans = first_span < self.span_count();
         for (key, value) in metadata {
             match key.as_str() {
+                // OTLP names one service for all spans of the container.
                 "resource" if has_spans => {
                     let name = otlp::service_name(value)?;
                     self.name_services(
@@ -224,8 +255,10 @@ impl Sink for FileSink<'_> {
                         |placeholder| if placeholder.is_empty() { name.as_deref() } else { None },
                     );
                 }
-                "processes" => self.name_services(first_span, |process| value[process]["serviceName"].as_str()),
                 "resource" => {}
+                // Jaeger has a table from process ids to services.
+                "processes" => self.name_services(first_span, |process| value[process]["serviceName"].as_str()),
+                // The other keys are spellings of the session id, such as `sessionId` and `conversation_id`.
                 _ => {
                     if let Some(session) = value.as_str() {
                         self.contents.transcripts.name(id, session);
@@ -237,6 +270,7 @@ impl Sink for FileSink<'_> {
     }
 
     fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize) {
+        // The spans from the damaged lines may lack their service names.
         self.contents.spans.truncate(first_span);
         match self.contents.damaged_lines.last_mut() {
             Some(previous) if previous.end >= lines.start => previous.end = lines.end,
@@ -245,7 +279,7 @@ impl Sink for FileSink<'_> {
     }
 
     fn expect_records(&mut self) {
-        self.expects_records = true;
+        self.looks_like_log = true;
     }
 }
 

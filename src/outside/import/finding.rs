@@ -1,4 +1,7 @@
 //! A task that needs attention, with the evidence for it.
+//!
+//! The evidence has two halves: how many effects there were, and why the calls are one task. Each call after the first
+//! has a [`Link`], which is the reason why it belongs to the task, such as a shared idempotency key.
 
 mod advice;
 mod changes;
@@ -18,6 +21,7 @@ use crate::evidence::{self, Source};
 
 /// How many calls, changes and checks a finding lists.
 pub(super) const LISTED_MAX: usize = 20;
+const TOOL_NAME_WIDTH_MAX: usize = 200;
 
 /// The least severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]
@@ -113,12 +117,14 @@ pub struct ChangedArgument {
 }
 
 impl FindingKind {
+    /// `None` if the task needs no attention.
     pub(super) fn of(task: &Task) -> Option<Self> {
         let effects = task.effects();
         if effects > 1 {
             return Some(Self::Duplicate);
         }
 
+        // A protected task is safe to repeat: its method is idempotent, or its calls share a key.
         let allows_several_effects = effects + task.uncertain_effects > 1 && !task.is_protected();
         if allows_several_effects && task.calls.iter().any(suggests_unintended_repeat) {
             return Some(Self::PossibleDuplicate);
@@ -132,15 +138,19 @@ impl FindingKind {
     }
 }
 
-/// Clients repeat successful requests on purpose, for example to poll. So a repeat needs a further sign.
+/// Whether a call gives a reason to report its task. Clients repeat successful requests on purpose, for example to
+/// poll, so two equal successes in a client's log are not enough.
 fn suggests_unintended_repeat(call: &Call) -> bool {
-    if !call.deliveries.is_empty() || call.client_view().outcome == evidence::Outcome::Ambiguous {
+    let has_reached_service = !call.deliveries.is_empty();
+    if has_reached_service || call.client_view().outcome == evidence::Outcome::Ambiguous {
         return true;
     }
     match call.link {
         // The same arguments were sent again without a failure. "201 Created" says that this made something new.
         Some(Link::Repeat) => call.status() == Some(201),
+        // The call followed a failure, or shares a name, key or job with an earlier call.
         Some(_) => true,
+        // The first call repeats nothing.
         None => false,
     }
 }
@@ -162,7 +172,7 @@ impl KeyBehavior {
 
 impl Finding {
     pub(super) fn new(kind: FindingKind, task: &Task, file: &Text) -> Self {
-        // A call's link is the reason why it belongs to the task, such as a shared key. Weaker reasons sort last.
+        // Links are ordered from the strongest to the weakest.
         let weakest_link = task.calls.iter().filter_map(|call| call.link).max();
         let calls: Vec<FindingCall> =
             task.calls.iter().take(LISTED_MAX).map(|call| FindingCall::new(call, task)).collect();
@@ -179,7 +189,7 @@ impl Finding {
             line: calls[0].line,
             trace: task.trace.as_deref().map(Text::new),
             format: task.format.to_string(),
-            tool: Text::new(&fit(&Text::new(&task.operation), 200, "...")),
+            tool: Text::new(&fit(&Text::new(&task.operation), TOOL_NAME_WIDTH_MAX, "...")),
             attempts: task.attempts().len(),
             key,
             effects_min: task.effects(),
@@ -187,9 +197,9 @@ impl Finding {
             identity_source: weakest_link.map_or(Source::Observed, Link::source),
             effect_source: task.effect_source,
             evidence: Text::new(evidence.trim_end()),
-            remedy: advice::next_step(kind, task, weakest_link).as_deref().map(Text::new),
-            fix: advice::fix(kind, task, key),
-            changed_arguments: changes::between(&calls),
+            remedy: advice::how_to_settle(kind, task, weakest_link).as_deref().map(Text::new),
+            fix: advice::how_to_prevent(kind, task, key),
+            changed_arguments: changes::between_consecutive(&calls),
             calls,
             checks: distinct_checks(task),
             reported,
@@ -214,6 +224,7 @@ fn distinct_checks(task: &Task) -> Vec<Text> {
 
 impl FindingCall {
     fn new(call: &Call, task: &Task) -> Self {
+        // A tool's result is given the nearest HTTP status internally. Only a status from the log is shown.
         let has_status = task.has_logged_statuses();
         let outcome = match call.outcome() {
             None if call.has_client => "no result logged".to_owned(),

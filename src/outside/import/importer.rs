@@ -1,5 +1,7 @@
 //! Reads any number of files, and finds the tasks in all of them.
 //!
+//! All files are read before any task is judged, because a call may be in one file and its retry in another.
+//!
 //! An *orphan* is a tool's result or a server's span whose call is in none of the files. It makes the check incomplete.
 
 use std::collections::HashSet;
@@ -44,8 +46,9 @@ use super::unmatched::{self, ExcludedFiles};
 pub struct Importer {
     options: TrackedOptions,
     files: Vec<SourceFile>,
-    /// For each file.
+    /// The contents of each of `files`, in the same order.
     contents: Vec<FileContents>,
+    /// How much of the memory limit the files have used.
     usage: Usage,
 }
 
@@ -53,6 +56,7 @@ pub struct Importer {
 #[derive(Default)]
 struct Recording {
     spans: Vec<Span>,
+    /// The ids of the traces whose root span is among `spans`.
     rooted_traces: HashSet<Arc<str>>,
 }
 
@@ -103,23 +107,30 @@ impl Importer {
         for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
             search.add_file(index, source, contents);
         }
-        search.finish(&files).finish(files, &options.given)
+        let builder = search.finish(&files);
+        builder.finish(files, &options.given)
     }
 
     /// The format of the first file, unless it is a transcript.
     pub(super) fn first_format(&self) -> Option<Format> {
         let contents = self.contents.first()?;
-        contents.span_formats.first().copied().or((contents.events.len() > 0).then_some(Format::EventLog))
+        if let Some(format) = contents.span_formats.first() {
+            return Some(*format);
+        }
+        (contents.events.len() > 0).then_some(Format::EventLog)
     }
 }
 
 /// Finds the tasks file by file. Those that may continue in another file wait until every file has been added.
 struct TaskSearch<'a> {
     options: &'a TrackedOptions,
+    /// Which conversation counts a call that several conversations have a copy of.
     owners: Owners,
+    /// Shows whether a result's call is in another conversation.
     calls: CallIndex,
     file_count: usize,
     builder: AnalysisBuilder,
+    /// The calls that reached a limit, and were not examined in full.
     limits: Vec<Reached>,
     orphan_spans: Vec<spans::Orphan>,
     excluded: ExcludedFiles,
@@ -147,23 +158,34 @@ impl<'a> TaskSearch<'a> {
     fn add_file(&mut self, index: usize, source: &SourceFile, contents: FileContents) {
         let FileContents { spans, span_count, span_formats, events, transcripts, damaged_lines } = contents;
 
+        // The user is warned if `--trace` or `--match` looks for something that this format never has.
         let is_har = span_formats.contains(&Format::Har);
-        self.excluded.without_traces += usize::from(is_har && self.options.given.selection.trace.is_some());
-        let has_no_requests = transcripts.is_recognised || events.len() > 0;
-        self.excluded.without_requests += usize::from(has_no_requests && self.options.selects_only_requests());
+        if is_har && self.options.given.selection.trace.is_some() {
+            self.excluded.without_traces += 1;
+        }
+        let has_no_http_requests = transcripts.is_recognised || events.len() > 0;
+        if has_no_http_requests && self.options.selects_only_requests() {
+            self.excluded.without_requests += 1;
+        }
 
         let mut orphan_lines = events.results_without_call(self.options);
-        // A call that was not read has a warning of its own, and explains one result.
+        // A call in an unknown shape leaves its result without a call. It has its own warning, so skip one result for
+        // each.
         let in_transcripts = transcripts.results_without_call(&self.calls, self.options);
         orphan_lines.extend(in_transcripts.into_iter().skip(transcripts.unread_calls()));
         self.builder.summary.unread_tool_calls += orphan_lines.len();
 
+        // The tasks of a saved run or an event log do not continue in other files, so they are added at once.
         let mut add_task = |task| {
             if self.options.selects_task(&task) {
                 self.builder.add(Task { file: index, ..task });
             }
         };
-        source.record.iter().flat_map(|trace| record::tasks(trace, self.options)).for_each(&mut add_task);
+        if let Some(saved_run) = &source.record {
+            for task in record::tasks(saved_run, self.options) {
+                add_task(task);
+            }
+        }
         let mut warnings = Vec::from_iter(events.analyze(self.options, &mut add_task));
 
         let is_only_input = self.file_count == 1 && span_count == 0;
@@ -175,6 +197,7 @@ impl<'a> TaskSearch<'a> {
         self.builder.warnings.extend(warnings.iter().map(|warning| format!("{}: {warning}", source.name)));
 
         self.builder.summary.spans += span_count;
+        // A HAR file has no traces that another file could continue.
         if is_har {
             self.analyze_spans(spans);
         } else {
@@ -182,7 +205,7 @@ impl<'a> TaskSearch<'a> {
         }
     }
 
-    /// Returns the warnings about the file.
+    /// Collects the tasks of a file's transcripts, and returns the warnings about them.
     fn add_transcripts(&mut self, index: usize, transcripts: Transcripts, is_only_input: bool) -> Vec<String> {
         let is_transcript = transcripts.is_recognised;
         let unread_calls = transcripts.unread_calls();
@@ -276,8 +299,11 @@ fn add_to_recording(recordings: &mut Vec<Recording>, mut spans: Vec<Span>, file_
         return;
     }
     // A single file is compared with no other, so its roots are not collected.
-    let roots = spans.iter().filter(|span| span.is_root() && file_count > 1);
-    let rooted_traces: HashSet<Arc<str>> = roots.map(|span| Arc::clone(&span.trace)).collect();
+    let rooted_traces: HashSet<Arc<str>> = if file_count > 1 {
+        spans.iter().filter(|span| span.is_root()).map(|span| Arc::clone(&span.trace)).collect()
+    } else {
+        HashSet::new()
+    };
     match recordings.iter_mut().find(|recording| recording.rooted_traces.is_disjoint(&rooted_traces)) {
         Some(recording) => {
             recording.spans.append(&mut spans);

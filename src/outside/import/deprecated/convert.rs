@@ -1,4 +1,7 @@
 //! Conversions between the deprecated types and the importer's own.
+//!
+//! `Task`, `Call` and `End` are the deprecated types here. `task::Task`, `task::Call` and `task::End` are the current
+//! ones.
 
 use std::sync::Arc;
 

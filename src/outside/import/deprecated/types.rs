@@ -42,7 +42,9 @@ pub struct Task {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effects {
     Seen,
+    /// The effects follow from the responses.
     FromAnswers,
+    /// One effect is known, and there may be more.
     SomeSeen,
     NotSeen,
 }
@@ -60,9 +62,11 @@ pub struct Look {
 #[deprecated(note = "use `FindingCall`")]
 #[derive(Clone, Debug, Default)]
 pub struct Call {
-    /// The arrival time if the client's side was not logged.
+    /// When it was sent, or when it arrived if the client's side was not logged.
     pub sent: u64,
+    /// Whether the log has the client's side of the call.
     pub by_client: bool,
+    /// When and how it ended for the client.
     pub end: Option<(u64, End)>,
     /// The time and status of a response that arrived after the timeout.
     pub late: Option<(u64, u16)>,
@@ -94,7 +98,9 @@ pub enum End {
 #[deprecated(note = "use `Analysis::run`")]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Served {
+    /// When the call arrived.
     pub from: u64,
+    /// When the service responded.
     pub to: Option<u64>,
     pub status: Option<u16>,
     /// The time of each effect.

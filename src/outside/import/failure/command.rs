@@ -2,21 +2,33 @@
 //!
 //! A line has one exit code and one output, however many commands it runs. So an error rules out an effect only if it
 //! is certainly the write's own: in `curl -d a=1 URL | jq .id`, a missing `jq` fails the line after the request.
-//! The *harness* is the agent's program, which runs the line and may put a header before its output.
+//! Such an outcome is *ambiguous*: there was an error, but the write may have taken effect.
+//!
+//! The *harness* is the agent's program, which runs the line and may put a header before its output:
+//!
+//! ```text
+//! Exit code: 28                      the header
+//! Output:
+//! curl: (28) Operation timed out     the printed text
+//! ```
+//!
+//! [`Step::outcome`] is the entry point.
 
-use super::{of_tool_result, read_logged, to_outcome};
+use super::{read_error, read_result, to_outcome};
 use crate::evidence::reader::{Kind, Rule};
 use crate::evidence::words;
 use crate::import::shell::{Preconditions, ProgramKind};
 use crate::import::task::Outcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.
-const TIMED_OUT: i64 = 124;
+const EXIT_TIMED_OUT: i64 = 124;
+/// How curl starts an error message. Its exit code follows.
+const CURL_ERROR_PREFIX: &str = "curl: (";
 const CURL_COULD_NOT_CONNECT: i64 = 7;
 const CURL_HTTP_ERROR: i64 = 22;
 const CURL_TIMED_OUT: i64 = 28;
-/// How harnesses say that a command is still running, up to the handle with which the agent can poll it.
-const RUNNING: [&str; 5] = [
+/// How harnesses say that a command is still running. The handle with which the agent can poll it comes next.
+const RUNNING_NOTICES: [&str; 5] = [
     "Process running with session ID ",
     "Script running with cell ID ",
     "moved to the background (ID: ",
@@ -24,35 +36,14 @@ const RUNNING: [&str; 5] = [
     "backgrounded by user with ID: ",
 ];
 /// How many lines are read at each end of a command's output.
-const OUTER_LINES: usize = 12;
-
-/// The output of a command line joins that of several programs, so any line near an end may report a failure.
-pub(super) fn outer_lines(text: &str) -> impl Iterator<Item = &str> {
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    let head: Vec<&str> = lines.by_ref().take(OUTER_LINES).collect();
-    head.into_iter().chain(lines.rev().take(OUTER_LINES))
-}
-
-/// The transport failure or HTTP error that a failed command names.
-fn named_failure(text: &str) -> Option<Outcome> {
-    let readings = outer_lines(text).map(|line| read_logged(line, true));
-    let named = readings.filter(|reading| {
-        reading.kind == Kind::AmbiguousError || matches!(reading.rule, Rule::RelayedNotSent | Rule::RelayedStatus(_))
-    });
-    named.max_by_key(|reading| reading.rule).map(to_outcome)
-}
-
-fn names_start_failure(text: &str) -> bool {
-    outer_lines(text).any(|line| read_logged(line, true).rule == Rule::NotStarted)
-}
-
-fn first_line(text: &str) -> &str {
-    text.trim_start().lines().next().unwrap_or_default()
-}
+const LINES_AT_EACH_END: usize = 12;
+/// How many lines at the end of a result are searched for the report of a signal.
+const SIGNAL_LINES: usize = 4;
 
 /// A write within a command line.
 #[derive(Clone, Debug)]
 pub(in crate::import) struct Step {
+    /// What must happen in the line before the write can run, such as `cd app` in `cd app && curl ...`.
     pub preconditions: Preconditions,
     pub kind: ProgramKind,
     /// Whether the shell left it running, with `&`.
@@ -73,56 +64,6 @@ pub(in crate::import) struct Output<'a> {
     pub is_whole: bool,
 }
 
-impl<'a> Output<'a> {
-    /// The harness's own lines, and what the command printed.
-    fn parts(self) -> (&'a str, &'a str) {
-        let labelled = self.text.split_once("\nOutput:").or_else(|| self.text.split_once("\nStdout:"));
-        labelled.or_else(|| self.text.strip_prefix("Output:").map(|output| ("", output))).unwrap_or(("", self.text))
-    }
-
-    pub(in crate::import) fn printed(self) -> &'a str {
-        self.parts().1
-    }
-
-    /// The exit code that a line printed itself, as with `; echo exit=$?`.
-    fn echoed_exit_code(self) -> Option<i64> {
-        let (label, code) = self.printed().trim_end().lines().next_back()?.rsplit_once(['=', ':', ' '])?;
-        let label = label.to_lowercase().replace([' ', '_', ':', '='], "");
-        if words::lists("exit exitcode exitstatus rc", &label) { code.parse().ok() } else { None }
-    }
-
-    /// Whether the command printed something before its error, and so may have done a part of its work.
-    fn has_output_before_error(self) -> bool {
-        let mut lines = self.printed().lines().filter(|line| !line.trim().is_empty() && !line.starts_with("Exit code"));
-        let is_error = |line: &str| {
-            let is_location = line.trim_start().starts_with("File \"") || line.starts_with("node:");
-            is_location
-                || read_logged(line, false).kind.is_error()
-                || line.to_lowercase().contains("usage")
-                || names_start_failure(line)
-        };
-        lines.next().is_some_and(|first| !is_error(first)) && lines.next().is_some()
-    }
-
-    /// The handle of a command that has not finished.
-    pub(in crate::import) fn running_handle(self) -> Option<&'a str> {
-        let (header, _) = self.parts();
-        let notice = if header.is_empty() { first_line(self.text) } else { header };
-        let (_, rest) = RUNNING.iter().find_map(|marker| notice.split_once(marker))?;
-        rest.split(|letter: char| !letter.is_alphanumeric() && letter != '_' && letter != '-').next()
-    }
-
-    fn was_killed(self) -> bool {
-        let names_signal = |line: &str| {
-            let number = line.strip_prefix("Signal: ");
-            number.is_some_and(|number| number != "(none)") || matches!(line.trim(), "Killed" | "Terminated")
-        };
-        // A shell reports signal N as 128 + N, and Python as -N. `ssh` exits with 255 for any failure.
-        self.exit_code.is_some_and(|code| code < 0 || (129..255).contains(&code))
-            || self.text.lines().rev().take(4).any(names_signal)
-    }
-}
-
 impl Step {
     /// The only command of its line.
     pub(in crate::import) fn new(kind: ProgramKind) -> Self {
@@ -135,26 +76,15 @@ impl Step {
         }
     }
 
-    pub(in crate::import) fn outcome(&self, mut output: Output<'_>) -> Outcome {
-        if !output.is_error
-            && let Some(code) = output.echoed_exit_code()
-            && code != 0
-        {
-            output = Output { exit_code: Some(code), is_error: true, ..output };
-        }
-        let (header, printed) = output.parts();
-
-        // Gemini CLI starts with the command, which may contain any words.
-        let is_cut_short =
-            !header.starts_with("Command:") && named_failure(first_line(header)) == Some(Outcome::TimedOut);
-        if is_cut_short || output.exit_code == Some(TIMED_OUT) || output.running_handle().is_some() {
+    /// How this write ended, judging by the output of its whole line.
+    pub(in crate::import) fn outcome(&self, output: Output<'_>) -> Outcome {
+        let output = output.with_echoed_failure();
+        if output.has_timed_out() || output.running_handle().is_some() {
             return Outcome::TimedOut;
         }
         // The line failed before the write, as when `cd app && curl ...` finds no such directory.
-        if output.is_whole
-            && output.exit_code.is_some_and(|code| code != 0)
-            && self.preconditions.are_unmet(output.text)
-        {
+        let has_line_failed = output.exit_code.is_some_and(|code| code != 0);
+        if has_line_failed && output.is_whole && self.preconditions.are_unmet(output.text) {
             return Outcome::NotSent;
         }
         // After `curl ... &`, success only means that curl started. As after a timeout, its result is unknown.
@@ -162,33 +92,36 @@ impl Step {
             return Outcome::TimedOut;
         }
         if output.was_killed() {
-            return named_failure(printed).filter(|outcome| outcome.is_ambiguous()).unwrap_or(Outcome::AmbiguousError);
+            return ambiguous_request_failure_in(output.printed()).unwrap_or(Outcome::AmbiguousError);
         }
 
         if self.kind == ProgramKind::Curl
             && let Some(outcome) = self.curl_failure(output)
         {
-            // The refusal may be that of a later request in the line, or of a later round of a loop.
-            let follows_response = printed.split_once("curl: (").is_some_and(|(before, _)| before.contains('}'));
-            let may_be_later = self.is_followed_by_request || follows_response;
-            return if may_be_later && !outcome.is_ambiguous() { Outcome::AmbiguousError } else { outcome };
+            // A refusal rules out an effect only if it is this request's. It may belong to a later request in the line,
+            // or, if a response was printed first, to a later round of a loop.
+            let may_be_later_request = self.is_followed_by_request || has_json_before_curl_error(output.printed());
+            return if may_be_later_request && !outcome.is_ambiguous() { Outcome::AmbiguousError } else { outcome };
         }
 
-        if output.is_error {
-            return self.failure(output);
-        }
+        if output.is_error { self.outcome_of_failed_line(output) } else { self.outcome_from_printed_text(output) }
+    }
 
-        // Without an exit code, or with that of a later `tail`, a crash is only seen in the text.
-        let outcome = of_tool_result(printed.trim(), false);
+    /// Judges a line that is not flagged as an error. It may still have failed: the log may have no exit code, or only
+    /// that of a later `tail`.
+    fn outcome_from_printed_text(&self, output: Output<'_>) -> Outcome {
+        let printed = output.printed();
+        let outcome = to_outcome(read_result(printed.trim()));
         if !outcome.is_success() {
+            // An error in JSON is the service's response to the write. Any other error may come from any command.
             let is_json_response = printed.trim_start().starts_with('{');
-            return if is_json_response { outcome } else { self.failure(output) };
+            return if is_json_response { outcome } else { self.outcome_of_failed_line(output) };
         }
 
-        // The response may follow other commands' output.
+        // The text as a whole reports no error, but an error response may follow other commands' output.
         let last_line = printed.trim_end().lines().next_back().unwrap_or_default();
         if last_line.starts_with('{') {
-            let by_last_line = of_tool_result(last_line, false);
+            let by_last_line = to_outcome(read_result(last_line));
             if by_last_line.is_ambiguous() || by_last_line == Outcome::Failed {
                 return by_last_line;
             }
@@ -196,60 +129,189 @@ impl Step {
         outcome
     }
 
-    fn failure(&self, output: Output<'_>) -> Outcome {
+    fn outcome_of_failed_line(&self, output: Output<'_>) -> Outcome {
         let printed = output.printed();
         // The harness refused to run the line. With an exit code, the same words would be a command's output.
-        if output.exit_code.is_none() && read_logged(printed, true).rule == Rule::NotRun {
+        if output.exit_code.is_none() && read_error(printed).rule == Rule::NotRun {
             return Outcome::REJECTED;
         }
-        let named = named_failure(printed);
-        if let Some(outcome) = named.filter(|outcome| outcome.is_ambiguous()) {
+        let request_failure = request_failure_in(printed);
+        if let Some(outcome) = request_failure
+            && outcome.is_ambiguous()
+        {
             return outcome;
         }
+
         // Any other error may be a later command's: a missing `jq` after the pipe does not stop `curl`.
-        if !self.is_last || (self.kind == ProgramKind::Script && output.has_output_before_error()) {
+        if !self.is_last {
+            return Outcome::AmbiguousError;
+        }
+        // A script may make many requests. If it printed something before it failed, some may have succeeded.
+        if self.kind == ProgramKind::Script && has_output_before_error(printed) {
             return Outcome::AmbiguousError;
         }
 
-        // A shell exits with 126 or 127 if it cannot run or find a program.
-        if matches!(output.exit_code, Some(126 | 127)) || names_start_failure(printed) {
+        // From here on, the error is the write's own. A shell exits with 126 or 127 if it cannot run or find a program.
+        if matches!(output.exit_code, Some(126 | 127)) || says_program_did_not_start(printed) {
             return Outcome::NotSent;
         }
-        let has_crashed = printed.contains("Traceback (most recent") || printed.contains("\n    at ");
-        match named {
-            Some(rejection) => rejection,
-            None if has_crashed => Outcome::Failed,
-            None => of_tool_result(printed, true),
+        if let Some(rejection) = request_failure {
+            return rejection;
         }
+        let has_stack_trace = printed.contains("Traceback (most recent") || printed.contains("\n    at ");
+        if has_stack_trace { Outcome::Failed } else { to_outcome(read_error(printed)) }
     }
 
-    /// With `-s`, curl reports a failure only by its exit code, or by the status that `-w` prints.
+    /// The failure that curl reports by its exit code, or by the status that `-w` prints. With `-s`, it has no message.
     fn curl_failure(&self, output: Output<'_>) -> Option<Outcome> {
         let printed = output.printed();
-        let in_message = printed.split_once("curl: (").and_then(|(_, rest)| rest.split(')').next()?.parse().ok());
-        // With `-sv`, only the trace shows that no connection was made.
-        let never_connected = printed.contains("* Failed to connect to ") && !printed.contains("* Connected to ");
-        let exit_code = match in_message {
-            Some(code) => Some(code),
-            None if never_connected => Some(CURL_COULD_NOT_CONNECT),
-            None if self.is_last => output.exit_code,
-            None => None,
-        };
-
-        match exit_code {
-            Some(CURL_TIMED_OUT) => named_failure(printed).or(Some(Outcome::TimedOut)),
-            // A bad option or URL, no address, no connection, an unreadable file, or a failed TLS handshake.
+        match self.curl_exit_code(output) {
+            Some(CURL_TIMED_OUT) => Some(request_failure_in(printed).unwrap_or(Outcome::TimedOut)),
+            // A bad option or URL, no address, no connection, an unreadable file, or a failed TLS handshake. That
+            // request was not sent, but the text may also report another that was.
             Some(2 | 3 | 5..=7 | 26 | 35 | 60) => {
-                named_failure(printed).filter(|outcome| outcome.is_ambiguous()).or(Some(Outcome::NotSent))
+                Some(ambiguous_request_failure_in(printed).unwrap_or(Outcome::NotSent))
             }
-            Some(CURL_HTTP_ERROR) => named_failure(printed),
+            Some(CURL_HTTP_ERROR) => request_failure_in(printed),
             // A partial or empty response, or a failure while sending or receiving.
             Some(18 | 52 | 55 | 56 | 92) => Some(Outcome::Reset),
-            _ => match printed.split_whitespace().next_back()?.rsplit([':', '=', '}']).next()? {
-                // `-w '%{http_code}'` prints 000 if no response arrived.
-                "000" => Some(Outcome::AmbiguousError),
-                word => word.parse().ok().filter(|status| (400..=599).contains(status)).map(Outcome::Status),
-            },
+            _ => failure_in_trailing_status(printed),
         }
     }
+
+    /// The exit code of curl itself, which need not be that of the line.
+    fn curl_exit_code(&self, output: Output<'_>) -> Option<i64> {
+        let printed = output.printed();
+        let in_message =
+            printed.split_once(CURL_ERROR_PREFIX).and_then(|(_, message)| message.split(')').next()?.parse().ok());
+        if in_message.is_some() {
+            return in_message;
+        }
+        // With `-sv`, only the verbose log shows that no connection was made.
+        if printed.contains("* Failed to connect to ") && !printed.contains("* Connected to ") {
+            return Some(CURL_COULD_NOT_CONNECT);
+        }
+        if self.is_last { output.exit_code } else { None }
+    }
+}
+
+impl<'a> Output<'a> {
+    /// The header is empty if the harness wrote none.
+    fn header_and_printed(self) -> (&'a str, &'a str) {
+        if let Some(parts) = self.text.split_once("\nOutput:").or_else(|| self.text.split_once("\nStdout:")) {
+            return parts;
+        }
+        ("", self.text.strip_prefix("Output:").unwrap_or(self.text))
+    }
+
+    /// The text without the harness's header.
+    pub(in crate::import) fn printed(self) -> &'a str {
+        let (_, printed) = self.header_and_printed();
+        printed
+    }
+
+    /// A line that ends with `; echo exit=$?` always succeeds. If it prints `exit=7`, this makes it fail with that
+    /// code.
+    fn with_echoed_failure(self) -> Self {
+        if self.is_error {
+            return self;
+        }
+        match self.echoed_exit_code() {
+            None | Some(0) => self,
+            Some(code) => Self { exit_code: Some(code), is_error: true, ..self },
+        }
+    }
+
+    /// The number in a last line such as `exit=7` or `Exit code: 7`.
+    fn echoed_exit_code(self) -> Option<i64> {
+        let last_line = self.printed().trim_end().lines().next_back()?;
+        let (label, code) = last_line.rsplit_once(['=', ':', ' '])?;
+        let label = label.to_lowercase().replace([' ', '_', ':', '='], "");
+        if words::lists("exit exitcode exitstatus rc", &label) { code.parse().ok() } else { None }
+    }
+
+    /// Whether the harness or `timeout(1)` stopped the line.
+    fn has_timed_out(self) -> bool {
+        let (header, _) = self.header_and_printed();
+        // Gemini CLI's header starts with the command, which may contain any words, such as "timeout".
+        let quotes_command = header.starts_with("Command:");
+        let header_reports_timeout =
+            !quotes_command && request_failure_in(first_line(header)) == Some(Outcome::TimedOut);
+        header_reports_timeout || self.exit_code == Some(EXIT_TIMED_OUT)
+    }
+
+    /// The handle of a command that has not finished, such as `42` in `Process running with session ID 42`.
+    pub(in crate::import) fn running_handle(self) -> Option<&'a str> {
+        let (header, _) = self.header_and_printed();
+        let harness_text = if header.is_empty() { first_line(self.text) } else { header };
+        let (_, after_notice) = RUNNING_NOTICES.iter().find_map(|notice| harness_text.split_once(notice))?;
+        after_notice.split(|letter: char| !letter.is_alphanumeric() && letter != '_' && letter != '-').next()
+    }
+
+    fn was_killed(self) -> bool {
+        // A shell reports signal N as 128 + N, and Python as -N. 255 is left out, as `ssh` uses it for any failure.
+        if self.exit_code.is_some_and(|code| code < 0 || (129..255).contains(&code)) {
+            return true;
+        }
+        self.text.lines().rev().take(SIGNAL_LINES).any(|line| match line.strip_prefix("Signal: ") {
+            Some(signal) => signal != "(none)",
+            None => matches!(line.trim(), "Killed" | "Terminated"),
+        })
+    }
+}
+
+/// The transport failure or HTTP error that a text reports. Among several, the most doubtful or specific one wins.
+fn request_failure_in(text: &str) -> Option<Outcome> {
+    let failures = first_and_last_lines(text).map(read_error).filter(|reading| {
+        let is_refused_request = matches!(reading.rule, Rule::RelayedNotSent | Rule::RelayedStatus(_));
+        reading.kind == Kind::AmbiguousError || is_refused_request
+    });
+    failures.max_by_key(|reading| reading.rule).map(to_outcome)
+}
+
+fn ambiguous_request_failure_in(text: &str) -> Option<Outcome> {
+    request_failure_in(text).filter(|outcome| outcome.is_ambiguous())
+}
+
+/// Reads the status that `curl -w '%{http_code}'` prints last, as in `503`, `status=503` or `{"error":1}503`.
+fn failure_in_trailing_status(printed: &str) -> Option<Outcome> {
+    let last_word = printed.split_whitespace().next_back()?;
+    match last_word.rsplit([':', '=', '}']).next()? {
+        // No response arrived.
+        "000" => Some(Outcome::AmbiguousError),
+        status => status.parse().ok().filter(|status| (400..=599).contains(status)).map(Outcome::Status),
+    }
+}
+
+fn has_json_before_curl_error(printed: &str) -> bool {
+    printed.split_once(CURL_ERROR_PREFIX).is_some_and(|(before, _)| before.contains('}'))
+}
+
+/// Whether a failed command printed an ordinary line first. If there is only one line, that is the error.
+fn has_output_before_error(printed: &str) -> bool {
+    let mut lines = printed.lines().filter(|line| !line.trim().is_empty() && !line.starts_with("Exit code"));
+    let Some(first) = lines.next() else { return false };
+
+    // Python and Node.js may start an error with its place in the source.
+    let is_source_location = first.trim_start().starts_with("File \"") || first.starts_with("node:");
+    let starts_with_error = is_source_location
+        || read_result(first).kind.is_error()
+        || first.to_lowercase().contains("usage")
+        || says_program_did_not_start(first);
+    !starts_with_error && lines.next().is_some()
+}
+
+fn says_program_did_not_start(text: &str) -> bool {
+    first_and_last_lines(text).any(|line| read_error(line).rule == Rule::NotStarted)
+}
+
+/// The lines in which to look for a failure. Several programs share the output, so any line near an end may have one.
+pub(super) fn first_and_last_lines(text: &str) -> impl Iterator<Item = &str> {
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let head: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();
+    head.into_iter().chain(lines.rev().take(LINES_AT_EACH_END))
+}
+
+fn first_line(text: &str) -> &str {
+    text.trim_start().lines().next().unwrap_or_default()
 }

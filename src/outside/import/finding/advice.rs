@@ -7,45 +7,65 @@ use crate::evidence::history::Link;
 use crate::import::task::Task;
 use crate::import::tool_kind::ToolKind;
 
-/// What would settle a possible duplicate.
-pub(super) fn next_step(kind: FindingKind, task: &Task, link: Option<Link>) -> Option<String> {
+/// How the user can find out whether a possible duplicate is real. `None` for any other finding.
+///
+/// `weakest_link` is the least certain of the reasons why the calls were taken for one task.
+pub(super) fn how_to_settle(kind: FindingKind, task: &Task, weakest_link: Option<Link>) -> Option<String> {
     if kind != FindingKind::PossibleDuplicate {
         return None;
     }
     let place = if task.tool_kind == ToolKind::Sql { "database" } else { "service" };
     let check = format!("Check the {place} for a second effect");
-    Some(match link {
+    Some(match weakest_link {
+        // The calls may be two tasks.
         Some(Link::NewId) => format!("{check}, unless the two IDs name different tasks."),
         Some(Link::Reworded) => format!("{check}, unless the changed arguments make these two tasks."),
         Some(Link::Possible) => "Pass --task-field with an attribute or argument that identifies the task.".to_owned(),
+        // The calls are certainly one task, so only the number of effects is in doubt.
         _ if task.effect_source.is_some() => "Pass --effect to name the span that shows the write.".to_owned(),
         _ if task.is_tool => format!("{check}. If the call is safe to repeat, pass --read-tool."),
         _ => format!("{check}, or import its spans too."),
     })
 }
 
-pub(super) fn fix(kind: FindingKind, task: &Task, key: KeyBehavior) -> Option<String> {
-    let recipe = |more: &str| format!("{} {more}", recipe::SUMMARY);
-    Some(match (kind, key, task.tool_kind) {
-        (FindingKind::Missing, ..) => return None,
-        (_, KeyBehavior::Same, _) => "Make the service honour the idempotency key. retryscope probe tests that.".into(),
-        (_, KeyBehavior::Changed, _) => recipe(recipe::NEXT_STEP),
-        (.., ToolKind::Sql) => {
-            "Make the statement safe to repeat, for example with a unique constraint and an insert that skips conflicts."
+/// How to prevent a duplicate. `None` for a missing effect.
+pub(super) fn how_to_prevent(kind: FindingKind, task: &Task, key: KeyBehavior) -> Option<String> {
+    if kind == FindingKind::Missing {
+        return None;
+    }
+    Some(match key {
+        KeyBehavior::Same => "Make the service honour the idempotency key. retryscope probe tests that.".into(),
+        KeyBehavior::Changed => recipe_followed_by(recipe::NEXT_STEP),
+        KeyBehavior::None | KeyBehavior::Unknown => advice_for_keyless_task(task),
+    })
+}
+
+fn advice_for_keyless_task(task: &Task) -> String {
+    match task.tool_kind {
+        ToolKind::Sql => {
+            "Make the statement safe to repeat, for example with a unique constraint and an insert that skips \
+             conflicts."
                 .into()
         }
-        (.., ToolKind::Http) => {
-            recipe("If the API takes no Idempotency-Key header, do not retry this request when its outcome is unknown.")
-        }
-        (.., ToolKind::Command) => {
+        ToolKind::Http => recipe_followed_by(
+            "If the API takes no Idempotency-Key header, do not retry this request when its outcome is unknown.",
+        ),
+        ToolKind::Command => {
             "If this command's outcome is unknown, have the agent ask a person instead of running it again.".into()
         }
-        (.., ToolKind::Mcp) => {
-            recipe("If you cannot change the agent, put the MCP server behind retryscope guard, which holds back such a repeat.")
-        }
-        (.., ToolKind::Other) if task.is_tool => {
-            recipe(&format!("{} If an MCP server has this tool, you can also use retryscope guard.", recipe::NEXT_STEP))
-        }
-        (.., ToolKind::Other) => recipe(recipe::NEXT_STEP),
-    })
+        ToolKind::Mcp => recipe_followed_by(
+            "If you cannot change the agent, put the MCP server behind retryscope guard, which holds back \
+             such a repeat.",
+        ),
+        ToolKind::Other if task.is_tool => recipe_followed_by(&format!(
+            "{} If an MCP server has this tool, you can also use retryscope guard.",
+            recipe::NEXT_STEP
+        )),
+        ToolKind::Other => recipe_followed_by(recipe::NEXT_STEP),
+    }
+}
+
+/// The summary of how to pin a key, and then `advice`.
+fn recipe_followed_by(advice: &str) -> String {
+    format!("{} {advice}", recipe::SUMMARY)
 }

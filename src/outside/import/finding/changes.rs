@@ -10,16 +10,19 @@ use super::{ChangedArgument, FindingCall, LISTED_MAX};
 const VALUE_CHARS: usize = 80;
 /// How much of the common text is shown on each side of a difference.
 const CONTEXT_CHARS: usize = 16;
+/// A longer excerpt loses its middle.
+const EXCERPT_CHARS_MAX: usize = VALUE_CHARS + 2 * CONTEXT_CHARS;
 
-pub(super) fn between(calls: &[FindingCall]) -> Vec<ChangedArgument> {
+pub(super) fn between_consecutive(calls: &[FindingCall]) -> Vec<ChangedArgument> {
     let mut changes = Vec::new();
     for pair in calls.windows(2).filter(|pair| pair.iter().all(|call| call.arguments.is_object())) {
-        compare("", Some(&pair[0].arguments), Some(&pair[1].arguments), &mut changes);
+        collect_changes("", Some(&pair[0].arguments), Some(&pair[1].arguments), &mut changes);
     }
     changes
 }
 
-fn compare(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &mut Vec<ChangedArgument>) {
+/// Adds the differences at or below `path`, such as `customer.name`. A value is `None` if its call lacks that argument.
+fn collect_changes(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &mut Vec<ChangedArgument>) {
     if before == after || changes.len() >= LISTED_MAX {
         return;
     }
@@ -27,7 +30,7 @@ fn compare(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &
         let names: std::collections::BTreeSet<&String> = before.keys().chain(after.keys()).collect();
         for name in names {
             let path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
-            compare(&path, before.get(name), after.get(name), changes);
+            collect_changes(&path, before.get(name), after.get(name), changes);
         }
         return;
     }
@@ -41,24 +44,27 @@ fn compare(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &
     });
 }
 
-/// The part of `text` from its first to its last difference from `other`. If that is long, its two ends.
+/// The part of `text` from its first to its last difference from `other`, with some context. `...` marks each cut.
 fn differing_part(text: &[char], other: &[char]) -> Text {
-    let common_start = text.iter().zip(other).take_while(|(own, other)| own == other).count();
-    let ends = text[common_start..].iter().rev().zip(other[common_start..].iter().rev());
-    let common_end = ends.take_while(|(own, other)| own == other).count();
+    let common_prefix_chars = text.iter().zip(other).take_while(|(left, right)| left == right).count();
+    let pairs_from_end = text[common_prefix_chars..].iter().rev().zip(other[common_prefix_chars..].iter().rev());
+    let common_suffix_chars = pairs_from_end.take_while(|(left, right)| left == right).count();
 
-    let context = if text.len().max(other.len()) <= VALUE_CHARS { VALUE_CHARS } else { CONTEXT_CHARS };
-    let start = common_start.saturating_sub(context);
-    let end = text.len() - common_end.saturating_sub(context);
-    let mut part = String::from_iter(&text[start..end]);
-    if end - start > VALUE_CHARS + 2 * CONTEXT_CHARS {
-        let half = VALUE_CHARS / 2 + CONTEXT_CHARS;
-        part = format!(
-            "{}...{}",
-            String::from_iter(&text[start..start + half]),
-            String::from_iter(&text[end - half..end])
-        );
-    }
+    let are_both_short = text.len().max(other.len()) <= VALUE_CHARS;
+    let (start, end) = if are_both_short {
+        (0, text.len())
+    } else {
+        (
+            common_prefix_chars.saturating_sub(CONTEXT_CHARS),
+            text.len() - common_suffix_chars.saturating_sub(CONTEXT_CHARS),
+        )
+    };
+    let part = if end - start <= EXCERPT_CHARS_MAX {
+        String::from_iter(&text[start..end])
+    } else {
+        let half = EXCERPT_CHARS_MAX / 2;
+        format!("{}...{}", String::from_iter(&text[start..start + half]), String::from_iter(&text[end - half..end]))
+    };
 
     let ellipsis = |is_cut| if is_cut { "..." } else { "" };
     let part = part.replace('\n', r"\n").replace('\t', r"\t");

@@ -1,0 +1,170 @@
+//! Judges the deliveries for which the log shows no effect. A *delivery* is one arrival of a call at the service.
+//!
+//! Suppose that a delivery has status 201, and no write in the log. What that means depends on the task's [`Source`]:
+//!
+//! - `Observed`: the log shows the task's writes, so the lack of one is evidence. The delivery may be a *replay*, in
+//!   which the service repeats an earlier result and has no effect.
+//! - `Inferred`: the log shows no writes at all, so the status is the best evidence. The delivery counts as an effect,
+//!   unless the service may have recognised it as a repeat.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use retryscope_core::model::number::counted;
+
+use super::{Coverage, has_certain_or_uncertain_effects};
+use crate::evidence::{Outcome, Source};
+use crate::import::access::Access;
+use crate::import::failure;
+use crate::import::task::{Call, Delivery, Key, Task, is_success};
+
+/// What a delivery without a logged effect is taken to have done.
+enum Judgement {
+    NoEffect,
+    Effect,
+    Uncertain,
+    /// It repeated a request that is safe to repeat, such as a `PUT`.
+    IdempotentRepeat,
+    /// The service seems to have deduplicated it. The user is told of this assumption.
+    PresumedReplay,
+}
+
+/// Completes the effects of a task's deliveries, and sets the task's number of uncertain effects.
+pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Coverage) {
+    // First, go through the deliveries that already have an effect.
+    let mut known_effects = KnownEffects::default();
+    for call in &mut task.calls {
+        for delivery in call.deliveries.iter_mut().filter(|delivery| !delivery.effects.is_empty()) {
+            // A second effect under one key needs better evidence than a status code.
+            if delivery.source == Some(Source::Inferred) && known_effects.has_key(&call.key) {
+                delivery.effects.clear();
+                delivery.uncertain_effects += 1;
+            }
+            known_effects.add(&call.key);
+        }
+    }
+
+    // Then judge the others.
+    let mut presumed_replays = 0_usize;
+    for call in &mut task.calls {
+        let delivery_count = call.deliveries.len();
+        let client_status = call.late_response.or(call.end).and_then(|end| end.outcome.status());
+        for delivery in call.deliveries.iter_mut().filter(|delivery| !has_certain_or_uncertain_effects(delivery)) {
+            delivery.is_replay |= delivery.is_replayed_downstream;
+            if delivery.is_replay {
+                continue;
+            }
+
+            // With several deliveries, the log does not say which one sent the status that the client received.
+            let status = if delivery_count == 1 { delivery.status.or(client_status) } else { delivery.status };
+            let judgement = if status.is_some_and(is_success) {
+                judge_success(delivery, &call.key, task.access, source, &known_effects)
+            } else {
+                judge_failure(status, delivery_count, source)
+            };
+            match judgement {
+                Judgement::NoEffect => {}
+                Judgement::Effect => {
+                    let effect_at = delivery.responded_at.unwrap_or(delivery.arrived_at);
+                    delivery.effects.push(effect_at);
+                    known_effects.add(&call.key);
+                }
+                Judgement::Uncertain => delivery.uncertain_effects = 1,
+                Judgement::IdempotentRepeat => delivery.is_replay = true,
+                Judgement::PresumedReplay => {
+                    delivery.is_replay = true;
+                    presumed_replays += 1;
+                }
+            }
+        }
+    }
+
+    let in_unlogged_deliveries = task.calls.iter().filter(|call| may_have_arrived_unlogged(call, coverage)).count();
+    let in_logged_deliveries: usize = task.deliveries().map(|delivery| delivery.uncertain_effects).sum();
+    task.uncertain_effects = in_unlogged_deliveries + in_logged_deliveries;
+    if !known_effects.has_any && task.deliveries().any(|delivery| delivery.is_replay) {
+        // A replay implies an earlier effect, which is not in the log.
+        task.uncertain_effects = task.uncertain_effects.max(1);
+    }
+    if presumed_replays > 0 {
+        let requests = counted(presumed_replays, "repeated request");
+        task.note(format!("{requests} succeeded without a write. The service is assumed to have deduplicated."));
+    }
+}
+
+fn judge_success(
+    delivery: &Delivery,
+    key: &Key,
+    access: Access,
+    source: Source,
+    known_effects: &KnownEffects,
+) -> Judgement {
+    // Without another effect, there is nothing to replay.
+    if !known_effects.has_any {
+        return match source {
+            Source::Observed => Judgement::NoEffect,
+            Source::Inferred => Judgement::Effect,
+        };
+    }
+
+    let is_idempotent = access == Access::Idempotent;
+    // A service can recognise a repeat by its key, or by finding the first result in its database.
+    let may_be_recognised = known_effects.has_key(key) || delivery.has_reads;
+    // A message may be redelivered on purpose, so its consumer may deduplicate too.
+    let is_message = delivery.consumer.is_some();
+    match source {
+        Source::Observed if is_idempotent || may_be_recognised => Judgement::PresumedReplay,
+        Source::Observed => Judgement::Uncertain,
+        Source::Inferred if is_idempotent => Judgement::IdempotentRepeat,
+        Source::Inferred if may_be_recognised || is_message => Judgement::Uncertain,
+        Source::Inferred => Judgement::Effect,
+    }
+}
+
+/// Judges a delivery whose status is unknown or not a success. Its call has `delivery_count` deliveries in all.
+fn judge_failure(status: Option<u16>, delivery_count: usize, source: Source) -> Judgement {
+    // If the delivery had written, the log would show that.
+    if source == Source::Observed {
+        return Judgement::NoEffect;
+    }
+    let may_have_effect = match status {
+        // A redirect may lead to the result, or to a login page. It raises doubt only as the call's sole delivery.
+        Some(301 | 302) => delivery_count == 1,
+        Some(status) => !failure::is_rejection(status),
+        None => true,
+    };
+    if may_have_effect { Judgement::Uncertain } else { Judgement::NoEffect }
+}
+
+/// Whether a call has no delivery in the log, but may still have reached the service.
+fn may_have_arrived_unlogged(call: &Call, coverage: Coverage) -> bool {
+    if !call.deliveries.is_empty() {
+        return false;
+    }
+    match call.client_view().outcome {
+        // A trace is sampled as a whole. So within one trace, a timed-out call without a server span was lost.
+        Outcome::Ambiguous => !coverage.has_one_trace,
+        outcome => outcome.looks_successful(),
+    }
+}
+
+/// Whether a task has taken effect, and under which idempotency keys.
+#[derive(Default)]
+struct KnownEffects {
+    /// True after any effect, even one whose call has no key.
+    has_any: bool,
+    keys: HashSet<Arc<str>>,
+}
+
+impl KnownEffects {
+    fn add(&mut self, key: &Key) {
+        self.has_any = true;
+        if let Key::Known(key) = key {
+            self.keys.insert(Arc::clone(key));
+        }
+    }
+
+    fn has_key(&self, key: &Key) -> bool {
+        key.text().is_some_and(|key| self.keys.contains(key))
+    }
+}
