@@ -6,15 +6,18 @@ use std::path::{Path, PathBuf};
 
 use retryscope_core::model::{Text, text};
 
-/// Creates the first free name among `run.json` (number 1), `run-2.json`, `run-3.json` and so on.
+/// Creates a file with this text under the first free name. For the path `run.json` and the numbers `1..=3`, it tries
+/// `run.json`, `run-2.json` and `run-3.json`.
 pub fn numbered(path: &Path, numbers: impl IntoIterator<Item = u32>, text: &str) -> io::Result<(PathBuf, File)> {
     let extension = path.extension().map_or_else(String::new, |extension| format!(".{}", extension.to_string_lossy()));
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-    for n in numbers {
-        let path = if n == 1 { path.to_owned() } else { path.with_file_name(format!("{stem}-{n}{extension}")) };
-        match new_file(&path, text) {
+    for number in numbers {
+        let candidate =
+            if number == 1 { path.to_owned() } else { path.with_file_name(format!("{stem}-{number}{extension}")) };
+        match new_file(&candidate, text) {
+            Ok(file) => return Ok((candidate, file)),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-            done => return done.map(|file| (path, file)),
+            Err(error) => return Err(error),
         }
     }
     Err(io::ErrorKind::AlreadyExists.into())

@@ -4,13 +4,13 @@
 //!
 //! | Term | Meaning |
 //! |---|---|
-//! | request | One `tools/call` message from the client. It is [`Pending`] until it has a reply. |
+//! | request | One `tools/call` message from the client. It is *pending* until it has a reply. |
 //! | call | One operation in the journal, which all guards share. Several requests can wait for one call. |
-//! | send | One message to the server, named by a [`Ticket`]. Only `--trust-keys` or a continued call makes two. |
+//! | send | One message to the server, named by a [`Ticket`]. A call may be sent again, as with `--trust-keys`. |
 //! | attempt | The number of a request among those of its call. Only the reply to the latest attempt counts as seen. |
 //! | binding | The link from a request to the call that it waits for. See [`Binding`]. |
 //! | receipt | What the client learns from a reply. It is recorded once the reply is written. See [`Receipt`]. |
-//! | doubt | An earlier call that a request may repeat. An [`Obstacle`] adds the text that a warning quotes. |
+//! | unguarded write | A write that the proxy passes on without a check, such as a call to an idempotent tool. |
 //!
 //! # Example
 //!
@@ -20,8 +20,8 @@
 //!    Request 1 is bound to call 7 as its sender.
 //! 2. The client cancels request 1 at its timeout. [`Coordinator::cancel`] drops the request and records that the
 //!    client gave up. The server is not told, so call 7 keeps running.
-//! 3. Request 2 has the same arguments. `submit` finds call 7, and the rule for sharing allows a join. Request 2 is
-//!    bound to call 7 as attempt 2, and nothing is sent.
+//! 3. Request 2 has the same arguments. `submit` finds that call 7 is still running. Request 2 *joins* it: the
+//!    request is bound to call 7 as attempt 2, and nothing is sent.
 //! 4. The server responds. [`Coordinator::finish`] records the success and returns [`Action::Reply`] for request 2.
 //! 5. The proxy writes the reply and passes its receipt to [`Coordinator::confirm`]. Call 7 now counts as seen, so a
 //!    third request with those arguments is a new email.
@@ -45,7 +45,8 @@ use std::collections::VecDeque;
 
 use self::admission::Step;
 use self::binding::{Binding, Role};
-use self::interface::Content;
+use self::delivery::EndedRequest;
+use self::interface::ReplyContent;
 pub(super) use self::interface::{Action, Answer, Citation, Obstacle, Reason, Receipt, Settings, TaskEnd, Ticket};
 pub(super) use self::resolution::SubjectStatus;
 use super::decision::Call;
@@ -54,24 +55,29 @@ use super::store::{self, Durability, Store, Table, Target, Update};
 
 /// A request without a reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Pending<M> {
+struct PendingRequest<M> {
     id: String,
     message: M,
     call: Call,
-    /// When the client is presumed to give up. 0 once it has left.
+    /// When the client is presumed to give up. A disconnection moves this time into the past.
     deadline: Timestamp,
+    /// Whether the passing of the deadline has been handled, so that the journal is updated only once.
     is_past_deadline: bool,
-    /// `None` until it is sent or joins a call.
+    /// `None` until the request is sent or joins a call.
     binding: Option<Binding>,
 }
 
-impl<M> Pending<M> {
+impl<M> PendingRequest<M> {
     fn is_bound_to(&self, call: CallId) -> bool {
         self.binding.is_some_and(|binding| binding.ticket.call == call)
     }
 
-    fn reply(self, answer: Answer, content: Content) -> Action<M> {
-        let receipt = Receipt { request: self.id, deadline: self.deadline, content };
+    fn has_role(&self, role: Role) -> bool {
+        self.binding.is_some_and(|binding| binding.role == role)
+    }
+
+    fn into_reply(self, answer: Answer, content: ReplyContent) -> Action<M> {
+        let receipt = Receipt { request_id: self.id, deadline: self.deadline, content };
         Action::Reply { message: self.message, answer, receipt }
     }
 }
@@ -79,13 +85,14 @@ impl<M> Pending<M> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Coordinator<M> {
     settings: Settings,
-    pending: Vec<Pending<M>>,
-    /// The latest replies with their times, in case a cancellation shows that the client did not read one.
-    receipts: VecDeque<(Receipt, Timestamp)>,
-    /// Updates that the journal could not take. No call is admitted until it has.
+    pending: Vec<PendingRequest<M>>,
+    /// The requests that ended last, in case a cancellation shows that the client did not read a reply.
+    ended_requests: VecDeque<EndedRequest>,
+    /// Updates that could not be committed, for example because the disk was full. Every transaction starts with them,
+    /// so no request is sent until they are in the journal.
     backlog: Vec<Update>,
-    /// Whether the journal has yet to learn that an unguarded write, as to an idempotent tool, was sent or has ended.
-    has_unrecorded_write: bool,
+    /// Whether the journal has yet to learn that an unguarded write was sent or has ended.
+    has_unrecorded_unguarded_write: bool,
 }
 
 impl<M: Clone> Coordinator<M> {
@@ -93,9 +100,9 @@ impl<M: Clone> Coordinator<M> {
         Self {
             settings,
             pending: Vec::new(),
-            receipts: VecDeque::new(),
+            ended_requests: VecDeque::new(),
             backlog: Vec::new(),
-            has_unrecorded_write: false,
+            has_unrecorded_unguarded_write: false,
         }
     }
 
@@ -108,7 +115,7 @@ impl<M: Clone> Coordinator<M> {
         self.pending.iter().filter(move |pending| pending.is_bound_to(call)).map(|pending| &pending.message)
     }
 
-    /// Takes a new request with the JSON-RPC id `id`.
+    /// Takes a new request with the JSON-RPC id `id`. Returns `None` if the request has to wait.
     pub(super) fn submit(
         &mut self,
         store: &mut impl Store,
@@ -118,44 +125,52 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) -> Option<Action<M>> {
         let deadline = call.arrived_at + self.settings.client_timeout;
-        self.advance(store, Pending { id, message, call, deadline, is_past_deadline: false, binding: None }, now)
+        let pending = PendingRequest { id, message, call, deadline, is_past_deadline: false, binding: None };
+        self.advance(store, pending, now)
     }
 
     /// Reconsiders the waiting requests. Time, another process or a person may have changed their situation.
     pub(super) fn poll(&mut self, store: &mut impl Store, now: Timestamp) -> Vec<Action<M>> {
-        self.pass_deadlines(store, now);
+        self.note_passed_deadlines(store, now);
         std::mem::take(&mut self.pending).into_iter().filter_map(|pending| self.advance(store, pending, now)).collect()
     }
 
-    fn advance(&mut self, store: &mut impl Store, mut pending: Pending<M>, now: Timestamp) -> Option<Action<M>> {
-        let settings = self.settings;
-        let step = match pending.binding {
+    /// Takes a request one step further. Puts it into `self.pending` unless that step is its reply.
+    fn advance(&mut self, store: &mut impl Store, mut pending: PendingRequest<M>, now: Timestamp) -> Option<Action<M>> {
+        if pending.has_role(Role::Sender) {
             // The server has this request, and `finish` will handle its response.
-            Some(Binding { role: Role::Sender, .. }) => Ok(Step::Wait),
-            _ => {
-                self.transaction(store, Durability::PowerLoss, |table| admission::step(table, &pending, settings, now))
+            self.pending.push(pending);
+            return None;
+        }
+
+        let settings = self.settings;
+        let committed = self
+            .transaction(store, Durability::PowerLoss, |table| admission::next_step(table, &pending, settings, now));
+        let step = match committed {
+            Ok(step) => step,
+            // If the journal fails, a request that already waits for a call goes on waiting. Any other is refused.
+            Err(_) if pending.binding.is_some() => Step::Wait,
+            Err(error) => Step::Reply(Answer::Unavailable(error.to_string()), ReplyContent::Nothing),
+        };
+
+        let action = match step {
+            Step::Reply(answer, content) => return Some(pending.into_reply(answer, content)),
+            Step::Wait => None,
+            Step::Join(binding) => {
+                pending.binding = Some(binding);
+                None
+            }
+            Step::Send { binding, arguments, key } => {
+                pending.binding = Some(binding);
+                Some(Action::Send { message: pending.message.clone(), ticket: binding.ticket, arguments, key })
             }
         };
-        let mut action = None;
-        match step {
-            Ok(Step::Reply(answer, content)) => return Some(pending.reply(answer, content)),
-            // The journal has failed. A request that already waits for a call goes on waiting instead.
-            Err(error) if pending.binding.is_none() => {
-                return Some(pending.reply(Answer::Unavailable(error.to_string()), Content::Nothing));
-            }
-            Ok(Step::Wait) | Err(_) => {}
-            Ok(Step::Join(binding)) => pending.binding = Some(binding),
-            Ok(Step::Send { binding, arguments, key }) => {
-                pending.binding = Some(binding);
-                action =
-                    Some(Action::Send { message: pending.message.clone(), ticket: binding.ticket, arguments, key });
-            }
-        }
         self.pending.push(pending);
         action
     }
 
-    /// Takes the response to a send, or `None` if there will be none. The client gets it even if the journal fails.
+    /// Records the end of a send, and returns the replies to the requests that waited for it, even if the journal
+    /// fails. `response` is `None` if there will be none, for example because the server has exited.
     pub(super) fn finish(
         &mut self,
         store: &mut impl Store,
@@ -165,15 +180,16 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) -> Vec<Action<M>> {
         let state = outcome.state();
+        // Not every waiting request may get the response. But any of them may be told that no response will come.
         let is_answered = |binding: Binding| {
-            binding.is_ended_by(ticket, state) && (response.is_none() || binding.takes_response(state))
+            binding.is_wait_ended_by(ticket, state) && (response.is_none() || binding.may_get_response(state))
         };
         let answered: Vec<_> =
             self.pending.extract_if(.., |pending| pending.binding.is_some_and(is_answered)).collect();
 
-        // The next poll decides anew on the requests that may not take the response.
+        // A sender that may not get its response stays pending. Its new role makes the next poll decide on it again.
         for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
-            if binding.role == Role::Sender && binding.is_ended_by(ticket, state) {
+            if binding.role == Role::Sender && binding.is_wait_ended_by(ticket, state) {
                 binding.role = Role::FormerSender;
             }
         }
@@ -182,7 +198,7 @@ impl<M: Clone> Coordinator<M> {
         let is_awaited = answered.iter().any(|pending| now < pending.deadline);
         let durability = if is_awaited { Durability::ProcessCrash } else { Durability::PowerLoss };
         let update = Update::of_call(ticket.call, Change::Finish { send: Some(ticket.send), outcome });
-        self.record(store, durability, [Update { response: response.map(str::to_owned), ..update }]);
+        self.commit_or_queue(store, durability, [Update { response: response.map(str::to_owned), ..update }]);
 
         let mut replies = Vec::new();
         for pending in answered {
@@ -192,38 +208,47 @@ impl<M: Clone> Coordinator<M> {
                 Some(response) => Answer::Joined(binding.citation(), response.to_owned()),
                 None => Answer::NoResponse(binding.citation()),
             };
-            replies.push(pending.reply(answer, binding.content(state)));
+            replies.push(pending.into_reply(answer, binding.reply_content(state)));
         }
         replies
     }
 
-    /// Records that a write which is not guarded is about to be sent, or has ended.
+    /// Records that an unguarded write is about to be sent, or has ended. That write may undo earlier calls, so their
+    /// stored results become out of date.
     pub(super) fn note_other_write(&mut self, store: &mut impl Store) {
-        self.has_unrecorded_write = true;
-        self.record(store, Durability::PowerLoss, []);
+        self.has_unrecorded_unguarded_write = true;
+        self.commit_or_queue(store, Durability::PowerLoss, []);
     }
 
-    /// Records that a write which is not guarded has succeeded.
+    /// Records that an unguarded write has succeeded, which may have fixed the cause of an earlier error. For example,
+    /// after "create folder" succeeds, the repeat of a failed "write file" needs no warning.
     pub(super) fn note_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
         let change = Change::LaterWrite { directory: Some(self.settings.client.directory), sent_at };
-        self.record_unless_behind(store, Update::new(Target::Held, change));
+        self.commit_unless_backlogged(store, Update::new(Target::Held, change));
     }
 
     /// Drops the update if there is a backlog, which a client could otherwise grow without limit, as by polling a task.
     /// Use it only for updates whose loss makes the guard more cautious.
-    fn record_unless_behind(&mut self, store: &mut impl Store, update: Update) {
+    fn commit_unless_backlogged(&mut self, store: &mut impl Store, update: Update) {
         if self.backlog.is_empty() {
-            self.record(store, Durability::ProcessCrash, [update]);
+            self.commit_or_queue(store, Durability::ProcessCrash, [update]);
         }
     }
 
-    fn record(&mut self, store: &mut impl Store, durability: Durability, updates: impl IntoIterator<Item = Update>) {
+    /// Commits the updates. If the journal fails, they stay in the backlog for the next transaction.
+    fn commit_or_queue(
+        &mut self,
+        store: &mut impl Store,
+        durability: Durability,
+        updates: impl IntoIterator<Item = Update>,
+    ) {
         self.backlog.extend(updates);
-        if !self.backlog.is_empty() || self.has_unrecorded_write {
+        if !self.backlog.is_empty() || self.has_unrecorded_unguarded_write {
             _ = self.transaction(store, durability, |_| Ok(()));
         }
     }
 
+    /// Writes everything that the journal has missed, and then runs `work`, in one transaction.
     fn transaction<T>(
         &mut self,
         store: &mut impl Store,
@@ -231,14 +256,14 @@ impl<M: Clone> Coordinator<M> {
         work: impl FnOnce(&mut dyn Table) -> store::Result<T>,
     ) -> store::Result<T> {
         let result = store.transaction(durability, |table| {
-            if self.has_unrecorded_write {
+            if self.has_unrecorded_unguarded_write {
                 table.supersede_all_but(None)?;
             }
             self.backlog.iter().try_for_each(|update| table.update(update))?;
             work(table)
         })?;
         self.backlog.clear();
-        self.has_unrecorded_write = false;
+        self.has_unrecorded_unguarded_write = false;
         Ok(result)
     }
 }

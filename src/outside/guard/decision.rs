@@ -1,14 +1,25 @@
-//! Decides what to do with a call, from the earlier calls to the same tool. This is the table in
-//! `docs/reference/guard.md`.
+//! Decides whether a new tool call is safe to send, given the earlier calls to the same tool. [`Case::decide`]
+//! implements the table in `docs/reference/guard.md`.
+//!
+//! A *repeat* is a call of the same operation: it has the same arguments, apart from the idempotency key. With
+//! `--identity`, the user names the arguments that count, and says that each operation may run only once. To *withhold*
+//! a call is to answer it with a warning instead of sending it. A *task* is MCP's background job.
 //!
 //! | An earlier call is | If |
 //! |---|---|
 //! | awaited | a client still waits for its result |
 //! | seen | its result reached the client before the new call arrived |
-//! | held | its response left a doubt, so that a repeat within a time limit gets one warning |
-//! | foreign | it was made with other environment variables |
+//! | on hold | its response may cause a retry, as an error does, and its `held_until` time has not passed |
+//! | foreign | it was made with other environment variables, so perhaps for another account |
 //!
-//! To *withhold* a call is to answer it with a warning instead of sending it.
+//! For example, call 7 emails "Hello" to Ada, and its client times out. The next call gets this decision:
+//!
+//! | Call 7 | "Hello" again | "Hi", which may be a rewording |
+//! |---|---|---|
+//! | is still running | `Join` | `Wait`, and then `Withhold` |
+//! | has succeeded, but is not seen | `Replay` | `Withhold` |
+//! | has an unknown outcome | `Refuse` | `Withhold` |
+//! | has succeeded, and a retry has already got the result | `Forward` | `Forward` |
 
 mod sharing;
 #[cfg(test)]
@@ -18,7 +29,249 @@ pub(super) use self::sharing::input_digests;
 use self::sharing::may_share;
 use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
-/// A call to a guarded tool.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Decision {
+    /// Send the call as a new write. Usually both fields are `None`.
+    Forward {
+        /// An earlier call of the same operation that had no effect. The new call inherits its key.
+        continued: Option<CallId>,
+        /// An earlier call of the same operation that returned a result such as "Still running". The model has had a
+        /// warning and calls again, so it is polling.
+        polled: Option<CallId>,
+    },
+    /// Send the earlier call's arguments again, under its key.
+    Resend(CallId, Sharing),
+    /// Wait for the end of a running call.
+    Join(CallId, Sharing),
+    /// Return the stored result.
+    Replay(CallId),
+    /// Answer that this call of the same operation has an unknown outcome, which a person must resolve.
+    Refuse(CallId),
+    /// Answer with a warning about these calls.
+    Withhold(Vec<Doubt>),
+    /// Decide again later.
+    Wait,
+}
+
+/// A new call to decide on, with its client and the options that apply.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Case<'a> {
+    pub(super) call: &'a Call,
+    pub(super) client: Client,
+    pub(super) policy: Policy,
+    /// Whether there is time to wait for the end of another call.
+    pub(super) can_wait: bool,
+    /// The earlier call that this request has been waiting for, if it is decided a second time.
+    pub(super) awaited_call: Option<CallId>,
+}
+
+impl Case<'_> {
+    /// `earlier_calls` must be sorted from the oldest to the latest.
+    pub(super) fn decide(&self, earlier_calls: &[Earlier]) -> Decision {
+        // First, a call of the same operation may have a result to share, or may forbid a repeat. The latest is tried
+        // first, but foreign calls go last, because their results cannot be shared.
+        let mut same_operation: Vec<_> = earlier_calls
+            .iter()
+            .rev()
+            .filter(|earlier| self.relation(earlier) == Some(Relation::SameOperation))
+            .collect();
+        same_operation.sort_by_key(|earlier| self.is_foreign(&earlier.record));
+        if let Some(decision) = same_operation.iter().find_map(|earlier| self.decide_repeat(earlier)) {
+            return decision;
+        }
+
+        // Otherwise, any call that this one may be a retry of is a reason to wait or to warn.
+        let mut doubts = Vec::new();
+        for earlier in earlier_calls {
+            let Some(doubt) = self.reason_to_withhold(earlier) else { continue };
+            // The running call's result may remove the doubt, or the warning can quote it. A result from another
+            // directory is never quoted.
+            let is_worth_waiting = earlier.state == State::Running && doubt.relation != Relation::OtherDirectory;
+            if self.can_wait && is_worth_waiting {
+                return Decision::Wait;
+            }
+            doubts.push(doubt);
+        }
+        if !doubts.is_empty() {
+            return Decision::Withhold(doubts);
+        }
+
+        // Nothing holds the call back.
+        let continued = same_operation.iter().find(|earlier| self.continues(earlier));
+        let latest = same_operation.iter().max_by_key(|earlier| earlier.record.id);
+        let polled = latest.filter(|earlier| earlier.state == State::Accepted && self.is_on_hold(&earlier.record));
+        Decision::Forward {
+            continued: continued.map(|earlier| earlier.record.id),
+            polled: polled.map(|earlier| earlier.record.id),
+        }
+    }
+
+    /// Returns `None` if the new call cannot be a retry of `earlier`.
+    fn relation(&self, earlier: &Earlier) -> Option<Relation> {
+        let record = &earlier.record;
+        // A client in another environment that still waits for its call is not retrying it here.
+        let is_in_progress = earlier.is_awaited && matches!(earlier.state, State::Running | State::Task);
+        if is_in_progress && !self.call.may_run_only_once() && self.is_foreign(record) {
+            return None;
+        }
+
+        let is_same_directory = record.is_from(self.client.directory);
+        if self.call.is_same_operation(record) {
+            return Some(if is_same_directory { Relation::SameOperation } else { Relation::OtherDirectory });
+        }
+        // Other arguments may be a rewording, unless `--identity` has told the two calls apart.
+        let has_other_identity = self.call.identity.is_some() && record.identity.is_some();
+        if is_same_directory && !has_other_identity { Some(Relation::SameTool) } else { None }
+    }
+
+    /// Decides on a repeat of `earlier`. Returns `None` if `earlier` neither answers nor forbids the repeat, which may
+    /// then still need a warning.
+    fn decide_repeat(&self, earlier: &Earlier) -> Option<Decision> {
+        let record = &earlier.record;
+        let may_share = may_share(self.call, &self.client, earlier);
+        let is_foreign = self.is_foreign(record);
+
+        // With `--trust-keys`, the server is trusted to recognise a repeat, so a call without a result is sent again.
+        let is_unknown = earlier.state == State::Unknown;
+        let is_running_unawaited = earlier.state == State::Running && !earlier.is_awaited;
+        let can_resend = self.policy.trust_keys && !is_foreign && record.key.is_some() && self.call.key.is_some();
+        if can_resend && (is_unknown || is_running_unawaited) {
+            // A client that repeats the key itself asks for the first call's result, and would get it without a guard.
+            let has_same_key = self.call.key == record.key;
+            return Some(Decision::Resend(record.id, Sharing::allowed_if(may_share || has_same_key)));
+        }
+
+        // An overdue call still has the state `Running` if its client timed out without cancelling. The repeat shows
+        // that this client has given up, so the outcome counts as unknown.
+        let is_overdue = is_running_unawaited && self.call.arrived_at >= record.overdue_at;
+        if is_unknown || is_overdue {
+            return Some(Decision::Refuse(record.id));
+        }
+
+        if earlier.state == State::Running && !is_foreign {
+            return Some(Decision::Join(record.id, Sharing::allowed_if(may_share)));
+        }
+        if may_share { self.decide_replay(earlier) } else { None }
+    }
+
+    /// Decides on a repeat that may share the response of `earlier`. Returns `None` if no replay is called for.
+    fn decide_replay(&self, earlier: &Earlier) -> Option<Decision> {
+        let record = &earlier.record;
+        if earlier.state == State::Task {
+            // The stored response is the task's handle, with which the client can poll for the result.
+            return Some(Decision::Replay(record.id));
+        }
+
+        let means_new_write = self.has_seen(record) && !self.call.may_run_only_once();
+        if !earlier.state.has_result() || means_new_write {
+            return None;
+        }
+        if self.is_awaited_by_other_request(earlier) {
+            // The result is being delivered, so the journal does not yet show whether the client had seen it.
+            return Some(Decision::Wait);
+        }
+        Some(Decision::Replay(record.id))
+    }
+
+    fn reason_to_withhold(&self, earlier: &Earlier) -> Option<Doubt> {
+        if !earlier.state.may_have_effect() {
+            return None;
+        }
+        let relation = self.relation(earlier)?;
+        let release = self.withheld_until(earlier, relation)?;
+        Some(Doubt { call: earlier.record.id, relation, release })
+    }
+
+    /// What must happen before the new call is sent. Returns `None` if `earlier` does not hold it back.
+    fn withheld_until(&self, earlier: &Earlier, relation: Relation) -> Option<Release> {
+        let record = &earlier.record;
+        // If a person has already confirmed the effect, there is nothing left to resolve.
+        let is_confirmed = earlier.state == State::Applied;
+        if relation.is_repeat() && self.call.may_run_only_once() {
+            return Some(if is_confirmed { Release::Never } else { Release::Resolution });
+        }
+
+        let is_in_doubt = self.is_outcome_in_doubt(earlier, relation);
+        if self.policy.is_strict && is_in_doubt && !is_confirmed {
+            return Some(Release::Resolution);
+        }
+
+        let is_same_operation = relation == Relation::SameOperation;
+        if is_same_operation && earlier.is_running(self.call.arrived_at) {
+            return Some(Release::End);
+        }
+
+        let needs_warning = is_in_doubt || (is_same_operation && self.repeat_needs_warning(record));
+        if needs_warning && !record.has_warned(self.client, relation.is_repeat(), self.call.arrived_at) {
+            return Some(Release::Warning);
+        }
+        None
+    }
+
+    /// Whether the client was left without the outcome of `earlier`, as after a timeout, and so may be retrying it.
+    fn is_outcome_in_doubt(&self, earlier: &Earlier, relation: Relation) -> bool {
+        let record = &earlier.record;
+        if matches!(earlier.state, State::Unknown | State::Stopped) {
+            return true;
+        }
+        if earlier.state.is_suspect() {
+            // A response such as "Error executing tool send" may hide a timeout. That always matters to a repeat. It
+            // matters to other calls until the end of the hold, which starts when the response is delivered.
+            let was_delivered = record.held_until.is_some();
+            return relation.is_repeat() || !was_delivered || self.is_on_hold(record);
+        }
+
+        let stopped_waiting_without_result = !self.is_awaited_by_other_request(earlier) && record.seen_at.is_none();
+        let gave_up = record.was_abandoned || stopped_waiting_without_result;
+        gave_up && !self.has_seen(record)
+    }
+
+    /// Whether a repeat needs a warning, even if the earlier call's outcome is not in doubt.
+    fn repeat_needs_warning(&self, earlier: &Record) -> bool {
+        if self.has_seen(earlier) {
+            self.is_on_hold(earlier)
+        } else {
+            // The result was still on its way when the repeat arrived. That matters only in the same environment.
+            !self.is_foreign(earlier)
+        }
+    }
+
+    /// Whether the new call takes over from `earlier`, a call of the same operation that had no effect.
+    fn continues(&self, earlier: &Earlier) -> bool {
+        let record = &earlier.record;
+        if !matches!(earlier.state, State::NeedsInput | State::NotApplied) {
+            return false;
+        }
+        if !self.is_foreign(record) {
+            return true;
+        }
+
+        // A foreign call may be this client's own, from before a restart or an upgrade. It can pass on only its key.
+        let may_still_reach_service = earlier.state == State::NotApplied;
+        let may_predate_upgrade = record.environment.is_none();
+        record.key.is_some() && (may_still_reach_service || may_predate_upgrade)
+    }
+
+    /// The request that is being decided may itself have joined `earlier`. Its own wait does not count, so that it
+    /// never waits for its own reply, and gets the same decision as its repeat would.
+    fn is_awaited_by_other_request(&self, earlier: &Earlier) -> bool {
+        earlier.is_awaited && self.awaited_call != Some(earlier.record.id)
+    }
+
+    fn is_foreign(&self, record: &Record) -> bool {
+        !record.has_environment(&self.client.environment)
+    }
+
+    fn has_seen(&self, record: &Record) -> bool {
+        record.seen_at.is_some_and(|at| at <= self.call.arrived_at)
+    }
+
+    fn is_on_hold(&self, record: &Record) -> bool {
+        record.held_until.is_some_and(|until| self.call.arrived_at < until)
+    }
+}
+
+/// A new call to a guarded tool.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Call {
     pub(super) tool: String,
@@ -32,22 +285,29 @@ pub(super) struct Call {
     pub(super) inputs: Option<String>,
     /// The client's key or else `new_key`, as JSON. `None` if the tool takes no key.
     pub(super) key: Option<String>,
-    /// A key that was never used.
+    /// A fresh key that the guard has generated.
     pub(super) new_key: Option<String>,
-    /// The client made the call without knowing anything that was sent to it later.
+    /// When the request reached the guard. A result or a warning delivered after this time cannot have influenced it.
     pub(super) arrived_at: Timestamp,
 }
 
 impl Call {
+    const fn may_run_only_once(&self) -> bool {
+        self.identity.is_some()
+    }
+
     fn is_same_operation(&self, earlier: &Record) -> bool {
-        // Equal arguments have another identity if `--identity` has changed since.
-        self.operation == earlier.operation || (self.identity.is_some() && self.identity == earlier.identity)
+        let has_same_identity = self.identity.is_some() && self.identity == earlier.identity;
+        // Equal arguments always count, because the user may have changed `--identity` between the two calls.
+        has_same_identity || self.operation == earlier.operation
     }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Policy {
+    /// `--trust-keys`: a retry may be sent under the first call's idempotency key.
     pub(super) trust_keys: bool,
+    /// `--strict`: an outcome that is in doubt needs a person, not just a warning.
     pub(super) is_strict: bool,
 }
 
@@ -55,38 +315,24 @@ pub(super) struct Policy {
 #[derive(Clone, Debug)]
 pub(super) struct Earlier {
     pub(super) record: Record,
+    /// The current state. Unlike `record.state`, it is `Unknown` for a running call whose guard has died.
     pub(super) state: State,
     pub(super) is_awaited: bool,
 }
 
 impl Earlier {
-    /// The guard only learns from the client's polls that a task has ended. So a task counts as running only while
-    /// it is new or the client follows it.
     fn is_running(&self, now: Timestamp) -> bool {
-        let is_followed = self.is_awaited || now < self.record.started_at + REPLAY_PERIOD;
-        self.state == State::Running || (self.state == State::Task && is_followed && !self.record.has_dead_task(now))
+        match self.state {
+            State::Running => true,
+            // The guard learns only from the client's polls that a task has ended. So a task counts as running only
+            // while the client polls it, or while it is recent.
+            State::Task => {
+                let is_polled_or_recent = self.is_awaited || now < self.record.started_at + REPLAY_PERIOD;
+                is_polled_or_recent && !self.record.has_dead_task(now)
+            }
+            _ => false,
+        }
     }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Decision {
-    Forward {
-        /// The same operation, which had no effect. The call takes over its key.
-        continues: Option<CallId>,
-        /// The same operation, which was still going on. The model was warned and went on, so it is polling.
-        polls: Option<CallId>,
-    },
-    /// Send the earlier call's arguments again, under its key.
-    Resend(CallId, Sharing),
-    /// Wait for the end of a running call.
-    Join(CallId, Sharing),
-    /// Return the stored result.
-    Replay(CallId),
-    /// The outcome of the same operation is unknown.
-    Refuse(CallId),
-    Withhold(Vec<Doubt>),
-    /// Decide again later.
-    Wait,
 }
 
 /// Whether a call may get the result that it waits for. If it may not, a warning shows that result.
@@ -102,7 +348,7 @@ impl Sharing {
     }
 }
 
-/// An earlier call that a new one may repeat.
+/// An earlier call that holds back the new one, because the new one may be its retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Doubt {
     pub(super) call: CallId,
@@ -115,192 +361,29 @@ pub(super) struct Doubt {
 pub(super) enum Release {
     /// The client has had one warning.
     Warning,
-    /// The client has had another warning, because this one comes after its presumed timeout.
+    /// The client has had a second warning. The first comes after the client's presumed timeout, so it may go unread.
     NextWarning,
     /// The earlier call has ended.
     End,
     /// A person has resolved the earlier call.
     Resolution,
-    /// There is none. The operation may run only once, and a person has confirmed that it did.
+    /// The call is never sent. The operation may run only once, and a person has confirmed that it did.
     Never,
 }
 
+/// What the new call has in common with an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Relation {
+    /// The same operation, from the same working directory.
     SameOperation,
     /// The same operation, from another working directory.
     OtherDirectory,
-    /// Other arguments, which may be a rewording.
+    /// Other arguments, which may be a rewording, from the same working directory.
     SameTool,
 }
 
-/// A new call in its circumstances.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Case<'a> {
-    pub(super) call: &'a Call,
-    pub(super) client: Client,
-    pub(super) policy: Policy,
-    /// Whether there is time to wait for the end of another call.
-    pub(super) can_wait: bool,
-    /// The earlier call that this request has been waiting for, if it is decided a second time.
-    pub(super) bound_to: Option<CallId>,
-}
-
-impl Case<'_> {
-    /// `earlier` is in the order of the calls.
-    pub(super) fn decide(&self, earlier: &[Earlier]) -> Decision {
-        // First, the same operation may have a result to share, or may forbid a repeat.
-        let mut same: Vec<_> =
-            earlier.iter().rev().filter(|it| self.relation(it) == Some(Relation::SameOperation)).collect();
-        // Only a call from this environment can answer the new one, so those come first, from the latest.
-        same.sort_by_key(|earlier| self.is_foreign(&earlier.record));
-        if let Some(decision) = same.iter().find_map(|earlier| self.decide_repeat(earlier)) {
-            return decision;
-        }
-
-        // Otherwise, any call that this one may repeat is a reason to wait or to warn.
-        let mut doubts = Vec::new();
-        for earlier in earlier {
-            let Some(doubt) = self.doubt(earlier) else { continue };
-            // The running call's result may remove the doubt, or the warning can quote it. A result from another
-            // directory is never quoted.
-            if self.can_wait && earlier.state == State::Running && doubt.relation != Relation::OtherDirectory {
-                return Decision::Wait;
-            }
-            doubts.push(doubt);
-        }
-        if !doubts.is_empty() {
-            return Decision::Withhold(doubts);
-        }
-
-        // Nothing holds the call back.
-        let continued = same.iter().find(|earlier| self.continues(earlier));
-        let latest = same.iter().max_by_key(|earlier| earlier.record.id);
-        let polled = latest.filter(|earlier| earlier.state == State::Accepted && self.is_held(&earlier.record));
-        Decision::Forward {
-            continues: continued.map(|earlier| earlier.record.id),
-            polls: polled.map(|earlier| earlier.record.id),
-        }
-    }
-
-    /// `None` if the call cannot be a repeat.
-    fn relation(&self, earlier: &Earlier) -> Option<Relation> {
-        let call = self.call;
-        let record = &earlier.record;
-        // A client in another environment that still waits for its call is not retrying it here.
-        let is_in_progress = earlier.is_awaited && matches!(earlier.state, State::Running | State::Task);
-        if is_in_progress && call.identity.is_none() && self.is_foreign(record) {
-            return None;
-        }
-        match (call.is_same_operation(record), record.is_from(self.client.directory)) {
-            (true, true) => Some(Relation::SameOperation),
-            (true, false) => Some(Relation::OtherDirectory),
-            // Other arguments may be a rewording, unless `--identity` has told the two calls apart.
-            (false, true) if call.identity.is_none() || record.identity.is_none() => Some(Relation::SameTool),
-            (false, _) => None,
-        }
-    }
-
-    /// `None` if the earlier call has no answer for this one, so that [`Self::doubt`] decides.
-    fn decide_repeat(&self, earlier: &Earlier) -> Option<Decision> {
-        let record = &earlier.record;
-        let may_share = may_share(self.call, &self.client, earlier);
-        let is_foreign = self.is_foreign(record);
-        let can_resend = self.policy.trust_keys && !is_foreign && record.key.is_some() && self.call.key.is_some();
-        // A client that repeats the key itself asks for the first call's result, and would get it without the guard.
-        let resend = Decision::Resend(record.id, Sharing::allowed_if(may_share || self.call.key == record.key));
-        let if_unknown = if can_resend { resend } else { Decision::Refuse(record.id) };
-
-        // A client that never cancels shows by this call that it no longer waits for an earlier one.
-        let is_overdue = self.call.arrived_at >= record.overdue_at;
-        // A client that has seen the result wants a new write, unless `--identity` allows only one.
-        let needs_result = self.call.identity.is_some() || !self.has_seen(record);
-        match earlier.state {
-            State::Unknown => Some(if_unknown),
-            State::Running if !earlier.is_awaited && (can_resend || is_overdue) => Some(if_unknown),
-            State::Running if !is_foreign => Some(Decision::Join(record.id, Sharing::allowed_if(may_share))),
-            // The stored response of a task is its handle.
-            State::Task if may_share => Some(Decision::Replay(record.id)),
-            // While the result is on its way to the client, the client may have it already. But a request must not
-            // wait for its own reply.
-            state if state.has_result() && may_share && needs_result => {
-                let is_being_delivered = earlier.is_awaited && self.bound_to != Some(record.id);
-                Some(if is_being_delivered { Decision::Wait } else { Decision::Replay(record.id) })
-            }
-            _ => None,
-        }
-    }
-
-    /// The reason, if any, to withhold the call because of an earlier one whose result it cannot share.
-    fn doubt(&self, earlier: &Earlier) -> Option<Doubt> {
-        let record = &earlier.record;
-        if !earlier.state.may_have_effect() {
-            return None;
-        }
-        let relation = self.relation(earlier)?;
-
-        let is_repeat = relation != Relation::SameTool;
-        let is_in_doubt = self.is_in_doubt(earlier, is_repeat);
-        // With `--identity`, the user has said that this operation may run only once.
-        let breaks_identity = is_repeat && self.call.identity.is_some();
-        // A result that was on its way to a client in another environment is no concern of this one.
-        let is_unseen_or_held = if self.has_seen(record) { self.is_held(record) } else { !self.is_foreign(record) };
-        let needs_warning = is_in_doubt || (relation == Relation::SameOperation && is_unseen_or_held);
-
-        // `Applied` means that a person has confirmed the effect, so there is nothing left to resolve.
-        let release = if breaks_identity && earlier.state == State::Applied {
-            Release::Never
-        } else if breaks_identity || (is_in_doubt && self.policy.is_strict && earlier.state != State::Applied) {
-            Release::Resolution
-        } else if relation == Relation::SameOperation && earlier.is_running(self.call.arrived_at) {
-            Release::End
-        } else if needs_warning && !record.has_warned(self.client, is_repeat, self.call.arrived_at) {
-            Release::Warning
-        } else {
-            return None;
-        };
-        Some(Doubt { call: record.id, relation, release })
-    }
-
-    /// Whether the call takes over the key of the same operation, which had no effect.
-    fn continues(&self, earlier: &Earlier) -> bool {
-        let record = &earlier.record;
-        match earlier.state {
-            State::NeedsInput | State::NotApplied if !self.is_foreign(record) => true,
-            // A restart or an upgrade may have changed the environment, and the first request may still arrive.
-            State::NotApplied => record.key.is_some(),
-            // A record without an environment may come from before an upgrade.
-            State::NeedsInput => record.key.is_some() && record.environment.is_none(),
-            _ => false,
-        }
-    }
-
-    /// Whether the call was made in another environment.
-    fn is_foreign(&self, record: &Record) -> bool {
-        !record.has_environment(&self.client.environment)
-    }
-
-    /// Whether the client had a reason to retry `earlier`, other than its result, when it made the call.
-    fn is_in_doubt(&self, earlier: &Earlier, is_repeat: bool) -> bool {
-        let record = &earlier.record;
-        if earlier.state.is_suspect() {
-            // The response may hide a timeout, so a repeat is always in doubt. Other calls are until `held_until`.
-            // A response that was never delivered has no time limit.
-            return is_repeat || record.held_until.is_none() || self.is_held(record);
-        }
-
-        // This request may itself be the one that awaits the earlier call. If it is withheld, its wait ends, and its
-        // repeat finds nobody waiting. So its own wait does not count, and both are judged alike.
-        let is_awaited = earlier.is_awaited && self.bound_to != Some(record.id);
-        let gave_up = record.was_abandoned || (!is_awaited && record.seen_at.is_none());
-        matches!(earlier.state, State::Unknown | State::Stopped) || (gave_up && !self.has_seen(record))
-    }
-
-    fn has_seen(&self, record: &Record) -> bool {
-        record.seen_at.is_some_and(|at| at <= self.call.arrived_at)
-    }
-
-    fn is_held(&self, record: &Record) -> bool {
-        record.held_until.is_some_and(|until| self.call.arrived_at < until)
+impl Relation {
+    pub(super) const fn is_repeat(self) -> bool {
+        matches!(self, Self::SameOperation | Self::OtherDirectory)
     }
 }

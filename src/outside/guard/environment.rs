@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha256};
 /// All environment variables of a running guard, which its server inherits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Environment {
-    /// It has no salt, so it stays in memory.
+    /// The hash of the variables. It has no salt, so it is never written to the journal.
     digest: [u8; 32],
     fingerprint: Fingerprint,
 }
@@ -42,15 +42,19 @@ impl Environment {
 
     /// Whether a guard with the same variables made `other`, with any salt.
     pub(super) fn matches(&self, other: Fingerprint) -> bool {
-        let has_same_salt = other.salt == self.fingerprint.salt;
-        other == if has_same_salt { self.fingerprint } else { Fingerprint::new(&self.digest, other.salt) }
+        if other.salt == self.fingerprint.salt {
+            // The hash for this salt is already known.
+            return other == self.fingerprint;
+        }
+        other == Fingerprint::new(&self.digest, other.salt)
     }
 }
 
 impl Fingerprint {
     fn new(digest: &[u8; 32], salt: i64) -> Self {
         let hash = Sha256::new().chain_update(salt.to_be_bytes()).chain_update(digest).finalize();
-        Self { salt, hash: i64::from_be_bytes(std::array::from_fn(|index| hash[index])) }
+        let first_bytes: [u8; 8] = std::array::from_fn(|index| hash[index]);
+        Self { salt, hash: i64::from_be_bytes(first_bytes) }
     }
 }
 

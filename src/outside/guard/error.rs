@@ -7,6 +7,7 @@ use retryscope_core::model::Text;
 use retryscope_core::model::text::{cause, reason};
 use rusqlite::ErrorCode;
 
+use super::record::CallId;
 use crate::process::StartError;
 
 /// The reason that a guard command failed.
@@ -19,9 +20,9 @@ pub(super) enum ErrorKind {
     RepeatedIdentity(String),
     Server(StartError),
     Journal(PathBuf, JournalError),
-    NoSuchCall(PathBuf, i64),
-    /// The server responded, so there is nothing for a person to decide.
-    HadNoEffect(i64),
+    NoSuchCall(PathBuf, CallId),
+    /// `guard resolve` was given a call that the server did not run, so there is nothing for a person to decide.
+    HadNoEffect(CallId),
 }
 
 impl From<ErrorKind> for Error {
@@ -60,9 +61,8 @@ pub(super) enum JournalError {
     Corrupt,
     /// The file was removed while the guard had it open.
     Deleted,
-    /// The file belongs to something else.
-    Foreign,
-    Newer(i64),
+    NotAJournal,
+    NewerVersion(i64),
     File(io::Error),
     Database(rusqlite::Error),
 }
@@ -78,10 +78,10 @@ impl fmt::Display for JournalError {
             Self::Deleted => {
                 f.write_str("the journal was deleted; check any recent writes by hand and restart the guard")
             }
-            Self::Foreign => {
+            Self::NotAJournal => {
                 f.write_str("the file is corrupt or is not a guard journal; move it away, or pass another --journal")
             }
-            Self::Newer(version) => {
+            Self::NewerVersion(version) => {
                 write!(f, "the journal has format version {version}, which needs a newer retryscope; upgrade")
             }
             Self::File(error) => write!(f, "the journal cannot be opened: {}", reason(error, "file", "write it")),
@@ -105,8 +105,8 @@ impl From<rusqlite::Error> for JournalError {
         match error.sqlite_error_code() {
             Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked) => Self::Locked,
             Some(ErrorCode::DiskFull) => Self::Full,
-            Some(ErrorCode::NotADatabase) => Self::Foreign,
-            // Without a code, a stored value or a row is not what the format says.
+            Some(ErrorCode::NotADatabase) => Self::NotAJournal,
+            // An error without a code comes from rusqlite itself, for example if a column has the wrong type.
             Some(ErrorCode::DatabaseCorrupt) | None => Self::Corrupt,
             Some(_) => Self::Database(error),
         }

@@ -1,4 +1,5 @@
-//! The journal: an `SQLite` database that all guards of a user share.
+//! The journal: an `SQLite` database of recent tool calls, which all guards of a user share. It lets a guard recognise
+//! a retry, even if another process sent the first call.
 
 mod file;
 mod liveness;
@@ -21,7 +22,7 @@ use super::store::{Durability, Result, Store, Table};
 
 /// How long to wait for another process's transaction.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
-/// The same after that wait has failed, so that a journal that stays locked does not hold up other messages.
+/// The shorter wait that applies after a timeout, so that a journal that stays locked does not hold up other messages.
 const LOCK_RETRY_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// The absolute path of the journal: `chosen`, or else the one in the user's state directory.
@@ -48,6 +49,7 @@ pub(super) struct Journal {
 struct OpenJournal {
     connection: Connection,
     liveness: Liveness,
+    /// The connection's current setting. `None` before the first transaction.
     durability: Option<Durability>,
 }
 
@@ -56,6 +58,7 @@ impl Journal {
         Self { server, process: Some(process), ..Self::for_review(path) }
     }
 
+    /// The journal for `guard list` and `guard resolve`, which belong to no server.
     pub(super) fn for_review(path: &Path) -> Self {
         Self {
             path: path.to_owned(),
@@ -95,18 +98,13 @@ impl Journal {
             self.open.insert(OpenJournal { connection, liveness, durability: None })
         };
         open.connection.busy_timeout(self.lock_timeout)?;
-        if open.durability != Some(durability) {
-            // See https://sqlite.org/pragma.html#pragma_synchronous for what each level means in WAL mode.
-            let level = if durability == Durability::PowerLoss { "FULL" } else { "NORMAL" };
-            open.connection.pragma_update(None, "synchronous", level)?;
-            open.durability = Some(durability);
-        }
+        open.set_durability(durability)?;
 
         let transaction = open.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         // A newer retryscope may have upgraded the file since it was opened.
         file::check_version(&transaction)?;
         if let Some(process) = self.process {
-            open.liveness.announce(process)?;
+            open.liveness.mark_alive(process)?;
         }
         let result = work(&mut Calls { connection: &transaction, server: &self.server, liveness: &open.liveness })?;
         transaction.commit()?;
@@ -119,21 +117,41 @@ impl Journal {
         if let Some(open) = &self.open
             && deleted > 0
         {
-            // The write-ahead log still has their arguments. If another process is busy, a later purge clears it.
+            // The write-ahead log still has the deleted arguments. If it is busy now, a later purge clears it.
             open.connection.busy_timeout(LOCK_RETRY_TIMEOUT)?;
             open.connection.execute_batch("PRAGMA wal_checkpoint(TRUNCATE)")?;
         }
         Ok(())
     }
 
-    /// Also deletes the finished calls that no other request has joined, because nothing can ask for them any more.
+    /// Deletes the expired records, and this guard's finished calls that had only one request.
+    ///
+    /// A finished call normally stays for [`BRIEF_RETENTION`], in case its client cancels late or a second request
+    /// waits for it. Neither can happen to these calls once this guard exits.
     pub(super) fn close(mut self) {
-        if let (Some(process), Some(_)) = (self.process, &self.open) {
+        if let Some(process) = self.process
+            && self.open.is_some()
+        {
             _ = self.access(Durability::ProcessCrash, |calls| {
                 calls.delete_expired(now())?;
-                calls.delete_unshared(process, now() + BRIEF_RETENTION)
+                calls.delete_single_request_calls(process, now() + BRIEF_RETENTION)
             });
         }
+    }
+}
+
+impl OpenJournal {
+    fn set_durability(&mut self, durability: Durability) -> Result<()> {
+        if self.durability != Some(durability) {
+            // See https://sqlite.org/pragma.html#pragma_synchronous for what each level means in WAL mode.
+            let level = match durability {
+                Durability::PowerLoss => "FULL",
+                Durability::ProcessCrash => "NORMAL",
+            };
+            self.connection.pragma_update(None, "synchronous", level)?;
+            self.durability = Some(durability);
+        }
+        Ok(())
     }
 }
 

@@ -11,6 +11,7 @@ use super::decision::Policy;
 use super::error::{Error, ErrorKind};
 use super::record::{Client, SECOND};
 
+const MILLISECOND: i64 = SECOND / 1_000;
 /// Just under the TypeScript SDK's timeout of 60 s.
 const DEFAULT_CLIENT_TIMEOUT: i64 = 59 * SECOND;
 
@@ -22,7 +23,7 @@ pub struct Options {
     ///
     /// If you set it, a result that arrives later counts as not seen. Set it just below the client's own timeout if the
     /// client times out without cancelling, or if it waits much longer than 59 s.
-    #[arg(long, value_name = "TIME", value_parser = timeout)]
+    #[arg(long, value_name = "TIME", value_parser = parse_timeout)]
     client_timeout: Option<SimDuration>,
     /// Resend a retry under the first call's key
     ///
@@ -39,7 +40,7 @@ pub struct Options {
     ///
     /// Calls with equal values run at most once in 7 days, and any error of the tool leaves them unknown. Calls with
     /// other values are always forwarded. May be repeated for other tools.
-    #[arg(long = "identity", value_name = "TOOL=ARG,...", value_parser = identity)]
+    #[arg(long = "identity", value_name = "TOOL=ARG,...", value_parser = parse_identity)]
     identities: Vec<Identity>,
     /// Do not guard tools that match, such as "get_*"
     ///
@@ -63,6 +64,7 @@ struct Identity {
 }
 
 impl Options {
+    /// Fails if `--identity` names a tool twice.
     pub(super) fn check(&self) -> Result<(), Error> {
         for (index, identity) in self.identities.iter().enumerate() {
             if self.identities[..index].iter().any(|earlier| earlier.tool == identity.tool) {
@@ -78,21 +80,26 @@ impl Options {
     }
 
     pub(super) fn settings(&self, client: Client) -> Settings {
+        let client_timeout = match self.client_timeout {
+            Some(timeout) => timeout.as_ms().cast_signed() * MILLISECOND,
+            None => DEFAULT_CLIENT_TIMEOUT,
+        };
         Settings {
             client,
             policy: Policy { trust_keys: self.trust_keys, is_strict: self.strict },
-            client_timeout: self.client_timeout.map_or(DEFAULT_CLIENT_TIMEOUT, |it| it.as_ms().cast_signed() * 1_000),
+            client_timeout,
+            // The default timeout is only a guess, so the client may well read a reply that comes later.
             trusts_late_replies: self.client_timeout.is_none() && !self.strict,
         }
     }
 }
 
-fn timeout(text: &str) -> Result<SimDuration, String> {
+fn parse_timeout(text: &str) -> Result<SimDuration, String> {
     let timeout: SimDuration = text.parse()?;
     if timeout.is_zero() { Err("expected at least 1ms".to_owned()) } else { Ok(timeout) }
 }
 
-fn identity(text: &str) -> Result<Identity, &'static str> {
+fn parse_identity(text: &str) -> Result<Identity, &'static str> {
     const FORM: &str = "expected a tool and its arguments, such as create_issue=repo,title";
     let (tool, arguments) = text.split_once('=').ok_or(FORM)?;
     let mut arguments: Vec<String> = arguments.split(',').map(|name| name.trim().to_owned()).collect();

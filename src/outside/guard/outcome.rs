@@ -1,4 +1,19 @@
-//! The guard's policy for each kind of response, and for the reason of a cancellation.
+//! Interprets MCP messages for the guard: what a response proves about its call, and why a client cancelled.
+//!
+//! [`reader`] recognises the wording of a message, and reports the [`Rule`] that matched. This module turns that
+//! reading into an [`Outcome`], which later decides whether a retry is safe. For example:
+//!
+//! | The tool's result | `isError` | Outcome | Did the call take effect? |
+//! |---|---|---|---|
+//! | "sent" | false | `Success` | Yes |
+//! | "Still running" | false | `Accepted` | It may yet |
+//! | "Input validation error: 'to' is required" | true | `Rejected` | No |
+//! | "no such folder" | true | `Failed` | Perhaps, before the error |
+//! | "Request timed out" | true | `Unknown` | A person must check |
+//! | "Request timed out" | false | `GuessedTimeout` | Unclear, as the text may be stored data |
+//! | "Error executing tool send" | true | `HiddenCause` | Unclear, as the cause may be a timeout |
+//!
+//! A *task* is MCP's background job: the server returns its id, and the client polls for the result.
 
 use retryscope_core::model::json::plain;
 use serde_json::Value;
@@ -24,15 +39,17 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
     match reading.kind {
         Kind::Success => Outcome::Success,
         Kind::Pending => Outcome::Accepted,
-        Kind::Rejection if !is_strict => Outcome::Rejected,
-        Kind::OrdinaryError if !is_strict => Outcome::Failed,
-        Kind::AmbiguousError if reading.rule == Rule::HiddenCause && !is_strict => Outcome::HiddenCause,
-        Kind::AmbiguousError if reading.is_guess() && !is_strict => Outcome::GuessedTimeout,
-        Kind::Rejection | Kind::OrdinaryError | Kind::AmbiguousError => Outcome::Unknown,
+        Kind::Rejection | Kind::OrdinaryError | Kind::AmbiguousError if is_strict => Outcome::Unknown,
+        Kind::Rejection => Outcome::Rejected,
+        Kind::OrdinaryError => Outcome::Failed,
+        Kind::AmbiguousError if reading.rule == Rule::HiddenCause => Outcome::HiddenCause,
+        Kind::AmbiguousError if reading.is_guess() => Outcome::GuessedTimeout,
+        Kind::AmbiguousError => Outcome::Unknown,
     }
 }
 
-/// Revises the outcome of a result on which an SDK may throw. The model then sees an error, although the tool ran.
+/// Revises the outcome if the client's SDK may throw an exception on the result, for example because it does not fit
+/// the tool's output schema. The model then sees an error and may retry, although the tool ran.
 pub(super) fn check_output(outcome: Outcome, response: &Message, schema: Option<&OutputSchema>) -> Outcome {
     let Some(result) = response.json.get("result") else { return outcome };
     let is_interim = matches!(outcome, Outcome::Task { .. } | Outcome::NeedsInput);
@@ -42,45 +59,51 @@ pub(super) fn check_output(outcome: Outcome, response: &Message, schema: Option<
 
     match conformance(result, schema) {
         Conformance::Rejected => Outcome::Unknown,
-        // After any other outcome, the tool had no effect, or a repeat is withheld anyway.
+        // Only a success needs revising. After any other outcome, a repeat is either harmless or already held back.
         Conformance::Disputed if outcome == Outcome::Success => Outcome::DisputedSuccess,
         Conformance::Disputed | Conformance::Accepted => outcome,
     }
 }
 
+/// Predicts whether SDKs accept the result, throw on it (`Rejected`), or may do either (`Disputed`).
 fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
     if !result.is_object() {
         return Conformance::Disputed;
     }
 
-    // Since MCP 2026-07-28, a schema may allow any content, even `null`. Earlier revisions allow only an object.
-    let of_content = match (schema, result.get("structuredContent")) {
+    let content_conformance = match (schema, result.get("structuredContent")) {
         (Some(schema), Some(content)) => schema.check(content),
         (Some(_), None) => Conformance::Rejected,
         (None, None | Some(Value::Object(_))) => Conformance::Accepted,
+        // Before revision 2026-07-28, MCP allows only an object here.
         (None, Some(_)) => Conformance::Disputed,
     };
-    if of_content == Conformance::Accepted && !is_well_formed(result) { Conformance::Disputed } else { of_content }
+    if content_conformance == Conformance::Accepted && !is_well_formed(result) {
+        return Conformance::Disputed;
+    }
+    content_conformance
 }
 
-/// How long the server keeps a task, in microseconds. The member is `ttl` in revision 2025-11-25, and `null` means
-/// forever.
+/// How long the server keeps a task, in microseconds. Returns `None` if the server does not say.
 pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
-    let milliseconds = task.get("ttlMs").or_else(|| task.get("ttl"))?;
+    const FOREVER: i64 = i64::MAX;
+    // Revision 2025-11-25 calls the member `ttl`. A value of `null` means that there is no limit.
+    let ttl = task.get("ttlMs").or_else(|| task.get("ttl"))?;
+    let Some(milliseconds) = ttl.as_f64() else { return Some(FOREVER) };
     #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
-    Some(milliseconds.as_f64().map_or(i64::MAX, |milliseconds| (milliseconds * 1_000.0) as i64))
+    Some((milliseconds * 1_000.0) as i64)
 }
 
-/// Whether the error in response to a poll says that the server does not know the task. Any other says nothing about
-/// it.
+/// Whether the error response to a poll says that the server does not know the task.
 pub(super) fn is_unknown_task(response: &Message) -> bool {
     let error = &response.json["error"];
-    // MCP prescribes this code, but a task store that throws gets the SDK's default code, and only its words tell.
+    // MCP prescribes the code `INVALID_PARAMS`. But if the server's task store throws an exception, the SDK sends its
+    // default code, so the message has to be read too.
     let rule = reader::read(Input::ClientError(error["message"].as_str().unwrap_or_default()), Call::default()).rule;
     error["code"] == reader::INVALID_PARAMS || matches!(rule, Rule::WordedRefusal | Rule::RelayedStatus(404 | 410))
 }
 
-/// `reason` is the member of `notifications/cancelled`.
+/// Classifies the `reason` member of a `notifications/cancelled` message.
 pub(super) fn read_reason(reason: &Value) -> Reason {
     let text = reason.as_str().unwrap_or_default().trim();
     let rule = reader::read(Input::ClientError(text), Call::default()).rule;
@@ -97,8 +120,9 @@ pub(super) fn read_reason(reason: &Value) -> Reason {
 
 /// Whether an official SDK sends this reason only if its caller got no result.
 ///
-/// The C# SDK sends no reason. The TypeScript, Rust, Ruby and Swift SDKs pass on their caller's, and version 1 of the
-/// TypeScript SDK does so even after it has returned the result, so its `AbortError` proves nothing.
+/// The C# SDK sends no reason. The TypeScript, Rust, Ruby and Swift SDKs pass on their caller's reason, so they have no
+/// fixed text to match. `AbortError` proves nothing, because version 1 of the TypeScript SDK sends it even after it has
+/// returned the result.
 fn proves_missing_result(reason: &str) -> bool {
     let is_python = reason == "caller cancelled";
     let is_go = reason == "context canceled";

@@ -1,6 +1,6 @@
 //! Decides what happens next to one request, and records that in the journal.
 //!
-//! [`step`] runs within one transaction, so no other guard can act between the decision and its record. It has three
+//! [`next_step`] runs within one transaction, so no other guard can act before the decision is saved. It has three
 //! stages:
 //!
 //! 1. If the request already waits for a call, check whether that call has a result for it.
@@ -8,9 +8,13 @@
 //! 3. Write the choice to the journal, and tell the coordinator what to send or reply.
 //!
 //! A *request* is one message from the client, a *call* is one operation in the journal, and a *send* is one message to
-//! the server. A *foreign* call was made with other environment variables, so perhaps for another account.
+//! the server. A *binding* links a request to the call that it waits for. A *foreign* call was made with other
+//! environment variables, so perhaps for another account.
+//!
+//! For example, call 7 is still running when its retry arrives. Stage 2 chooses to join call 7, and stage 3 saves the
+//! retry as that call's second attempt. At each later poll, stage 1 says to wait, until call 7 has a response.
 
-use super::{Answer, Binding, Content, Obstacle, Pending, Role, Settings};
+use super::{Answer, Binding, Obstacle, PendingRequest, ReplyContent, Role, Settings};
 use crate::guard::decision::{Call, Case, Decision, Doubt, Earlier, Relation, Release, Sharing};
 use crate::guard::error::JournalError;
 use crate::guard::record::{CallId, REPLAY_PERIOD, Record, State, Timestamp, Warning};
@@ -28,102 +32,116 @@ pub(super) enum Step {
     /// Send these arguments and this key to the server.
     Send { binding: Binding, arguments: String, key: Option<String> },
     /// Reply with this answer. The content is what the client learns from it.
-    Reply(Answer, Content),
+    Reply(Answer, ReplyContent),
 }
 
-pub(super) fn step<M>(table: &mut dyn Table, request: &Pending<M>, settings: Settings, now: Timestamp) -> Result<Step> {
-    let Some(binding) = request.binding else { return Admission { table, request, settings, now }.run() };
+pub(super) fn next_step<M>(
+    table: &mut dyn Table,
+    request: &PendingRequest<M>,
+    settings: Settings,
+    now: Timestamp,
+) -> Result<Step> {
+    let Some(binding) = request.binding else { return Admission { table, request, settings, now }.decide_and_save() };
     if let Some(step) = check_awaited_call(table, binding, now)? {
         return Ok(step);
     }
-    let step = Admission { table, request, settings, now }.run()?;
+    let step = Admission { table, request, settings, now }.decide_and_save()?;
     if matches!(step, Step::Reply(Answer::Refused(_) | Answer::Withheld(_), _)) {
         // The journal still shows this request as waiting for the result, which it will not get.
-        table.update(&binding.leave())?;
+        table.update(&binding.give_up_without_time_limit())?;
     }
     Ok(step)
 }
 
-/// `None` if the call that a request waits for has ended without a response that the request may take.
+/// The step for a request that already waits for a call. Returns `None` if the request needs a new decision, because
+/// the call has ended without a response that the request may get.
 fn check_awaited_call(table: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
     let Some(record) = table.find(&Target::Call(binding.ticket.call))? else {
-        return Ok(Some(Step::Reply(Answer::Expired, Content::Nothing)));
+        return Ok(Some(Step::Reply(Answer::Expired, ReplyContent::Nothing)));
     };
     if record.state == State::Running && table.is_alive(record.sender) {
         return Ok(Some(Step::Wait));
     }
-    // Since the last poll, a new call may have taken over the record, or its task may have been cancelled.
-    let has_changed = record.started_at != binding.sent_at || record.has_dead_task(now);
-    if binding.sharing == Sharing::Denied || has_changed {
+
+    // Since the last poll, a new write may have reused the record (see `Admission::forward`). Or the stored response
+    // may be the handle of a task (MCP's background job) that has been cancelled.
+    let was_record_reused = record.started_at != binding.sent_at;
+    if binding.sharing == Sharing::Denied || was_record_reused || record.has_dead_task(now) {
         return Ok(None);
     }
-    let reply = |response| Step::Reply(Answer::Joined(binding.citation(), response), binding.content(record.state));
-    Ok(table.payload(record.id)?.response.map(reply))
+    let Some(response) = table.payload(record.id)?.response else { return Ok(None) };
+    Ok(Some(Step::Reply(Answer::Joined(binding.citation(), response), binding.reply_content(record.state))))
 }
 
-/// A request that needs a decision. Each method below `run` carries out one kind of [`Decision`].
+/// A request that needs a decision. There is one method to carry out each kind of [`Decision`].
 struct Admission<'a, M> {
     table: &'a mut dyn Table,
-    request: &'a Pending<M>,
+    request: &'a PendingRequest<M>,
     settings: Settings,
     now: Timestamp,
 }
 
 impl<M> Admission<'_, M> {
-    fn run(mut self) -> Result<Step> {
+    fn decide_and_save(mut self) -> Result<Step> {
         let related = self.table.related(&self.request.call)?;
-        let earlier: Vec<_> = related.into_iter().map(|record| self.table.observe(record, self.now)).collect();
-        let find = |id| find(&earlier, id);
-        match self.case().decide(&earlier) {
+        let earlier_calls: Vec<_> = related.into_iter().map(|record| self.table.observe(record, self.now)).collect();
+        let find = |id| find_call(&earlier_calls, id);
+        match self.case().decide(&earlier_calls) {
             Decision::Wait => Ok(Step::Wait),
-            Decision::Forward { continues, polls } => {
-                self.forward(continues.map(find).transpose()?, polls.map(find).transpose()?)
+            Decision::Forward { continued, polled } => {
+                self.forward(continued.map(find).transpose()?, polled.map(find).transpose()?)
             }
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing).map(Step::Join),
             Decision::Replay(id) => self.replay(find(id)?),
             Decision::Refuse(id) => self.refuse(find(id)?),
-            Decision::Withhold(doubts) => self.withhold(doubts, &earlier),
+            Decision::Withhold(doubts) => self.withhold(doubts, &earlier_calls),
         }
     }
 
     fn case(&self) -> Case<'_> {
         let call = &self.request.call;
         let mut policy = self.settings.policy;
-        // A request is resent at most once. Otherwise a response that settles nothing would start a loop.
-        if self.request.binding.is_some_and(|binding| binding.role == Role::FormerSender) {
+        // A former sender has already been resent under an earlier call's key. It must not be resent again, or a
+        // response that leaves the outcome unknown would start an endless loop.
+        if self.request.has_role(Role::FormerSender) {
             policy.trust_keys = false;
         }
 
         let can_wait = self.now < call.arrived_at + self.settings.wait_max();
-        let bound_to = self.request.binding.map(|binding| binding.ticket.call);
-        Case { call, client: self.settings.client, policy, can_wait, bound_to }
+        let awaited_call = self.request.binding.map(|binding| binding.ticket.call);
+        Case { call, client: self.settings.client, policy, can_wait, awaited_call }
     }
 
-    /// Sends the request as a new write. Both arguments are earlier calls of the same operation. `continued` had no
-    /// effect, and passes its key on. `polled` answered that its work was still going on, and the model now asks again.
+    /// Sends the request as a new write. Usually both arguments are `None`. Each is an earlier call of the same
+    /// operation:
+    ///
+    /// - `continued` had no effect, because the server asked for input or a person resolved it as not applied. The new
+    ///   write inherits its idempotency key.
+    /// - `polled` returned a result such as "Still running", and the model now asks again.
     fn forward(&mut self, continued: Option<&Earlier>, polled: Option<&Earlier>) -> Result<Step> {
         let call = &self.request.call;
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(polled) = polled {
-            // The warning about the first poll covers the later ones, for as long as their results are pending.
-            let read = polled.record.warnings_to(client).filter(|warning| warning.is_repeat);
-            record.warnings = read.map(|warning| Warning { is_foreign: false, ..warning }).collect();
+            // The new record inherits the warning about the first poll, so that a polling model is warned only once.
+            let repeat_warnings = polled.record.warnings_to(client).filter(|warning| warning.is_repeat);
+            record.warnings = repeat_warnings.map(|warning| Warning { is_foreign: false, ..warning }).collect();
         }
 
-        let mut reuses_record = false;
-        if let Some(Earlier { record: first, .. }) = continued {
-            inherit_key(&mut record, first, call);
-            reuses_record = first.has_environment(&client.environment);
+        // A continued call keeps its record, unless it is foreign: its late response must not answer this environment.
+        let reuses_record = continued.is_some_and(|earlier| earlier.record.has_environment(&client.environment));
+        if let Some(Earlier { record: previous, .. }) = continued {
+            inherit_key(&mut record, previous, call);
             if reuses_record {
-                // The counters go on, so that a late response to the first send is recognised as such.
-                record = Record { id: first.id, send: first.send, attempt: first.attempt, ..record };
-                // The first send may still have a request, which this record no longer tracks.
-                record.was_abandoned = first.state == State::NotApplied;
+                // The counters go on, so that a late response to the previous send is recognised as such.
+                record = Record { id: previous.id, send: previous.send, attempt: previous.attempt, ..record };
+                // A person can resolve a call while a request still waits for it. The record stops tracking that
+                // request here, so it counts as abandoned.
+                record.was_abandoned = previous.state == State::NotApplied;
             } else {
-                // A late response must stay in its own environment, so only the key moves to the new record.
-                self.table.save(&Record { key: None, ..first.clone() })?;
+                // The key moves from the foreign record to the new one.
+                self.table.save(&Record { key: None, ..previous.clone() })?;
             }
         }
 
@@ -161,14 +179,18 @@ impl<M> Admission<'_, M> {
 
     /// Sends the earlier call's arguments and key again, so that a server that honours keys runs it only once.
     fn resend(&mut self, earlier: &Earlier, sharing: Sharing) -> Result<Step> {
-        let mut record = self.next_attempt(earlier);
+        let mut record = self.record_with_next_attempt(earlier);
         record.is_resent = true;
         record.was_abandoned = true;
-        // The call is running again, which must not make an old result look recent.
-        let is_old = record.replay_until.is_some_and(|until| until <= self.now) && earlier.state != State::Running;
-        if is_old || sharing == Sharing::Denied {
+
+        // A retry may share the result of a running call at any age. This resend makes the call run again, so a result
+        // that could no longer be shared, such as yesterday's, must be marked as out of date.
+        let has_replay_period_ended = record.replay_until.is_some_and(|until| until <= self.now);
+        let is_too_old_to_share = has_replay_period_ended && earlier.state != State::Running;
+        if is_too_old_to_share || sharing == Sharing::Denied {
             record.replay_until = None;
         }
+
         record.begin_send(self.settings.client.process);
         self.table.supersede_all_but(Some(record.id))?;
         self.table.save(&record)?;
@@ -179,7 +201,7 @@ impl<M> Admission<'_, M> {
 
     /// Makes the request wait for the earlier call, without sending anything.
     fn join(&mut self, earlier: &Earlier, sharing: Sharing) -> Result<Binding> {
-        let record = self.next_attempt(earlier);
+        let record = self.record_with_next_attempt(earlier);
         self.table.save(&record)?;
         Ok(Binding::new(&record, Role::Follower, sharing))
     }
@@ -189,25 +211,25 @@ impl<M> Admission<'_, M> {
         let binding = self.join(earlier, Sharing::Allowed)?;
         let response = self.table.payload(earlier.record.id)?.response;
         // If the stored response answers this request's own send, it must not be labelled as a replay.
-        let was_sent =
-            self.request.binding.is_some_and(|it| it.role == Role::FormerSender && it.ticket == binding.ticket);
+        let answers_own_send = self.request.has_role(Role::FormerSender)
+            && self.request.binding.is_some_and(|previous| previous.ticket == binding.ticket);
         let answer = match response {
-            Some(response) if was_sent => Answer::Response(response),
+            Some(response) if answers_own_send => Answer::Response(response),
             response => Answer::Replay(binding.citation(), response),
         };
-        Ok(Step::Reply(answer, binding.content(earlier.state)))
+        Ok(Step::Reply(answer, binding.reply_content(earlier.state)))
     }
 
     /// Answers that the same operation is unknown, and that a person must resolve it.
     fn refuse(&mut self, earlier: &Earlier) -> Result<Step> {
         let doubt = Doubt { call: earlier.record.id, relation: Relation::SameOperation, release: Release::Resolution };
         let mut obstacle = self.obstacle(doubt, earlier);
-        self.quote(&mut obstacle)?;
-        Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), Content::Nothing))
+        self.add_quotation(&mut obstacle)?;
+        Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ReplyContent::Nothing))
     }
 
     /// Answers with a warning about the calls that the request may repeat, from the latest.
-    fn withhold(&mut self, doubts: Vec<Doubt>, earlier: &[Earlier]) -> Result<Step> {
+    fn withhold(&mut self, doubts: Vec<Doubt>, earlier_calls: &[Earlier]) -> Result<Step> {
         let is_late = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
         for mut doubt in doubts.iter().rev().copied() {
@@ -215,13 +237,14 @@ impl<M> Admission<'_, M> {
             if is_late && doubt.release == Release::Warning {
                 doubt.release = Release::NextWarning;
             }
-            let mut obstacle = self.obstacle(doubt, find(earlier, doubt.call)?);
+            let mut obstacle = self.obstacle(doubt, find_call(earlier_calls, doubt.call)?);
+            // A call from another working directory is never quoted.
             if obstacles.len() < QUOTED_CALLS_MAX && doubt.relation != Relation::OtherDirectory {
-                self.quote(&mut obstacle)?;
+                self.add_quotation(&mut obstacle)?;
             }
             obstacles.push(obstacle);
         }
-        Ok(Step::Reply(Answer::Withheld(obstacles), Content::Warning(doubts)))
+        Ok(Step::Reply(Answer::Withheld(obstacles), ReplyContent::Warning(doubts)))
     }
 
     fn obstacle(&self, doubt: Doubt, earlier: &Earlier) -> Obstacle {
@@ -230,19 +253,20 @@ impl<M> Admission<'_, M> {
     }
 
     /// Adds the earlier call's arguments to an obstacle, and its response unless that is from another environment.
-    fn quote(&mut self, obstacle: &mut Obstacle) -> Result<()> {
+    fn add_quotation(&mut self, obstacle: &mut Obstacle) -> Result<()> {
         let record = &obstacle.earlier.record;
         obstacle.payload = self.table.payload(record.id)?;
         if obstacle.is_foreign {
             obstacle.payload.response = None;
         } else if record.state.has_result() && !record.was_shown {
+            // A client that reads the result here and still calls again means a new write, and must not get a replay.
             self.table.save(&Record { was_shown: true, ..record.clone() })?;
         }
         Ok(())
     }
 
     /// The earlier call's record, with this request as the one that waits for its result.
-    fn next_attempt(&self, earlier: &Earlier) -> Record {
+    fn record_with_next_attempt(&self, earlier: &Earlier) -> Record {
         let mut record = earlier.record.clone();
         if !earlier.is_awaited && record.seen_at.is_none() {
             // The client has given up on the earlier request, so the server's time to respond is now limited.
@@ -254,23 +278,24 @@ impl<M> Admission<'_, M> {
     }
 }
 
-fn find(earlier: &[Earlier], id: CallId) -> Result<&Earlier> {
-    earlier.iter().find(|earlier| earlier.record.id == id).ok_or(JournalError::Corrupt)
+fn find_call(calls: &[Earlier], id: CallId) -> Result<&Earlier> {
+    calls.iter().find(|earlier| earlier.record.id == id).ok_or(JournalError::Corrupt)
 }
 
-/// Gives `record` the key of the call that it continues, in case the first request still reaches the service.
+/// Gives `record` the key of the call that it continues, in case the previous request still reaches the service.
 ///
-/// A key is dropped once two calls with it were not applied, because the service may have stored an error under it.
-fn inherit_key(record: &mut Record, first: &Record, call: &Call) {
-    if call.key.is_none() || first.key.is_none() {
+/// A key has *failed* if a person resolved a call with that key as not applied. After the second failure the key is
+/// dropped, because the service may have stored an error under it.
+fn inherit_key(record: &mut Record, previous: &Record, call: &Call) {
+    if call.key.is_none() || previous.key.is_none() {
         return;
     }
-    let was_not_applied = first.state == State::NotApplied;
-    let has_failed_twice = was_not_applied && first.has_failed_key;
+    let was_not_applied = previous.state == State::NotApplied;
+    let has_failed_twice = was_not_applied && previous.has_failed_key;
     if !has_failed_twice {
-        record.key.clone_from(&first.key);
-        record.has_failed_key = was_not_applied || first.has_failed_key;
-    } else if call.key == first.key && call.new_key.is_some() {
+        record.key.clone_from(&previous.key);
+        record.has_failed_key = was_not_applied || previous.has_failed_key;
+    } else if call.key == previous.key && call.new_key.is_some() {
         // The client itself has repeated the failed key, so the guard replaces it.
         record.key.clone_from(&call.new_key);
     }

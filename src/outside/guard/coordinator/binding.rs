@@ -2,8 +2,11 @@
 //!
 //! A *request* is one message from the client, a *call* is one operation in the journal, and a *send* is one message to
 //! the server for that call.
+//!
+//! For example, request 1 starts call 7, and is bound to it as its [`Role::Sender`]. The client times out and retries.
+//! Request 2 is not sent, but is bound to call 7 as a [`Role::Follower`], and gets the response to the first send.
 
-use super::{Citation, Content, Ticket};
+use super::{Citation, ReplyContent, Ticket};
 use crate::guard::decision::Sharing;
 use crate::guard::record::{Change, NEVER, Record, State, Timestamp};
 use crate::guard::store::{Target, Update};
@@ -11,13 +14,15 @@ use crate::guard::store::{Target, Update};
 /// Says which call a request waits for, and whether the request may get that call's result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Binding {
+    /// The call, and the send whose response the request waits for.
     pub(super) ticket: Ticket,
     /// When the call was first sent.
     pub(super) sent_at: Timestamp,
+    /// The number of this request among the call's requests, from 1.
     attempt: u32,
     pub(super) role: Role,
-    /// Whether the request may get the call's result. A write between the call and this request may have undone that
-    /// result. A later write does not matter, so this is decided once, when the request is bound.
+    /// Whether the request may get the call's result. After "set on" and "set off", a second "set on" may not get the
+    /// result of the first. A write after this request does not matter, so this is decided only once.
     pub(super) sharing: Sharing,
 }
 
@@ -25,7 +30,8 @@ pub(super) struct Binding {
 pub(super) enum Role {
     /// The request was sent to the server, and waits for the response.
     Sender,
-    /// The request was sent under an earlier call's key, and may not take the response that has arrived.
+    /// The request was sent under an earlier call's key, and the server has responded. But the request may not get that
+    /// response (see [`Binding::may_get_response`]), so it needs a new decision.
     FormerSender,
     /// The request was not sent. The call may belong to another process, so only the journal shows its end.
     Follower,
@@ -38,18 +44,23 @@ impl Binding {
         Self { ticket, sent_at: record.started_at, attempt: record.attempt, role, sharing }
     }
 
-    /// Whether the wait is over once the send `ticket` has ended in `state`. An error says nothing about another send.
-    pub(super) fn is_ended_by(self, ticket: Ticket, state: State) -> bool {
-        self.ticket == ticket || (self.ticket.call == ticket.call && state.is_success())
+    /// Whether the request's wait is over once the send `ticket` has ended in `state`.
+    pub(super) fn is_wait_ended_by(self, ticket: Ticket, state: State) -> bool {
+        // The success of any send settles the whole call. An error says nothing about the call's other sends.
+        let has_call_succeeded = self.ticket.call == ticket.call && state.is_success();
+        self.ticket == ticket || has_call_succeeded
     }
 
     /// Whether the request may be answered with the response that ended the call in `state`.
-    pub(super) fn takes_response(self, state: State) -> bool {
-        // A resend under an old key may get the old success, which the client would mistake for a new write. An error
-        // cannot mislead in that way, so the sender gets it even if sharing is denied.
+    pub(super) fn may_get_response(self, state: State) -> bool {
+        if self.sharing == Sharing::Allowed {
+            return true;
+        }
+        // A sender that may not share has resent an earlier call's key. The server may replay the old success, which
+        // the client would mistake for a new write. An error cannot mislead in that way.
         let may_be_success =
             state.is_success() || matches!(state, State::Accepted | State::Task | State::GuessedTimeout);
-        self.sharing == Sharing::Allowed || (self.role == Role::Sender && !may_be_success)
+        self.role == Role::Sender && !may_be_success
     }
 
     pub(super) const fn citation(self) -> Citation {
@@ -57,17 +68,17 @@ impl Binding {
     }
 
     /// What the client learns if it receives the response that ended the call in `state`.
-    pub(super) const fn content(self, state: State) -> Content {
-        Content::Result { target: Target::Call(self.ticket.call), attempt: Some(self.attempt), state }
+    pub(super) const fn reply_content(self, state: State) -> ReplyContent {
+        ReplyContent::Result { target: Target::Call(self.ticket.call), attempt: Some(self.attempt), state }
     }
 
-    /// The update if the client has stopped waiting, and the call has no response by `overdue_at`.
+    /// The journal update for a request that no longer waits. The server has until `overdue_at` to respond, after which
+    /// the call's outcome is unknown.
     pub(super) const fn give_up(self, overdue_at: Timestamp) -> Update {
         Update::of_call(self.ticket.call, Change::GiveUp { attempt: Some(self.attempt), overdue_at })
     }
 
-    /// The update if the request ends without the result, and sets no time limit for the call.
-    pub(super) const fn leave(self) -> Update {
+    pub(super) const fn give_up_without_time_limit(self) -> Update {
         self.give_up(NEVER)
     }
 }

@@ -1,70 +1,100 @@
-//! Tracks what reached the client: replies, cancellations, timeouts and disconnection.
+//! Tracks whether the client has seen a call's result. If it has, an identical request is a new write. If it has not,
+//! that request may be a retry.
 //!
-//! A *receipt* says what the client learns from a reply. A *Stop* is a cancellation by a person, as opposed to a
-//! timeout.
+//! A *request* is one message from the client, and a *call* is one operation in the journal. A request is *bound* to
+//! the call that it waits for. A *receipt* says what the client learns from a reply. A *Stop* is a cancellation by a
+//! person, as opposed to a timeout.
+//!
+//! Writing a reply does not prove that the client read it. For example, the guard writes a result at 4.999 s, and
+//! [`Coordinator::confirm`] marks it as seen. But the client times out at 5 s, drops the reply and sends a
+//! cancellation. [`Coordinator::cancel`] then finds the reply's receipt, and marks the result as not seen again.
 
-use super::{Content, Coordinator, Pending, Reason, Receipt};
+use super::{Coordinator, PendingRequest, Reason, Receipt};
 use crate::guard::record::{BRIEF_RETENTION, CallId, Change, State, Timestamp};
 use crate::guard::store::{Durability, Store, Target, Update};
 
 /// How many ended requests are remembered, in case a cancellation follows.
-const RECEIPTS_MAX: usize = 256;
+const ENDED_REQUESTS_MAX: usize = 256;
+/// The deadline of a request whose client has disconnected. It is always in the past.
+const DISCONNECTED_DEADLINE: Timestamp = 0;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum EndedRequest {
+    Answered { receipt: Receipt, replied_at: Timestamp },
+    Cancelled { id: String },
+}
+
+impl EndedRequest {
+    fn id(&self) -> &str {
+        match self {
+            Self::Answered { receipt, .. } => &receipt.request_id,
+            Self::Cancelled { id } => id,
+        }
+    }
+}
 
 impl<M: Clone> Coordinator<M> {
-    /// Records that a reply was written, starting at `at`.
+    /// Records that a reply was written to the client. `at` is the time at which the writing began.
     pub(in crate::guard) fn confirm(&mut self, store: &mut impl Store, receipt: Receipt, at: Timestamp) {
         if at < receipt.deadline || self.settings.trusts_late_replies {
-            self.record(store, Durability::ProcessCrash, receipt.delivery(self.settings.client, at));
+            let updates = receipt.updates_if_delivered(self.settings.client, at);
+            self.commit_or_queue(store, Durability::ProcessCrash, updates);
         }
-        self.remember(receipt, at);
+        self.remember(EndedRequest::Answered { receipt, replied_at: at });
     }
 
     /// Records that the client did not learn what the receipt describes.
     pub(in crate::guard) fn retract(&mut self, store: &mut impl Store, receipt: &Receipt) {
-        self.record(store, Durability::PowerLoss, receipt.loss());
+        self.commit_or_queue(store, Durability::PowerLoss, receipt.update_if_lost());
     }
 
-    /// Takes a cancellation. Returns whether it names a guarded request. [`Self::is_stopped`] says whether to pass it
-    /// on.
+    /// Takes a cancellation, and returns whether the coordinator knows its request. Afterwards, [`Self::is_stopped`]
+    /// says whether to cancel the call at the server too.
     pub(in crate::guard) fn cancel(
         &mut self,
         store: &mut impl Store,
-        request: &str,
+        request_id: &str,
         reason: Reason,
         now: Timestamp,
     ) -> bool {
-        let may_be_timeout = |deadline| reason == Reason::Timeout || now >= deadline;
-        if let Some(index) = self.pending.iter().position(|pending| pending.id == request) {
+        if let Some(index) = self.pending.iter().position(|pending| pending.id == request_id) {
             let pending = self.pending.remove(index);
-            let updates = self.give_up(&pending, !may_be_timeout(pending.deadline), now);
-            self.record(store, Durability::PowerLoss, updates);
+            let updates = self.cancellation_updates(&pending, reason, now);
+            self.commit_or_queue(store, Durability::PowerLoss, updates);
         } else {
-            let Some((receipt, at)) = self.take_receipt(request) else { return false };
-            // The cancellation crossed the reply, which the client then ignores.
-            let is_lost = reason == Reason::NoResult || may_be_timeout(receipt.deadline);
-            if is_lost && now < at + BRIEF_RETENTION {
-                self.retract(store, &receipt);
+            match self.take_ended_request(request_id) {
+                None => return false,
+                // Only a request's first cancellation counts.
+                Some(EndedRequest::Cancelled { .. }) => {}
+                Some(EndedRequest::Answered { receipt, replied_at }) => {
+                    // Some clients cancel every request, even after reading its reply. So the reason must suggest
+                    // that the client has no result, and the cancellation must come soon after the reply.
+                    let lacks_result = reason == Reason::NoResult || may_be_timeout(reason, receipt.deadline, now);
+                    if lacks_result && now < replied_at + BRIEF_RETENTION {
+                        self.retract(store, &receipt);
+                    }
+                }
             }
         }
-        // Only a request's first cancellation counts.
-        self.remember(Receipt { request: request.to_owned(), deadline: 0, content: Content::Nothing }, 0);
+        self.remember(EndedRequest::Cancelled { id: request_id.to_owned() });
         true
     }
 
-    /// The updates for a request that has left `self.pending`. The call goes on while another request waits for it.
-    fn give_up(&self, pending: &Pending<M>, is_stop: bool, now: Timestamp) -> Vec<Update> {
-        let Some(binding) = pending.binding else { return Vec::new() };
+    /// The journal updates for a request that was cancelled before its reply, and has left `self.pending`.
+    fn cancellation_updates(&self, cancelled: &PendingRequest<M>, reason: Reason, now: Timestamp) -> Vec<Update> {
+        let Some(binding) = cancelled.binding else { return Vec::new() };
         let call = binding.ticket.call;
         if self.is_awaited(call, now) {
-            return vec![binding.leave()];
+            // Another request still waits for the call, so the call goes on, even after a Stop.
+            return vec![binding.give_up_without_time_limit()];
         }
 
-        let departure = binding.give_up(self.settings.overdue_at(now));
-        if !is_stop {
-            return vec![departure];
+        let give_up = binding.give_up(self.settings.overdue_at(now));
+        if may_be_timeout(reason, cancelled.deadline, now) {
+            return vec![give_up];
         }
         let stop = Change::Stop { process: self.settings.client.process, send: binding.ticket.send };
-        vec![Update::of_call(call, stop), departure]
+        vec![Update::of_call(call, stop), give_up]
     }
 
     /// Whether a request of this process waits for the call, and has not reached its timeout.
@@ -72,58 +102,64 @@ impl<M: Clone> Coordinator<M> {
         self.pending.iter().any(|pending| pending.is_bound_to(call) && now < pending.deadline)
     }
 
-    /// Whether a person has stopped a call that this process sent, here or in another process.
+    /// Whether a person has stopped a call that this process sent. The Stop may have come through another guard.
     pub(in crate::guard) fn is_stopped(&mut self, store: &mut impl Store, call: CallId, now: Timestamp) -> bool {
         if self.is_awaited(call, now) {
             return false;
         }
         let target = Target::Call(call);
-        let found = self.transaction(store, Durability::PowerLoss, |table| table.find(&target));
-        let is_stop = |update: &Update| update.target == target && matches!(update.change, Change::Stop { .. });
-        match found {
+        match self.transaction(store, Durability::PowerLoss, |table| table.find(&target)) {
             Ok(record) => record.is_some_and(|record| record.state == State::Stopped),
-            // A broken journal must not keep a person from stopping a call.
-            Err(_) => self.backlog.iter().any(is_stop),
+            // A broken journal must not keep a person from stopping a call, so look among the uncommitted updates.
+            Err(_) => self
+                .backlog
+                .iter()
+                .any(|update| update.target == target && matches!(update.change, Change::Stop { .. })),
         }
     }
 
-    /// Forgets the reply to an earlier request, if the client uses its id again.
-    pub(in crate::guard) fn reuse_id(&mut self, request: &str) {
-        self.take_receipt(request);
+    /// Forgets an ended request, because the client has used its id again.
+    pub(in crate::guard) fn reuse_id(&mut self, request_id: &str) {
+        self.take_ended_request(request_id);
     }
 
-    fn remember(&mut self, receipt: Receipt, at: Timestamp) {
-        if self.receipts.len() == RECEIPTS_MAX {
-            self.receipts.pop_front();
+    fn remember(&mut self, request: EndedRequest) {
+        if self.ended_requests.len() == ENDED_REQUESTS_MAX {
+            self.ended_requests.pop_front();
         }
-        self.receipts.push_back((receipt, at));
+        self.ended_requests.push_back(request);
     }
 
-    fn take_receipt(&mut self, request: &str) -> Option<(Receipt, Timestamp)> {
-        let index = self.receipts.iter().position(|(receipt, _)| receipt.request == request)?;
-        self.receipts.remove(index)
+    fn take_ended_request(&mut self, id: &str) -> Option<EndedRequest> {
+        let index = self.ended_requests.iter().position(|request| request.id() == id)?;
+        self.ended_requests.remove(index)
     }
 
-    /// Gives up on every request. Those that were sent still get their reply, in case the client reads on.
+    /// Records that the client has left. Requests that are bound to a call still get their reply, in case the client is
+    /// still reading. The others are dropped.
     pub(in crate::guard) fn disconnect(&mut self, store: &mut impl Store, now: Timestamp) {
         self.pending.retain(|pending| pending.binding.is_some());
         let mut updates = Vec::new();
-        // A deadline of 0 marks a request whose client is already known to have left.
-        for pending in self.pending.iter_mut().filter(|pending| pending.deadline != 0) {
-            pending.deadline = 0;
+        for pending in self.pending.iter_mut().filter(|pending| pending.deadline != DISCONNECTED_DEADLINE) {
+            pending.deadline = DISCONNECTED_DEADLINE;
             pending.is_past_deadline = true;
             updates.extend(pending.binding.map(|binding| binding.give_up(self.settings.overdue_at(now))));
         }
-        self.record(store, Durability::PowerLoss, updates);
+        self.commit_or_queue(store, Durability::PowerLoss, updates);
     }
 
     /// Records, once for each request that has reached its deadline, that the client may have given up.
-    pub(super) fn pass_deadlines(&mut self, store: &mut impl Store, now: Timestamp) {
+    pub(super) fn note_passed_deadlines(&mut self, store: &mut impl Store, now: Timestamp) {
         let mut updates = Vec::new();
         for pending in self.pending.iter_mut().filter(|pending| !pending.is_past_deadline && pending.deadline <= now) {
             pending.is_past_deadline = true;
             updates.extend(pending.binding.map(|binding| Update::of_call(binding.ticket.call, Change::PassDeadline)));
         }
-        self.record(store, Durability::PowerLoss, updates);
+        self.commit_or_queue(store, Durability::PowerLoss, updates);
     }
+}
+
+/// Some clients word a timeout like a Stop, so any cancellation after the request's deadline may be a timeout.
+fn may_be_timeout(reason: Reason, deadline: Timestamp, now: Timestamp) -> bool {
+    reason == Reason::Timeout || now >= deadline
 }

@@ -1,8 +1,18 @@
-//! Runs the real coordinator through every order of events for three calls, and checks the three promises.
+//! A model checker for the guard. It runs the real coordinator through every order of events for a few calls.
 //!
-//! `cargo test` explores two calls through two guards in each setup. A guard may crash and restart, and writes end in
-//! any order. `RETRYSCOPE_THOROUGH=1` adds three calls through one guard: by default, with trusted keys and with
-//! guessed timeouts. `RETRYSCOPE_EXHAUSTIVE=1` explores three calls through two guards in each setup.
+//! A [`World`] holds one or two guards, their shared journal and an [`Observer`]. [`explore`] applies each possible
+//! [`Event`] to a copy of the world, depth first. The observer fails the test if a guard breaks one of its three
+//! promises: no silent repeat, no lost write, and no trouble if nothing has gone wrong. For example, after `Call`,
+//! `Cancel` and the same `Call` again, the server must not run the tool a second time.
+//!
+//! Events refer to things by index. A *request* is a message from a client, a *flight* is a message to the server that
+//! has no response yet, and a *write* is an execution of the tool.
+//!
+//! | Run | Explores |
+//! |---|---|
+//! | `cargo test` | Two calls through two guards, in each setup |
+//! | `RETRYSCOPE_THOROUGH=1` | Also three calls through one guard, in three of the setups |
+//! | `RETRYSCOPE_EXHAUSTIVE=1` | Three calls through two guards, in each setup |
 
 mod memory;
 mod observer;
@@ -13,7 +23,7 @@ use std::sync::LazyLock;
 
 use foldhash::quality::FixedState;
 
-use self::memory::Memory;
+use self::memory::{MemoryJournal, StoredCall};
 use self::observer::{Checked, Observer, Response, Status};
 use super::{Action, Answer, Coordinator, Reason, Role, Settings, Ticket};
 use crate::guard::decision::{Call, Policy, Release};
@@ -22,6 +32,8 @@ use crate::guard::record::{Change, Client, NEVER, Outcome, ProcessId, Resolution
 use crate::guard::store::{Table as _, Update};
 
 const CLIENT_TIMEOUT: i64 = 20 * SECOND;
+/// The guards start with the process ids 0 and 1, and a restart adds this number. So the second guard's id is odd.
+const RESTART_ID_STEP: ProcessId = 2;
 const OPERATIONS: [&str; 2] = ["first", "reworded"];
 const RESOLUTIONS: [Resolution; 2] = [Resolution::Applied, Resolution::NotApplied];
 
@@ -29,6 +41,9 @@ const RESOLUTIONS: [Resolution; 2] = [Resolution::Applied, Resolution::NotApplie
 static ENVIRONMENTS: LazyLock<[Environment; 2]> = LazyLock::new(|| {
     ["staging", "production"].map(|database| Environment::new([("DATABASE".into(), database.into())], 0))
 });
+
+/// An index into `Observer::requests`. The coordinator gets this in place of the client's message.
+type RequestIndex = usize;
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
@@ -83,8 +98,9 @@ struct Setup {
     trusts_late_replies: bool,
     has_two_directories: bool,
     has_two_environments: bool,
-    /// Whether the server's timeouts are guesses instead of reported errors. Both together would take too long.
-    has_guesses: bool,
+    /// Whether the server's timeouts come as ordinary results that only read like one, instead of as errors. Exploring
+    /// both kinds together would take too long.
+    has_guessed_timeouts: bool,
     defect: Option<Defect>,
 }
 
@@ -93,11 +109,15 @@ struct Setup {
 enum Defect {
     /// The journal forgets that another write has followed a call.
     IgnoresLaterWrites,
-    /// It only forgets that another write has ended.
+    /// The journal notes that another write was sent, but forgets that it has ended.
     IgnoresEndedWrites,
+    /// A warning to a call with other arguments lets an identical retry through.
     CountsWarningToOtherCall,
+    /// A warning to a client in another environment lets a retry through.
     CountsForeignWarning,
+    /// A warning after the client's timeout lets a retry through.
     CountsLateWarning,
+    /// No warning lets a retry through.
     ForgetsWarnings,
 }
 
@@ -122,18 +142,39 @@ struct Question {
 struct World {
     setup: Setup,
     observer: Observer,
-    memory: Memory,
-    guards: [Coordinator<usize>; 2],
+    journal: MemoryJournal,
+    guards: [Coordinator<RequestIndex>; 2],
     now: Timestamp,
     has_paused: bool,
     flights: Vec<Flight>,
     question: Option<Question>,
 }
 
+/// Returns the number of states, or the first order of events that breaks a promise.
+fn explore(world: &World, path: &mut Vec<Event>, visited: &mut HashSet<u64>) -> Result<usize, String> {
+    for event in world.possible_events() {
+        path.push(event);
+        let mut next = world.clone();
+        next.apply(event).map_err(|problem| format!("{problem}: {path:?}"))?;
+        next.normalise();
+        if !next.possible_events().is_empty() && visited.insert(FixedState::default().hash_one(&next)) {
+            explore(&next, path, visited)?;
+        }
+        path.pop();
+    }
+    Ok(visited.len())
+}
+
+fn explore_from_start(promised: Setup, actual: Setup) -> Result<usize, String> {
+    explore(&World::new(promised, actual), &mut Vec::new(), &mut HashSet::new())
+}
+
 impl Setup {
-    fn start_guard(self, process: ProcessId) -> Coordinator<usize> {
-        let directory = if self.has_two_directories { process % 2 } else { 0 };
-        let environment = ENVIRONMENTS[usize::from(self.has_two_environments && process % 2 == 1)];
+    fn start_guard(self, process: ProcessId) -> Coordinator<RequestIndex> {
+        let guard = process % RESTART_ID_STEP;
+        let directory = if self.has_two_directories { guard } else { 0 };
+        let [staging, production] = *ENVIRONMENTS;
+        let environment = if self.has_two_environments && guard == 1 { production } else { staging };
         let client = Client { process, directory, environment };
         let Self { policy, trusts_late_replies, .. } = self;
         Coordinator::new(Settings { client, policy, client_timeout: CLIENT_TIMEOUT, trusts_late_replies })
@@ -143,13 +184,13 @@ impl Setup {
 impl World {
     /// The guards follow `actual`, and are held to the promises of `promised`.
     fn new(promised: Setup, actual: Setup) -> Self {
-        let memory = Memory { alive: [0, 1], defect: actual.defect, ..Memory::default() };
-        let guards = memory.alive.map(|process| actual.start_guard(process));
+        let journal = MemoryJournal { live_processes: [0, 1], defect: actual.defect, ..MemoryJournal::default() };
+        let guards = journal.live_processes.map(|process| actual.start_guard(process));
         let observer = Observer::new(promised);
-        Self { setup: actual, observer, memory, guards, now: 0, has_paused: false, flights: vec![], question: None }
+        Self { setup: actual, observer, journal, guards, now: 0, has_paused: false, flights: vec![], question: None }
     }
 
-    fn events(&self) -> Vec<Event> {
+    fn possible_events(&self) -> Vec<Event> {
         let requests = &self.observer.requests;
         // The guards and the operations are interchangeable, so the first call is fixed.
         if requests.is_empty() {
@@ -157,7 +198,8 @@ impl World {
         }
         let pending = || self.guards.iter().flat_map(|guard| &guard.pending);
         let can_call = requests.len() < self.setup.calls;
-        let can_send = pending().any(|pending| pending.binding.is_none_or(|binding| binding.role != Role::Sender));
+        let can_send = pending().any(|pending| !pending.has_role(Role::Sender));
+
         let mut events = Vec::new();
         if let Some(Question { request, .. }) = self.question {
             events.extend(RESOLUTIONS.map(|resolution| Event::Answer { request, resolution }));
@@ -168,17 +210,23 @@ impl World {
             events.extend(resends.map(|flight| Event::Respond { flight, response: Response::Success }));
             return events;
         }
+
+        // What can happen to each guard.
         for guard in 0..self.setup.guards {
-            events.extend((0..OPERATIONS.len()).filter(|_| can_call).map(|operation| Event::Call { guard, operation }));
+            if can_call {
+                events.extend((0..OPERATIONS.len()).map(|operation| Event::Call { guard, operation }));
+            }
             if self.guards[guard].pending_count() > 0 {
                 events.push(Event::Poll { guard });
             }
-            // Process ids start at 0 and 1, and a restart adds 2. So this crashes only a guard that has not restarted.
-            if self.memory.alive[guard] < 2 && requests.iter().any(|request| request.guard == guard) {
+            let has_restarted = self.journal.live_processes[guard] >= RESTART_ID_STEP;
+            if !has_restarted && requests.iter().any(|request| request.guard == guard) {
                 events.push(Event::Crash { guard });
             }
         }
-        for request in (0..requests.len()).filter(|request| requests[*request].status.is_open()) {
+
+        // What the clients and the clock can do. `Timeout` and `Pause` each happen at most once.
+        for request in (0..requests.len()).filter(|request| requests[*request].status.can_be_cancelled()) {
             events.extend([Event::Cancel { request }, Event::Stop { request }]);
         }
         if self.now < CLIENT_TIMEOUT && requests.iter().any(|request| request.status == Status::Waiting) {
@@ -187,15 +235,19 @@ impl World {
         if !self.has_paused && pending().any(|pending| pending.binding.is_none()) {
             events.push(Event::Pause);
         }
-        let timeout = if self.setup.has_guesses { Response::GuessedTimeout } else { Response::AmbiguousError };
+
+        // What the server can do.
+        let timeout = if self.setup.has_guessed_timeouts { Response::GuessedTimeout } else { Response::AmbiguousError };
         for flight in 0..self.flights.len() {
             let responses = [Response::Success, Response::Rejection, Response::OrdinaryError, timeout];
             events.extend(responses.map(|response| Event::Respond { flight, response }));
             events.push(Event::CrashWhileReplying { flight });
         }
-        for (write, found) in self.observer.writes.iter().enumerate() {
-            if found.resolution.is_none() && self.memory.calls[&found.call].0.is_unresolved() {
-                events.extend(RESOLUTIONS.map(|resolution| Event::Resolve { write, resolution }));
+
+        // What a person can do.
+        for (index, write) in self.observer.writes.iter().enumerate() {
+            if write.resolution.is_none() && self.journal.calls[&write.call].record.is_unresolved() {
+                events.extend(RESOLUTIONS.map(|resolution| Event::Resolve { write: index, resolution }));
             }
         }
         events
@@ -219,43 +271,48 @@ impl World {
             Event::Timeout => {
                 self.now += CLIENT_TIMEOUT;
                 self.observer.time_out();
-                self.guards.iter_mut().for_each(|guard| guard.pass_deadlines(&mut self.memory, self.now));
+                self.guards.iter_mut().for_each(|guard| guard.note_passed_deadlines(&mut self.journal, self.now));
             }
             Event::Respond { flight, response } => {
-                let (guard, actions) = self.respond(flight, response);
+                let guard = self.flights[flight].guard;
+                let actions = self.respond(flight, response);
                 self.perform(guard, actions)?;
             }
             Event::CrashWhileReplying { flight } => {
-                let (guard, _) = self.respond(flight, Response::Success);
+                let guard = self.flights[flight].guard;
+                let _lost_replies = self.respond(flight, Response::Success);
                 self.crash(guard);
             }
             Event::Crash { guard } => self.crash(guard),
             Event::Poll { guard } => {
-                let actions = self.guards[guard].poll(&mut self.memory, self.now);
+                let actions = self.guards[guard].poll(&mut self.journal, self.now);
                 self.perform(guard, actions)?;
             }
             Event::Resolve { write, resolution } => {
                 self.observer.resolve(write, resolution);
                 let change = Change::Resolve(resolution);
                 let update = Update::of_call(self.observer.writes[write].call, change);
-                self.memory.update(&update).unwrap();
+                self.journal.update(&update).unwrap();
             }
             Event::Answer { request, resolution } => self.answer(request, resolution)?,
         }
-        // This is what `guard list` would show.
-        let needs_person =
-            |(record, _): &(_, _)| self.memory.observe(Clone::clone(record), self.now).state == State::Unknown;
-        self.observer.check_list(self.memory.calls.values().any(needs_person))
+
+        // `guard list` would ask a person to resolve every unknown call.
+        let mut records = self.journal.calls.values().map(|stored| stored.record.clone());
+        if records.any(|record| self.journal.observe(record, self.now).state == State::Unknown) {
+            self.observer.check_person_may_be_needed()?;
+        }
+        Ok(())
     }
 
     /// Clears what can no longer matter, so that more orders of events reach the same state.
     fn normalise(&mut self) {
         // No exploration lasts as long as the replay period.
-        for (record, _) in self.memory.calls.values_mut() {
+        for StoredCall { record, .. } in self.journal.calls.values_mut() {
             record.replay_until = record.replay_until.map(|_| NEVER);
         }
         for (index, request) in self.observer.requests.iter().enumerate() {
-            if !request.status.is_open() {
+            if !request.status.can_be_cancelled() {
                 self.guards[request.guard].reuse_id(&index.to_string());
             }
         }
@@ -268,8 +325,11 @@ impl World {
 
     fn call(&mut self, guard: usize, operation: usize) -> Checked {
         // Time only advances with calls, so that orders with the same result reach the same state.
-        self.now += 2;
-        let must_forward = self.observer.call(guard, operation, self.now - 1);
+        // The call's own time lies strictly between the earlier events and the later ones.
+        let made_at = self.now + 1;
+        self.now = made_at + 1;
+        let must_forward = self.observer.must_forward_at_once(guard, operation);
+        self.observer.call(guard, operation, made_at);
         let action = self.submit(self.observer.requests.len() - 1);
         if must_forward && !matches!(action, Some(Action::Send { .. })) {
             return Err("a call was delayed although nothing had gone wrong");
@@ -277,33 +337,36 @@ impl World {
         self.perform(guard, action)
     }
 
-    fn submit(&mut self, index: usize) -> Option<Action<usize>> {
+    fn submit(&mut self, index: usize) -> Option<Action<RequestIndex>> {
         let request = &self.observer.requests[index];
         // The model writes a new key each time.
         let key = Some(index.to_string());
         let operation = OPERATIONS[request.operation].into();
         let call = Call { operation, key, arrived_at: request.made_at, ..Call::default() };
-        self.guards[request.guard].submit(&mut self.memory, index.to_string(), index, call, self.now)
+        self.guards[request.guard].submit(&mut self.journal, index.to_string(), index, call, self.now)
     }
 
     fn cancel(&mut self, request: usize, reason: Reason) {
         self.question.take_if(|question| question.request == request);
         let guard = self.observer.requests[request].guard;
-        self.guards[guard].cancel(&mut self.memory, &request.to_string(), reason, self.now);
+        self.guards[guard].cancel(&mut self.journal, &request.to_string(), reason, self.now);
     }
 
     fn answer(&mut self, request: usize, resolution: Resolution) -> Checked {
         let Question { subject, write, .. } = self.question.take().unwrap();
         let guard = self.observer.requests[request].guard;
         self.observer.resolve(write, resolution);
-        self.observer.resume(request, self.now < self.observer.requests[request].made_at + CLIENT_TIMEOUT);
+
+        // The refused request now goes on, although its client may have timed out in the meantime.
+        let refused = &mut self.observer.requests[request];
+        refused.status = if self.now < refused.made_at + CLIENT_TIMEOUT { Status::Waiting } else { Status::TimedOut };
         self.guards[guard].reuse_id(&request.to_string());
-        self.guards[guard].resolve(&mut self.memory, subject, resolution, self.now).unwrap();
+        self.guards[guard].resolve(&mut self.journal, subject, resolution, self.now).unwrap();
         let action = self.submit(request);
         self.perform(guard, action)
     }
 
-    fn respond(&mut self, flight: usize, response: Response) -> (usize, Vec<Action<usize>>) {
+    fn respond(&mut self, flight: usize, response: Response) -> Vec<Action<RequestIndex>> {
         let Flight { guard, ticket, write, .. } = self.flights.remove(flight);
         let outcome = match response {
             Response::Success => Outcome::Success,
@@ -314,22 +377,23 @@ impl World {
         };
         let text = self.observer.respond(write, response);
         if self.setup.defect == Some(Defect::IgnoresEndedWrites) {
-            self.memory.defect = Some(Defect::IgnoresLaterWrites);
+            // The journal ignores other writes only while it records this response.
+            self.journal.defect = Some(Defect::IgnoresLaterWrites);
         }
-        let actions = self.guards[guard].finish(&mut self.memory, ticket, outcome, Some(&text), self.now);
-        self.memory.defect = self.setup.defect;
-        (guard, actions)
+        let actions = self.guards[guard].finish(&mut self.journal, ticket, outcome, Some(&text), self.now);
+        self.journal.defect = self.setup.defect;
+        actions
     }
 
     fn crash(&mut self, guard: usize) {
         self.observer.crash(guard);
         self.question.take_if(|question| self.observer.requests[question.request].guard == guard);
         self.flights.retain(|flight| flight.guard != guard);
-        self.memory.alive[guard] += 2;
-        self.guards[guard] = self.setup.start_guard(self.memory.alive[guard]);
+        self.journal.live_processes[guard] += RESTART_ID_STEP;
+        self.guards[guard] = self.setup.start_guard(self.journal.live_processes[guard]);
     }
 
-    fn perform(&mut self, guard: usize, actions: impl IntoIterator<Item = Action<usize>>) -> Checked {
+    fn perform(&mut self, guard: usize, actions: impl IntoIterator<Item = Action<RequestIndex>>) -> Checked {
         for action in actions {
             match action {
                 Action::Send { message, ticket, key, .. } => {
@@ -342,9 +406,11 @@ impl World {
                     if self.setup.defect == Some(Defect::CountsLateWarning) && matches!(answer, Answer::Withheld(_)) {
                         receipt.deadline = NEVER;
                     }
-                    self.guards[guard].confirm(&mut self.memory, receipt, self.now);
-                    self.check_way_through(message, &answer)?;
-                    if let Some(obstacle) = answer.open_question().filter(|_| self.question.is_none()) {
+                    self.guards[guard].confirm(&mut self.journal, receipt, self.now);
+                    self.check_repeat_gets_through(message, &answer)?;
+                    if self.question.is_none()
+                        && let Some(obstacle) = answer.open_question()
+                    {
                         let subject = Ticket { call: obstacle.doubt.call, send: obstacle.earlier.record.send };
                         let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
                         self.question = Some(Question { request: message, subject, write });
@@ -356,54 +422,38 @@ impl World {
     }
 
     /// A client that reads a warning and repeats its call gets through as the warning says, even if it was late.
-    fn check_way_through(&self, request: usize, answer: &Answer) -> Checked {
+    fn check_repeat_gets_through(&self, request: usize, answer: &Answer) -> Checked {
         let Answer::Withheld(obstacles) = answer else { return Ok(()) };
         let all_need = |release| obstacles.iter().all(|obstacle| obstacle.doubt.release == release);
-        let repeats = match [Release::Warning, Release::NextWarning].map(all_need) {
-            [true, _] => 1,
-            [_, true] => 2,
-            _ => return Ok(()),
+        let repeats_needed = if all_need(Release::Warning) {
+            1
+        } else if all_need(Release::NextWarning) {
+            2
+        } else {
+            return Ok(());
         };
 
+        // The repeats run on copies, so that they do not become part of the explored world.
         let request = &self.observer.requests[request];
         let mut guard = self.guards[request.guard].clone();
-        let mut memory = self.memory.clone();
+        let mut journal = self.journal.clone();
         let call = Call { operation: OPERATIONS[request.operation].into(), arrived_at: self.now, ..Call::default() };
         let mut warned: Vec<_> = obstacles.iter().map(|obstacle| obstacle.doubt.call).collect();
-        for left in (0..repeats).rev() {
+        for repeat in 1..=repeats_needed {
             let Some(Action::Reply { answer: Answer::Withheld(again), receipt, .. }) =
-                guard.submit(&mut memory, "repeat".into(), 0, call.clone(), self.now)
+                guard.submit(&mut journal, "repeat".into(), 0, call.clone(), self.now)
             else {
                 return Ok(());
             };
             // A call that was made while the first request waited may be a new reason for a warning.
             warned.retain(|call| again.iter().any(|obstacle| obstacle.doubt.call == *call));
-            if left == 0 && !warned.is_empty() {
+            if repeat == repeats_needed && !warned.is_empty() {
                 return Err("a client was withheld again after it had read the warning");
             }
-            guard.confirm(&mut memory, receipt, self.now);
+            guard.confirm(&mut journal, receipt, self.now);
         }
         Ok(())
     }
-}
-
-/// Returns the number of states, or the first order of events that breaks a promise.
-fn explore(world: &World, path: &mut Vec<Event>, visited: &mut HashSet<u64>) -> Result<usize, String> {
-    for event in world.events() {
-        path.push(event);
-        let mut next = world.clone();
-        next.apply(event).map_err(|problem| format!("{problem}: {path:?}"))?;
-        next.normalise();
-        if !next.events().is_empty() && visited.insert(FixedState::default().hash_one(&next)) {
-            explore(&next, path, visited)?;
-        }
-        path.pop();
-    }
-    Ok(visited.len())
-}
-
-fn check(promised: Setup, actual: Setup) -> Result<usize, String> {
-    explore(&World::new(promised, actual), &mut Vec::new(), &mut HashSet::new())
 }
 
 const DEFAULT: Setup = Setup {
@@ -413,14 +463,14 @@ const DEFAULT: Setup = Setup {
     trusts_late_replies: true,
     has_two_directories: false,
     has_two_environments: false,
-    has_guesses: false,
+    has_guessed_timeouts: false,
     defect: None,
 };
 const WITH_TIMEOUT: Setup = Setup { trusts_late_replies: false, ..DEFAULT };
 const TRUSTING: Setup = Setup { policy: Policy { trust_keys: true, is_strict: false }, ..DEFAULT };
 const STRICT: Setup = Setup { policy: Policy { trust_keys: false, is_strict: true }, ..WITH_TIMEOUT };
 
-fn assert_promises_hold(setup: Setup) {
+fn assert_two_guards_keep_promises(setup: Setup) {
     let calls = if std::env::var_os("RETRYSCOPE_EXHAUSTIVE").is_some() { 3 } else { 2 };
     assert_explored(Setup { calls, guards: 2, ..setup });
 }
@@ -432,47 +482,48 @@ fn assert_one_guard_keeps_promises(setup: Setup) {
 }
 
 fn assert_explored(setup: Setup) {
-    let states = check(setup, setup).unwrap();
+    let states = explore_from_start(setup, setup).unwrap();
     eprintln!("{setup:?}: {states} states");
-    assert!(states > if setup.calls == 3 { 5_000 } else { 50 }, "the exploration ended early");
+    let states_min = if setup.calls == 3 { 5_000 } else { 50 };
+    assert!(states > states_min, "the exploration ended early");
 }
 
 #[test]
 fn no_order_of_events_breaks_a_promise() {
     assert_one_guard_keeps_promises(DEFAULT);
-    assert_promises_hold(DEFAULT);
+    assert_two_guards_keep_promises(DEFAULT);
 }
 
 #[test]
 fn with_a_stated_timeout_a_late_reply_excuses_nothing() {
-    assert_promises_hold(WITH_TIMEOUT);
+    assert_two_guards_keep_promises(WITH_TIMEOUT);
 }
 
 #[test]
 fn a_guessed_timeout_needs_no_person_and_is_not_repeated_silently() {
-    assert_one_guard_keeps_promises(Setup { has_guesses: true, ..DEFAULT });
+    assert_one_guard_keeps_promises(Setup { has_guessed_timeouts: true, ..DEFAULT });
 }
 
 #[test]
 fn guards_in_two_directories_share_only_warnings() {
-    assert_promises_hold(Setup { has_two_directories: true, ..DEFAULT });
+    assert_two_guards_keep_promises(Setup { has_two_directories: true, ..DEFAULT });
 }
 
 #[test]
 fn guards_in_two_environments_share_only_refusals_and_warnings() {
-    assert_promises_hold(Setup { has_two_environments: true, ..DEFAULT });
+    assert_two_guards_keep_promises(Setup { has_two_environments: true, ..DEFAULT });
     assert_explored(Setup { calls: 2, guards: 2, has_two_environments: true, ..TRUSTING });
 }
 
 #[test]
 fn with_trusted_keys_every_repeat_has_the_first_key() {
     assert_one_guard_keeps_promises(TRUSTING);
-    assert_promises_hold(TRUSTING);
+    assert_two_guards_keep_promises(TRUSTING);
 }
 
 #[test]
 fn a_strict_guard_sends_no_possible_retry_until_a_person_decides() {
-    assert_promises_hold(STRICT);
+    assert_two_guards_keep_promises(STRICT);
 }
 
 #[test]
@@ -483,8 +534,8 @@ fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
         (WITH_TIMEOUT, DEFAULT, "a possible retry"),
         (WITH_TIMEOUT, STRICT, "a person was needed"),
     ] {
-        let found = check(Setup { calls: 2, ..promised }, Setup { calls: 2, ..actual }).unwrap_err();
-        assert!(found.starts_with(problem), "{found}");
+        let violation = explore_from_start(Setup { calls: 2, ..promised }, Setup { calls: 2, ..actual }).unwrap_err();
+        assert!(violation.starts_with(problem), "{violation}");
     }
 }
 
@@ -492,12 +543,12 @@ fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
 fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
     for defect in [Defect::IgnoresLaterWrites, Defect::IgnoresEndedWrites] {
         let mut world = World::new(DEFAULT, Setup { defect: Some(defect), ..DEFAULT });
-        // Starting with "set on" and "set off" only shortens the search.
+        // Starting with two different writes, like "set on" and "set off", only shortens the search.
         for operation in [0, 1] {
             world.apply(Event::Call { guard: 0, operation }).unwrap();
         }
-        let found = explore(&world, &mut Vec::new(), &mut HashSet::new()).unwrap_err();
-        assert!(found.starts_with("a write was lost"), "{found}");
+        let violation = explore(&world, &mut Vec::new(), &mut HashSet::new()).unwrap_err();
+        assert!(violation.starts_with("a write was lost"), "{violation}");
     }
 }
 
@@ -514,7 +565,8 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     assert!(loss.starts_with("a write was lost"), "{loss}");
 }
 
-/// Each start leads to a warning that the retry must not be able to rely on. Some need a fourth call or a restart.
+/// Each opening sequence leads to a warning that must not let a retry through, or in the last row to one that must. The
+/// openings are given because some need a fourth call or a restart.
 #[test]
 fn a_warning_is_used_up_only_by_the_retry_that_it_protects() {
     let call = |guard, operation| Event::Call { guard, operation };
@@ -532,7 +584,7 @@ fn a_warning_is_used_up_only_by_the_retry_that_it_protects() {
     let two_environments = Setup { guards: 2, has_two_environments: true, ..DEFAULT };
     for (setup, start, defect, problem) in [
         (
-            Setup { has_guesses: true, ..DEFAULT },
+            Setup { has_guessed_timeouts: true, ..DEFAULT },
             &guessed[..],
             Defect::CountsWarningToOtherCall,
             "an operation was repeated",
@@ -547,7 +599,7 @@ fn a_warning_is_used_up_only_by_the_retry_that_it_protects() {
             explore(&world, &mut start.to_vec(), &mut HashSet::new())
         };
         explore_with(None).unwrap();
-        let found = explore_with(Some(defect)).unwrap_err();
-        assert!(found.starts_with(problem) || found.starts_with("a possible retry"), "{defect:?}: {found}");
+        let violation = explore_with(Some(defect)).unwrap_err();
+        assert!(violation.starts_with(problem) || violation.starts_with("a possible retry"), "{defect:?}: {violation}");
     }
 }

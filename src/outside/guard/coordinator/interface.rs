@@ -1,8 +1,12 @@
-//! What the coordinator takes and returns.
+//! The inputs and outputs of the coordinator, which takes each guarded request from its arrival to its reply.
 //!
 //! A *request* is one message from the client, a *call* is one operation in the journal, and a *send* is one message to
 //! the server. A *Stop* is a cancellation by a person. To *withhold* a request is to answer it with a warning instead
 //! of sending it.
+//!
+//! For example, a new request gives [`Action::Send`] with a [`Ticket`]. The proxy passes the server's response back
+//! with that ticket, and gets [`Action::Reply`]. It writes the [`Answer`] to the client, and then passes the
+//! [`Receipt`] back, so that the journal records that the client has seen the result.
 
 use crate::guard::decision::{Doubt, Earlier, Policy, Relation, Release};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
@@ -25,11 +29,13 @@ pub(in crate::guard) struct Settings {
 }
 
 impl Settings {
+    /// When to stop expecting the server's response, if the client stops waiting at `now`.
     pub(in crate::guard) fn overdue_at(&self, now: Timestamp) -> Timestamp {
         now + (OVERDUE_FACTOR * self.client_timeout).max(OVERDUE_MIN)
     }
 
-    /// The wait ends well before the client's timeout, because a warning is of no use after that.
+    /// How long a request may wait for another call to end, before it gets a warning instead. The wait ends well before
+    /// the client's timeout, because a warning is of no use after that.
     pub(in crate::guard) fn wait_max(&self) -> i64 {
         WAIT_MAX.min(self.client_timeout / 2)
     }
@@ -39,10 +45,11 @@ impl Settings {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) struct Ticket {
     pub(in crate::guard) call: CallId,
+    /// The number of the send, from 1.
     pub(in crate::guard) send: u32,
 }
 
-/// How a task ended.
+/// How a task (MCP's background job) ended.
 #[derive(Debug)]
 pub(in crate::guard) struct TaskEnd {
     pub(in crate::guard) outcome: Outcome,
@@ -53,15 +60,16 @@ pub(in crate::guard) struct TaskEnd {
 /// The reason that a client gives for a cancellation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum Reason {
-    /// It names a timeout or a broken connection.
+    /// The reason names a timeout or a broken connection.
     Timeout,
-    /// There is none, as with Stop in VS Code, or it is one that an SDK sends only if its caller got no result. This is
-    /// a Stop too, but after the reply it means that the reply was lost.
+    /// The reason is missing, or is one that an SDK sends only if its caller got no result, such as "caller cancelled".
+    /// Before the reply, this counts like `Other`. After the reply, it means that the client dropped the reply.
     NoResult,
-    /// Any other. Before the client's timeout, this is a person's Stop.
+    /// Any other reason. Before the client's timeout, this is a person's Stop.
     Other,
 }
 
+/// What the proxy must do next. `message` is the client's request.
 #[derive(Clone, Debug)]
 pub(in crate::guard) enum Action<M> {
     /// Send these arguments and this key to the server, and pass its response to `finish`.
@@ -70,7 +78,7 @@ pub(in crate::guard) enum Action<M> {
     Reply { message: M, answer: Answer, receipt: Receipt },
 }
 
-/// How a message names a call.
+/// The id and the time by which a reply refers to a call, as in "Call 7 at 2026-12-25T09:30:00Z".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) struct Citation {
     pub(in crate::guard) call: CallId,
@@ -80,14 +88,25 @@ pub(in crate::guard) struct Citation {
 /// An earlier call that keeps a new one from being sent.
 #[derive(Clone, Debug)]
 pub(in crate::guard) struct Obstacle {
+    /// How the two calls are related, and what must happen before the new one is sent.
     pub(in crate::guard) doubt: Doubt,
     pub(in crate::guard) earlier: Earlier,
-    /// Whether it was made in another environment, or by a release that did not record environments.
+    /// Whether the call was made with other environment variables, or by a version that did not record them.
     pub(in crate::guard) is_foreign: bool,
-    /// Only the parts that may be quoted.
+    /// The call's arguments and response. Each is empty unless the reply may quote it.
     pub(in crate::guard) payload: Payload,
 }
 
+impl Obstacle {
+    /// Whether the guard can ask "Did this call take effect?" about the earlier call.
+    fn can_be_put_to_person(&self) -> bool {
+        let needs_person = self.doubt.release == Release::Resolution && self.earlier.state == State::Unknown;
+        // The question quotes the call, and a call from another working directory is never quoted.
+        needs_person && self.doubt.relation != Relation::OtherDirectory
+    }
+}
+
+/// What to tell the client.
 #[derive(Clone, Debug)]
 pub(in crate::guard) enum Answer {
     /// The server's response to this request.
@@ -98,10 +117,11 @@ pub(in crate::guard) enum Answer {
     Replay(Citation, Option<String>),
     /// The request was sent, and no response will come.
     NoResponse(Citation),
+    /// The request was not sent, because it repeats a call whose outcome is unknown.
     Refused(Box<Obstacle>),
-    /// The latest call comes first.
+    /// The request was not sent, because it may repeat these calls. The latest call comes first.
     Withheld(Vec<Obstacle>),
-    /// The same call has ended elsewhere, and left the journal before this process saw its result.
+    /// The call that this request waited for was deleted from the journal before this process saw its result.
     Expired,
     /// The journal failed, for this reason.
     Unavailable(String),
@@ -110,15 +130,9 @@ pub(in crate::guard) enum Answer {
 impl Answer {
     /// The unknown call that a person must resolve before this request can go on.
     pub(in crate::guard) fn open_question(&self) -> Option<&Obstacle> {
-        let is_question = |obstacle: &&Obstacle| {
-            let Obstacle { doubt, earlier, .. } = obstacle;
-            doubt.release == Release::Resolution
-                && doubt.relation != Relation::OtherDirectory
-                && earlier.state == State::Unknown
-        };
         match self {
             Self::Refused(obstacle) => Some(obstacle),
-            Self::Withheld(obstacles) => obstacles.iter().find(is_question),
+            Self::Withheld(obstacles) => obstacles.iter().find(|obstacle| obstacle.can_be_put_to_person()),
             _ => None,
         }
     }
@@ -127,41 +141,51 @@ impl Answer {
 /// What the client learns if a reply reaches it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) struct Receipt {
-    pub(super) request: String,
+    pub(super) request_id: String,
+    /// When the client is presumed to stop waiting for the reply.
     pub(super) deadline: Timestamp,
-    pub(super) content: Content,
+    pub(super) content: ReplyContent,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Content {
+pub(super) enum ReplyContent {
+    /// The reply says nothing that the journal tracks. A refusal is an example.
     Nothing,
+    /// The reply says that the call `target` ended in `state`. `attempt` is the number of the request among that call's
+    /// requests, or `None` for the latest.
     Result { target: Target, attempt: Option<u32>, state: State },
+    /// The reply warns about these earlier calls.
     Warning(Vec<Doubt>),
 }
 
 impl Receipt {
-    /// The updates if the reply reached the client.
-    pub(super) fn delivery(&self, client: Client, at: Timestamp) -> Vec<Update> {
-        let warn = |doubt: &Doubt| {
-            let is_repeat = doubt.relation != Relation::SameTool;
-            Update::of_call(doubt.call, Change::Warn { client, is_repeat, at })
-        };
-        match &self.content {
-            Content::Nothing => Vec::new(),
-            &Content::Result { ref target, attempt, state } => {
-                vec![Update::new(target.clone(), Change::Deliver { attempt, state, is_late: at >= self.deadline, at })]
+    /// The journal updates for a reply that reached the client at `at`.
+    pub(super) fn updates_if_delivered(&self, client: Client, at: Timestamp) -> Vec<Update> {
+        let is_late = at >= self.deadline;
+        match self.content {
+            ReplyContent::Nothing => Vec::new(),
+            ReplyContent::Result { ref target, attempt, state } => {
+                vec![Update::new(target.clone(), Change::Deliver { attempt, state, is_late, at })]
             }
-            // Nobody may be reading. A client that is still there gets the warning again, at once, if it repeats the
-            // call.
-            Content::Warning(_) if at >= self.deadline => Vec::new(),
-            // A call that had to wait for the end of another still gets the warning that shows the result.
-            Content::Warning(doubts) => doubts.iter().filter(|doubt| doubt.release != Release::End).map(warn).collect(),
+            // A recorded warning lets the client's next request through. A late warning is not recorded, because the
+            // client may have stopped reading.
+            ReplyContent::Warning(_) if is_late => Vec::new(),
+            ReplyContent::Warning(ref doubts) => doubts
+                .iter()
+                // Nor is "wait for that call to end" recorded, so the client still gets a warning with the result.
+                .filter(|doubt| doubt.release != Release::End)
+                .map(|doubt| {
+                    let is_repeat = doubt.relation.is_repeat();
+                    Update::of_call(doubt.call, Change::Warn { client, is_repeat, at })
+                })
+                .collect(),
         }
     }
 
-    /// The update if it did not. A warning is never taken back, because some clients cancel every reply.
-    pub(super) fn loss(&self) -> Option<Update> {
-        let Content::Result { target, attempt, .. } = &self.content else { return None };
+    /// The journal update that marks a result as not seen. A warning is never taken back in this way, because some
+    /// clients send a cancellation after every reply.
+    pub(super) fn update_if_lost(&self) -> Option<Update> {
+        let ReplyContent::Result { target, attempt, .. } = &self.content else { return None };
         Some(Update::new(target.clone(), Change::GiveUp { attempt: *attempt, overdue_at: NEVER }))
     }
 }

@@ -1,4 +1,8 @@
-//! The unknown call that a question to a person is about, and the person's answer.
+//! Records a person's answer to the question "Did this call take effect?", which the guard asks if a call's outcome is
+//! unknown.
+//!
+//! The question's *subject* is one send of that call to the server. The subject can be settled while the person thinks,
+//! for example because the server's response arrives late. The person's answer is then ignored.
 
 use super::{Answer, Coordinator, Ticket};
 use crate::guard::record::{Change, Resolution, State, Timestamp};
@@ -6,10 +10,11 @@ use crate::guard::store::{self, Durability, Store, Table, Target, Update};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum SubjectStatus {
+    /// The person's answer is still needed.
     Open,
-    /// It has been resolved or sent again, or its result has arrived.
+    /// The call has been resolved or sent again, or its result has arrived.
     Settled,
-    /// It has left the journal.
+    /// The call has been deleted from the journal.
     Expired,
 }
 
@@ -22,11 +27,14 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) -> SubjectStatus {
         let status = self.transaction(store, Durability::PowerLoss, |table| subject_status(table, subject, now));
+        // If the journal cannot be read, the question stays open.
         status.unwrap_or(SubjectStatus::Open)
     }
 
-    /// Records a person's answer, unless the call has moved on since the question. The error is the answer for a
-    /// request that waited for it.
+    /// Records a person's resolution, if the subject is still open.
+    ///
+    /// After `Ok`, the request that caused the question can be submitted again. `Err` holds the reply that the client
+    /// must get instead.
     pub(in crate::guard) fn resolve(
         &mut self,
         store: &mut impl Store,
@@ -51,7 +59,12 @@ impl<M: Clone> Coordinator<M> {
 
 fn subject_status(table: &dyn Table, subject: Ticket, now: Timestamp) -> store::Result<SubjectStatus> {
     let Some(record) = table.find(&Target::Call(subject.call))? else { return Ok(SubjectStatus::Expired) };
-    let is_same_send = record.send == subject.send;
-    let is_open = is_same_send && matches!(table.observe(record, now).state, State::Unknown | State::Running);
-    Ok(if is_open { SubjectStatus::Open } else { SubjectStatus::Settled })
+    let was_sent_again = record.send != subject.send;
+    if was_sent_again {
+        return Ok(SubjectStatus::Settled);
+    }
+    match table.observe(record, now).state {
+        State::Unknown | State::Running => Ok(SubjectStatus::Open),
+        _ => Ok(SubjectStatus::Settled),
+    }
 }

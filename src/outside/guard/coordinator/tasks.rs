@@ -2,65 +2,73 @@
 //!
 //! A *task* here is MCP's background job: the server returns its id (the handle), and the client polls for the result.
 
-use super::{Content, Coordinator, Receipt, TaskEnd};
+use std::mem::discriminant;
+
+use super::{Coordinator, Receipt, ReplyContent, TaskEnd};
 use crate::guard::record::{Change, Timestamp};
 use crate::guard::store::{Durability, Store, Target, Update};
 
 impl<M: Clone> Coordinator<M> {
-    /// Records that the client asked about a task, which is still running. `lifetime` is in microseconds.
+    /// Records that the client asked about a task, which is still running. `lifetime` is how long the server says that
+    /// it keeps the task, in microseconds.
     pub(in crate::guard) fn poll_task(
         &mut self,
         store: &mut impl Store,
-        task: String,
+        task_id: String,
         lifetime: Option<i64>,
         now: Timestamp,
     ) {
         let process = self.settings.client.process;
         let change = Change::PollTask { process, deadline: now + self.settings.client_timeout, lifetime };
-        self.record_unless_behind(store, Update::new(self.task(task), change));
+        self.commit_unless_backlogged(store, Update::new(self.task_target(task_id), change));
     }
 
     /// Records that the client no longer waits for a task.
-    pub(in crate::guard) fn abandon_task(&mut self, store: &mut impl Store, task: String, now: Timestamp) {
+    pub(in crate::guard) fn abandon_task(&mut self, store: &mut impl Store, task_id: String, now: Timestamp) {
         let change = Change::GiveUp { attempt: None, overdue_at: self.settings.overdue_at(now) };
-        self.record_once(store, Update::new(self.task(task), change));
+        self.commit_unless_queued(store, Update::new(self.task_target(task_id), change));
     }
 
     /// Records that the client has cancelled a task. It need not ask about that task again.
-    pub(in crate::guard) fn stop_task(&mut self, store: &mut impl Store, task: String) {
-        self.record_once(store, Update::new(self.task(task), Change::StopTask));
+    pub(in crate::guard) fn stop_task(&mut self, store: &mut impl Store, task_id: String) {
+        self.commit_unless_queued(store, Update::new(self.task_target(task_id), Change::StopTask));
     }
 
     /// Records the server's `response` that it does not know a task.
-    pub(in crate::guard) fn lose_task(&mut self, store: &mut impl Store, task: String, response: String) {
-        self.record_once(store, Update { target: self.task(task), change: Change::LoseTask, response: Some(response) });
+    pub(in crate::guard) fn lose_task(&mut self, store: &mut impl Store, task_id: String, response: String) {
+        let update = Update { target: self.task_target(task_id), change: Change::LoseTask, response: Some(response) };
+        self.commit_unless_queued(store, update);
     }
 
-    /// Takes the end of a task. Returns the receipt for the reply to `request`, which asked about it.
+    /// Records the end of a task. `request_id` and `arrived_at` describe the client's request that asked about it. Pass
+    /// the returned receipt to [`Self::confirm`] once the reply to that request is written.
     pub(in crate::guard) fn finish_task(
         &mut self,
         store: &mut impl Store,
-        task: String,
+        task_id: String,
         end: TaskEnd,
-        request: String,
+        request_id: String,
         arrived_at: Timestamp,
     ) -> Receipt {
-        let target = self.task(task);
-        let content = Content::Result { target: target.clone(), attempt: None, state: end.outcome.state() };
+        let target = self.task_target(task_id);
+        // An `attempt` or a `send` of `None` means the call's latest.
+        let content = ReplyContent::Result { target: target.clone(), attempt: None, state: end.outcome.state() };
         let change = Change::Finish { send: None, outcome: end.outcome };
-        self.record(store, Durability::ProcessCrash, [Update { target, change, response: Some(end.response) }]);
-        Receipt { request, deadline: arrived_at + self.settings.client_timeout, content }
+        let update = Update { target, change, response: Some(end.response) };
+        self.commit_or_queue(store, Durability::ProcessCrash, [update]);
+        Receipt { request_id, deadline: arrived_at + self.settings.client_timeout, content }
     }
 
-    const fn task(&self, id: String) -> Target {
+    const fn task_target(&self, id: String) -> Target {
         Target::Task(id, self.settings.client)
     }
 
-    /// A client that repeats a request must not grow the backlog while the journal fails.
-    fn record_once(&mut self, store: &mut impl Store, update: Update) {
-        let kind = |update: &Update| std::mem::discriminant(&update.change);
-        if !self.backlog.iter().any(|queued| queued.target == update.target && kind(queued) == kind(&update)) {
-            self.record(store, Durability::PowerLoss, [update]);
+    /// Commits the update, unless the backlog of uncommitted updates has one of the same kind for the same task.
+    /// Otherwise a client that repeats a request could grow the backlog without limit while the journal fails.
+    fn commit_unless_queued(&mut self, store: &mut impl Store, update: Update) {
+        let kind = discriminant(&update.change);
+        if !self.backlog.iter().any(|queued| queued.target == update.target && discriminant(&queued.change) == kind) {
+            self.commit_or_queue(store, Durability::PowerLoss, [update]);
         }
     }
 }

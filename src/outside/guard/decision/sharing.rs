@@ -11,29 +11,48 @@ use crate::guard::record::{Client, Record};
 pub(super) fn may_share(call: &Call, client: &Client, earlier: &Earlier) -> bool {
     let record = &earlier.record;
     let is_same_request = call.is_same_operation(record) && has_same_inputs(call, record) && record.is_local_to(client);
-    let is_usable = !record.has_dead_task(call.arrived_at);
+    if !is_same_request {
+        return false;
+    }
+    // The handle of a cancelled or expired task (MCP's background job) is of no use to the client.
+    if record.has_dead_task(call.arrived_at) {
+        return false;
+    }
+    // With `--identity`, the user has said that a repeat never means a new write.
+    if call.may_run_only_once() {
+        return true;
+    }
+    // A client that has read the result in a warning, and still calls again, means a new write.
+    if record.was_shown {
+        return false;
+    }
 
-    // Any other write that was sent or has ended since has cleared `replay_until`.
-    let is_current =
-        record.replay_until.is_some_and(|until| earlier.is_running(call.arrived_at) || call.arrived_at < until);
-    // A client that has read the result in a warning, and calls again, wants more than that result.
-    let is_retry = is_current && !record.was_shown;
-    // With `--identity`, the user has said that the operation is never meant to run twice.
-    is_same_request && is_usable && (is_retry || call.identity.is_some())
+    match record.replay_until {
+        // Another write, such as "set off", was sent or has ended since.
+        None => false,
+        // The result must be recent. Yesterday's backup must not answer today's request.
+        Some(until) => earlier.is_running(call.arrived_at) || call.arrived_at < until,
+    }
 }
 
-/// The stored form of a call's inputs. `all` is the digest of `inputResponses` and `requestState`, and `answers` that
-/// of `inputResponses` alone. Earlier releases stored only `all`.
-pub(in crate::guard) fn input_digests(all: &str, answers: &str) -> String {
-    format!("{all} {answers}")
+/// The stored form of a call's inputs: two digests, separated by a space.
+///
+/// A server can ask for input, such as a confirmation. The client then calls again, with its answers in
+/// `inputResponses`, and with the server's `requestState`, which holds the answers of earlier rounds. The first digest
+/// covers both members, and the second only `inputResponses`. Earlier releases stored only the first.
+pub(in crate::guard) fn input_digests(answers_and_state: &str, answers: &str) -> String {
+    format!("{answers_and_state} {answers}")
 }
 
-/// Whether the call gives the server no other answers than the earlier one did.
+/// Whether the call gives the server no other answers than the earlier one did. See [`input_digests`].
 fn has_same_inputs(call: &Call, record: &Record) -> bool {
-    // SDKs start a retry without the answers, and expect to be asked again.
-    let Some((all, answers)) = call.inputs.as_deref().and_then(|inputs| inputs.split_once(' ')) else { return true };
-    let mut stored = record.inputs.as_deref().unwrap_or_default().split(' ');
-    // `requestState` holds the answers of earlier rounds. But after a resend, the server has asked again with a new
-    // one.
-    stored.next() == Some(all) || (record.is_resent && stored.next() == Some(answers))
+    let Some((answers_and_state, answers)) = call.inputs.as_deref().and_then(|inputs| inputs.split_once(' ')) else {
+        // SDKs start a retry without the answers, and expect to be asked again.
+        return true;
+    };
+    let mut stored_digests = record.inputs.as_deref().unwrap_or_default().split(' ');
+    let has_same_answers_and_state = stored_digests.next() == Some(answers_and_state);
+    let has_same_answers = stored_digests.next() == Some(answers);
+    // After a resend, the server has asked again with a new `requestState`, so equal answers are enough.
+    has_same_answers_and_state || (record.is_resent && has_same_answers)
 }

@@ -1,8 +1,11 @@
+//! Each test has one earlier call, with the id 7, the operation "same" and the key "1". It checks the decision on a new
+//! call, which has the key "2", and either repeats the operation "same" or has the operation "other".
+
 use super::*;
 use crate::guard::environment::Environment;
 use crate::guard::record::{NEVER, Warning};
 
-const FORWARD: Decision = Decision::Forward { continues: None, polls: None };
+const FORWARD: Decision = Decision::Forward { continued: None, polled: None };
 const DEFAULT: Policy = Policy { trust_keys: false, is_strict: false };
 const TRUSTING: Policy = Policy { trust_keys: true, ..DEFAULT };
 const STRICT: Policy = Policy { is_strict: true, ..DEFAULT };
@@ -33,120 +36,135 @@ fn unseen(state: State) -> Earlier {
     Earlier { record, state, is_awaited: false }
 }
 
-fn seen(state: State, held_until: Option<Timestamp>) -> Earlier {
-    let earlier = unseen(state);
-    Earlier { record: Record { seen_at: Some(50), held_until, ..earlier.record }, ..earlier }
+/// A call whose result has reached its client.
+fn seen(state: State) -> Earlier {
+    with(unseen(state), |record| record.seen_at = Some(50))
 }
 
-/// An unseen call whose result is too old to replay, or that another write has followed.
-fn outdated(state: State, replay_until: Option<Timestamp>) -> Earlier {
-    let earlier = unseen(state);
-    Earlier { record: Record { replay_until, ..earlier.record }, ..earlier }
+/// A seen call whose repeat needs a warning until this time.
+fn on_hold(state: State, until: Timestamp) -> Earlier {
+    with(seen(state), |record| record.held_until = Some(until))
+}
+
+/// An unseen call whose result is too old to replay.
+fn too_old(state: State) -> Earlier {
+    with(unseen(state), |record| record.replay_until = Some(NOW))
+}
+
+/// An unseen call that another write has followed.
+fn superseded(state: State) -> Earlier {
+    with(unseen(state), |record| record.replay_until = None)
 }
 
 fn awaited() -> Earlier {
     Earlier { is_awaited: true, ..unseen(State::Running) }
 }
 
-fn with(mut earlier: Earlier, change: fn(&mut Record)) -> Earlier {
+fn with(mut earlier: Earlier, change: impl FnOnce(&mut Record)) -> Earlier {
     change(&mut earlier.record);
     earlier
 }
 
-fn until_end() -> Decision {
-    Decision::Withhold(vec![Doubt { call: 7, relation: Relation::SameOperation, release: Release::End }])
+fn withhold(relation: Relation, release: Release) -> Decision {
+    Decision::Withhold(vec![Doubt { call: 7, relation, release }])
 }
 
-fn withhold(relation: Relation) -> Decision {
-    Decision::Withhold(vec![Doubt { call: 7, relation, release: Release::Warning }])
+fn withhold_until_end() -> Decision {
+    withhold(Relation::SameOperation, Release::End)
+}
+
+fn warn_repeat() -> Decision {
+    withhold(Relation::SameOperation, Release::Warning)
+}
+
+fn warn_other() -> Decision {
+    withhold(Relation::SameTool, Release::Warning)
+}
+
+fn warn_elsewhere() -> Decision {
+    withhold(Relation::OtherDirectory, Release::Warning)
 }
 
 fn decide(operation: &str, client: Client, policy: Policy, earlier: &Earlier) -> Decision {
     let call = Call { operation: operation.into(), key: Some("2".into()), arrived_at: NOW, ..Call::default() };
-    Case { call: &call, client, policy, can_wait: true, bound_to: None }.decide(std::slice::from_ref(earlier))
+    Case { call: &call, client, policy, can_wait: true, awaited_call: None }.decide(std::slice::from_ref(earlier))
 }
 
 #[test]
 fn decisions_follow_the_published_table() {
     use Decision::{Join, Refuse, Replay, Resend, Wait};
     use Sharing::{Allowed, Denied};
-    let [repeat, other, abroad] =
-        [Relation::SameOperation, Relation::SameTool, Relation::OtherDirectory].map(|it| move || withhold(it));
-    for (earlier, same, trusted, another, from_elsewhere) in [
-        (seen(State::Succeeded, None), FORWARD, FORWARD, FORWARD, FORWARD),
+
+    let expired_task = with(unseen(State::Task), |it| it.task_expires_at = Some(NOW));
+    let old_task = with(too_old(State::Task), |it| it.started_at = NOW - REPLAY_PERIOD);
+    let shown_in_warning = with(unseen(State::Succeeded), |it| it.was_shown = true);
+    let with_inputs = with(unseen(State::Succeeded), |it| it.inputs = Some("yes".into()));
+    let hidden_cause_on_hold = with(unseen(State::HiddenCause), |it| it.held_until = Some(NOW + 1));
+    let hidden_cause_after_hold = with(unseen(State::HiddenCause), |it| it.held_until = Some(NOW));
+    let unknown_with_same_key = with(superseded(State::Unknown), |it| it.key = Some("2".into()));
+
+    for (earlier, for_repeat, for_repeat_with_trusted_keys, for_other_call, for_repeat_elsewhere) in [
+        (seen(State::Succeeded), FORWARD, FORWARD, FORWARD, FORWARD),
         (unseen(State::Rejected), FORWARD, FORWARD, FORWARD, FORWARD),
-        (seen(State::Failed, Some(NOW + 1)), repeat(), repeat(), FORWARD, FORWARD),
-        (seen(State::Succeeded, Some(NOW + 1)), repeat(), repeat(), FORWARD, FORWARD),
-        (seen(State::Accepted, Some(NOW + 1)), repeat(), repeat(), FORWARD, FORWARD),
-        (seen(State::Failed, Some(NOW)), FORWARD, FORWARD, FORWARD, FORWARD),
-        (seen(State::Failed, None), FORWARD, FORWARD, FORWARD, FORWARD),
+        (on_hold(State::Failed, NOW + 1), warn_repeat(), warn_repeat(), FORWARD, FORWARD),
+        (on_hold(State::Succeeded, NOW + 1), warn_repeat(), warn_repeat(), FORWARD, FORWARD),
+        (on_hold(State::Accepted, NOW + 1), warn_repeat(), warn_repeat(), FORWARD, FORWARD),
+        (on_hold(State::Failed, NOW), FORWARD, FORWARD, FORWARD, FORWARD),
+        (seen(State::Failed), FORWARD, FORWARD, FORWARD, FORWARD),
         (awaited(), Join(7, Allowed), Join(7, Allowed), FORWARD, FORWARD),
-        (unseen(State::Running), Join(7, Allowed), Resend(7, Allowed), Wait, abroad()),
-        (outdated(State::Running, Some(NOW)), Join(7, Allowed), Resend(7, Allowed), Wait, abroad()),
-        (outdated(State::Running, None), Join(7, Denied), Resend(7, Denied), Wait, abroad()),
-        (unseen(State::Succeeded), Replay(7), Replay(7), other(), abroad()),
-        (unseen(State::Failed), Replay(7), Replay(7), other(), abroad()),
-        (outdated(State::Succeeded, None), repeat(), repeat(), other(), abroad()),
-        (outdated(State::Succeeded, Some(NOW)), repeat(), repeat(), other(), abroad()),
-        (outdated(State::Failed, None), repeat(), repeat(), other(), abroad()),
-        (outdated(State::Applied, None), repeat(), repeat(), other(), abroad()),
-        (outdated(State::Task, None), until_end(), until_end(), other(), abroad()),
-        (unseen(State::Task), Replay(7), Replay(7), other(), abroad()),
-        (with(unseen(State::Task), |it| it.task_expires_at = Some(NOW)), repeat(), repeat(), other(), abroad()),
-        (
-            with(outdated(State::Task, Some(NOW)), |it| it.started_at = NOW - REPLAY_PERIOD),
-            repeat(),
-            repeat(),
-            other(),
-            abroad(),
-        ),
-        (with(unseen(State::Succeeded), |it| it.was_shown = true), repeat(), repeat(), other(), abroad()),
-        (with(unseen(State::Succeeded), |it| it.inputs = Some("yes".into())), Replay(7), Replay(7), other(), abroad()),
-        (with(unseen(State::HiddenCause), |it| it.held_until = Some(NOW + 1)), repeat(), repeat(), other(), abroad()),
-        (with(unseen(State::HiddenCause), |it| it.held_until = Some(NOW)), repeat(), repeat(), FORWARD, abroad()),
-        (unseen(State::HiddenCause), repeat(), repeat(), other(), abroad()),
-        (unseen(State::GuessedTimeout), repeat(), repeat(), other(), abroad()),
-        (unseen(State::Stopped), repeat(), repeat(), other(), abroad()),
-        (unseen(State::Unknown), Refuse(7), Resend(7, Allowed), other(), abroad()),
-        (outdated(State::Unknown, None), Refuse(7), Resend(7, Denied), other(), abroad()),
-        (outdated(State::Unknown, Some(NOW)), Refuse(7), Resend(7, Denied), other(), abroad()),
-        (
-            with(outdated(State::Unknown, None), |it| it.key = Some("2".into())),
-            Refuse(7),
-            Resend(7, Allowed),
-            other(),
-            abroad(),
-        ),
+        (unseen(State::Running), Join(7, Allowed), Resend(7, Allowed), Wait, warn_elsewhere()),
+        (too_old(State::Running), Join(7, Allowed), Resend(7, Allowed), Wait, warn_elsewhere()),
+        (superseded(State::Running), Join(7, Denied), Resend(7, Denied), Wait, warn_elsewhere()),
+        (unseen(State::Succeeded), Replay(7), Replay(7), warn_other(), warn_elsewhere()),
+        (unseen(State::Failed), Replay(7), Replay(7), warn_other(), warn_elsewhere()),
+        (superseded(State::Succeeded), warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (too_old(State::Succeeded), warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (superseded(State::Failed), warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (superseded(State::Applied), warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (superseded(State::Task), withhold_until_end(), withhold_until_end(), warn_other(), warn_elsewhere()),
+        (unseen(State::Task), Replay(7), Replay(7), warn_other(), warn_elsewhere()),
+        (expired_task, warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (old_task, warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (shown_in_warning, warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (with_inputs, Replay(7), Replay(7), warn_other(), warn_elsewhere()),
+        (hidden_cause_on_hold, warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (hidden_cause_after_hold, warn_repeat(), warn_repeat(), FORWARD, warn_elsewhere()),
+        (unseen(State::HiddenCause), warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (unseen(State::GuessedTimeout), warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (unseen(State::Stopped), warn_repeat(), warn_repeat(), warn_other(), warn_elsewhere()),
+        (unseen(State::Unknown), Refuse(7), Resend(7, Allowed), warn_other(), warn_elsewhere()),
+        (superseded(State::Unknown), Refuse(7), Resend(7, Denied), warn_other(), warn_elsewhere()),
+        (too_old(State::Unknown), Refuse(7), Resend(7, Denied), warn_other(), warn_elsewhere()),
+        (unknown_with_same_key, Refuse(7), Resend(7, Allowed), warn_other(), warn_elsewhere()),
     ] {
         let elsewhere = Client { process: 2, directory: 2, ..client() };
-        assert_eq!(decide("same", client(), DEFAULT, &earlier), same, "{earlier:?}");
-        assert_eq!(decide("same", client(), TRUSTING, &earlier), trusted, "{earlier:?}");
-        assert_eq!(decide("other", client(), DEFAULT, &earlier), another, "{earlier:?}");
-        assert_eq!(decide("same", elsewhere, DEFAULT, &earlier), from_elsewhere, "{earlier:?}");
+        assert_eq!(decide("same", client(), DEFAULT, &earlier), for_repeat, "{earlier:?}");
+        assert_eq!(decide("same", client(), TRUSTING, &earlier), for_repeat_with_trusted_keys, "{earlier:?}");
+        assert_eq!(decide("other", client(), DEFAULT, &earlier), for_other_call, "{earlier:?}");
+        assert_eq!(decide("same", elsewhere, DEFAULT, &earlier), for_repeat_elsewhere, "{earlier:?}");
         assert_eq!(decide("other", elsewhere, DEFAULT, &earlier), FORWARD, "{earlier:?}");
     }
 }
 
 #[test]
 fn another_environment_gets_every_refusal_and_warning_but_no_result() {
-    let [repeat, other] = [Relation::SameOperation, Relation::SameTool].map(|it| move || withhold(it));
-    let is_being_delivered = Earlier { is_awaited: true, ..unseen(State::Succeeded) };
-    for (earlier, same, another) in [
-        (seen(State::Succeeded, None), FORWARD, FORWARD),
+    let being_delivered = Earlier { is_awaited: true, ..unseen(State::Succeeded) };
+    for (earlier, for_repeat, for_other_call) in [
+        (seen(State::Succeeded), FORWARD, FORWARD),
         (awaited(), FORWARD, FORWARD),
-        (is_being_delivered, FORWARD, FORWARD),
-        (with(seen(State::Succeeded, None), |it| it.seen_at = Some(NOW + 1)), FORWARD, FORWARD),
-        (seen(State::Failed, Some(NOW + 1)), repeat(), FORWARD),
+        (being_delivered, FORWARD, FORWARD),
+        (with(seen(State::Succeeded), |it| it.seen_at = Some(NOW + 1)), FORWARD, FORWARD),
+        (on_hold(State::Failed, NOW + 1), warn_repeat(), FORWARD),
         (unseen(State::Running), Decision::Wait, Decision::Wait),
-        (unseen(State::Task), until_end(), other()),
-        (unseen(State::Succeeded), repeat(), other()),
-        (unseen(State::Applied), repeat(), other()),
-        (unseen(State::Stopped), repeat(), other()),
-        (unseen(State::Unknown), Decision::Refuse(7), other()),
+        (unseen(State::Task), withhold_until_end(), warn_other()),
+        (unseen(State::Succeeded), warn_repeat(), warn_other()),
+        (unseen(State::Applied), warn_repeat(), warn_other()),
+        (unseen(State::Stopped), warn_repeat(), warn_other()),
+        (unseen(State::Unknown), Decision::Refuse(7), warn_other()),
     ] {
         for policy in [DEFAULT, TRUSTING] {
-            assert_eq!(decide("same", client_of("production"), policy, &earlier), same, "{earlier:?}");
-            assert_eq!(decide("other", client_of("production"), policy, &earlier), another, "{earlier:?}");
+            assert_eq!(decide("same", client_of("production"), policy, &earlier), for_repeat, "{earlier:?}");
+            assert_eq!(decide("other", client_of("production"), policy, &earlier), for_other_call, "{earlier:?}");
         }
     }
 }

@@ -22,62 +22,89 @@ const UPGRADES: [(i64, &str); 3] = [
 ];
 /// `SQLite` would take some files that are shorter than its header for empty databases.
 const HEADER_BYTES: u64 = 100;
-/// Each set of changed columns has a statement of its own.
+/// Saving a record uses a different `UPDATE` statement for each set of changed columns, so the cache must be large.
 const CACHED_STATEMENTS_MAX: usize = 64;
 /// `secure_delete` overwrites deleted arguments, and macOS only flushes to the disk with `fullfsync`.
 const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA fullfsync = ON; PRAGMA journal_size_limit = 8388608;";
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Contents {
+    Empty,
+    OlderJournal,
+    CurrentJournal,
+}
+
 pub(super) fn open(path: &Path, lock_timeout: Duration) -> Result<Connection> {
-    create(path)?;
+    create_if_missing(path)?;
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let mut connection = Connection::open_with_flags(path, flags)?;
     connection.busy_timeout(lock_timeout)?;
     connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS_MAX);
-    let is_new = is_empty(&connection)?;
-    let needs_upgrade = !is_new && (1..VERSION).contains(&version(&connection)?);
-    if !is_new {
-        if !needs_upgrade {
-            check_version(&connection)?;
-        }
-        if connection.query_row("PRAGMA quick_check(1)", [], |row| row.get::<_, String>(0))? != "ok" {
-            return Err(JournalError::Corrupt);
-        }
-    }
+
+    let contents = inspect(&connection)?;
+
+    // The file is now known to be empty or a journal, so it may be changed.
     files::restrict_to_owner(path)?;
     enable_write_ahead_log(&connection, lock_timeout)?;
     connection.execute_batch(SETTINGS)?;
-    if is_new || needs_upgrade {
+    if contents != Contents::CurrentJournal {
         update_schema(&mut connection)?;
     }
     Ok(connection)
 }
 
-/// `SQLite` gives its `-wal` and `-shm` files the permissions of this one.
-fn create(path: &Path) -> Result<()> {
+/// Creates an empty file that only its owner can read. `SQLite` gives its `-wal` and `-shm` files the same permissions.
+/// Fails if the path names something that cannot be a database.
+fn create_if_missing(path: &Path) -> Result<()> {
     if !path.exists() {
-        path.parent().map_or(Ok(()), files::create_private_dirs)?;
+        if let Some(directory) = path.parent() {
+            files::create_private_dirs(directory)?;
+        }
+        // Another guard may create the file at the same moment.
         if let Err(error) = files::create_private(path)
             && error.kind() != ErrorKind::AlreadyExists
         {
             return Err(error.into());
         }
     }
-    match fs::metadata(path)? {
-        found if found.is_dir() => Err(io::Error::from(ErrorKind::IsADirectory).into()),
-        found if !found.is_file() || (1..HEADER_BYTES).contains(&found.len()) => Err(JournalError::Foreign),
-        _ => Ok(()),
+
+    let metadata = fs::metadata(path)?;
+    if metadata.is_dir() {
+        return Err(io::Error::from(ErrorKind::IsADirectory).into());
     }
+    let is_too_short = (1..HEADER_BYTES).contains(&metadata.len());
+    if !metadata.is_file() || is_too_short {
+        return Err(JournalError::NotAJournal);
+    }
+    Ok(())
+}
+
+/// Fails if the database is corrupt, belongs to another program or has a newer format.
+fn inspect(connection: &Connection) -> Result<Contents> {
+    if is_empty(connection)? {
+        return Ok(Contents::Empty);
+    }
+    let contents = if (1..VERSION).contains(&version(connection)?) {
+        Contents::OlderJournal
+    } else {
+        check_version(connection)?;
+        Contents::CurrentJournal
+    };
+    let integrity: String = connection.query_row("PRAGMA quick_check(1)", [], |row| row.get(0))?;
+    if integrity == "ok" { Ok(contents) } else { Err(JournalError::Corrupt) }
 }
 
 /// Fails if the database is neither empty nor a journal.
 fn is_empty(connection: &Connection) -> Result<bool> {
     let query = "SELECT application_id, user_version, (SELECT count(*) FROM sqlite_schema) \
         FROM pragma_application_id, pragma_user_version";
-    match connection.query_row(query, [], |row| <(i64, i64, i64)>::try_from(row))? {
-        (0, 0, 0) => Ok(true),
-        (APPLICATION_ID, ..) => Ok(false),
-        _ => Err(JournalError::Foreign),
+    let (application_id, version, schema_entries) =
+        connection.query_row(query, [], |row| <(i64, i64, i64)>::try_from(row))?;
+    let is_empty = application_id == 0 && version == 0 && schema_entries == 0;
+    if !is_empty && application_id != APPLICATION_ID {
+        return Err(JournalError::NotAJournal);
     }
+    Ok(is_empty)
 }
 
 fn version(connection: &Connection) -> Result<i64> {
@@ -87,12 +114,12 @@ fn version(connection: &Connection) -> Result<i64> {
 pub(super) fn check_version(connection: &Connection) -> Result<()> {
     match version(connection)? {
         VERSION => Ok(()),
-        version if version > VERSION => Err(JournalError::Newer(version)),
+        version if version > VERSION => Err(JournalError::NewerVersion(version)),
         _ => Err(JournalError::Corrupt),
     }
 }
 
-/// If two processes switch a new file at once, one fails without waiting for the lock.
+/// Retries in a loop, because if two processes switch a new file at once, one fails without waiting for the lock.
 fn enable_write_ahead_log(connection: &Connection, lock_timeout: Duration) -> Result<()> {
     let started = Instant::now();
     loop {
@@ -106,7 +133,7 @@ fn enable_write_ahead_log(connection: &Connection, lock_timeout: Duration) -> Re
 /// Creates or upgrades the table in one transaction.
 fn update_schema(connection: &mut Connection) -> Result<()> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-    // Another process may have been first.
+    // Check again under the lock, because another process may have created or upgraded the table in the meantime.
     if is_empty(&transaction)? {
         transaction.execute_batch(include_str!("schema.sql"))?;
         transaction.pragma_update(None, "application_id", APPLICATION_ID)?;

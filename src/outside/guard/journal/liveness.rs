@@ -13,7 +13,8 @@ use crate::guard::record::ProcessId;
 #[derive(Debug)]
 pub(super) struct Liveness {
     directory: PathBuf,
-    own: Option<(ProcessId, File)>,
+    /// This process's id and its locked file, once [`Self::mark_alive`] has run.
+    own_lock: Option<(ProcessId, File)>,
 }
 
 impl Liveness {
@@ -21,14 +22,14 @@ impl Liveness {
     pub(super) fn new(journal: &Path) -> Self {
         let mut directory = journal.as_os_str().to_owned();
         directory.push("-locks");
-        Self { directory: directory.into(), own: None }
+        Self { directory: directory.into(), own_lock: None }
     }
 
     /// Takes this process's lock, and removes the files of dead processes.
     ///
     /// Call it within a transaction, so that no other process is between creating its file and locking it.
-    pub(super) fn announce(&mut self, process: ProcessId) -> io::Result<()> {
-        if self.own.is_some() {
+    pub(super) fn mark_alive(&mut self, process: ProcessId) -> io::Result<()> {
+        if self.own_lock.is_some() {
             return Ok(());
         }
         files::create_private_dirs(&self.directory)?;
@@ -38,30 +39,32 @@ impl Liveness {
                 _ = fs::remove_file(entry.path());
             }
         }
-        let file = files::create_private(&self.path(process))?;
+        let file = files::create_private(&self.lock_path(process))?;
         file.lock()?;
-        self.own = Some((process, file));
+        self.own_lock = Some((process, file));
         Ok(())
     }
 
     pub(super) fn is_alive(&self, process: ProcessId) -> bool {
-        self.own.as_ref().is_some_and(|(own, _)| *own == process) || is_locked(&self.path(process))
+        self.own_lock.as_ref().is_some_and(|(own_process, _)| *own_process == process)
+            || is_locked(&self.lock_path(process))
     }
 
-    fn path(&self, process: ProcessId) -> PathBuf {
+    fn lock_path(&self, process: ProcessId) -> PathBuf {
         self.directory.join(process.to_string())
     }
 }
 
-/// A failure counts as unlocked. That makes the process's calls unknown, which is the cautious state.
+/// A failure counts as unlocked. The process then counts as dead, so its running calls have an unknown outcome, which
+/// is the cautious assumption.
 fn is_locked(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }
 
 impl Drop for Liveness {
     fn drop(&mut self) {
-        if let Some((process, _)) = self.own.take() {
-            _ = fs::remove_file(self.path(process));
+        if let Some((process, _)) = self.own_lock.take() {
+            _ = fs::remove_file(self.lock_path(process));
         }
     }
 }

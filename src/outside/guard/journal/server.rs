@@ -1,4 +1,13 @@
 //! Identifies a server by its command line, so that it stays the same after a restart and differs from any other.
+//!
+//! One command line can start different servers in different directories, so paths are made absolute before the line is
+//! hashed. For example, in the directory `/app`:
+//!
+//! | Command | Is hashed as | Because |
+//! |---|---|---|
+//! | `node server.js` | `node /app/server.js` | The script is a local file. |
+//! | `npx acme.mail` | `npx acme.mail` | A package is the same everywhere. |
+//! | `npm start` | `npm start /app` | The directory decides what runs. |
 
 use std::ffi::OsString;
 use std::path::{self, Path};
@@ -11,7 +20,7 @@ use crate::guard::request::digest;
 const PACKAGE_RUNNERS: &str = "npx bunx pnpx uvx pipx";
 /// Programs whose `run` or `start` finds the server in the current directory.
 const PROJECT_RUNNERS: &str = "npm pnpm yarn bun uv poetry cargo go dotnet";
-/// The options that make them look elsewhere.
+/// The options that make a project runner look outside the current directory.
 const LOCATION_OPTIONS: &str = "--directory --project --prefix --cwd --dir --manifest-path --with -C";
 
 /// The server whose calls a guard records.
@@ -24,13 +33,15 @@ pub(in crate::guard) struct Server {
 impl Server {
     pub(in crate::guard) fn new(command: &[OsString]) -> Self {
         let words: Vec<String> = command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        let locate =
-            |(index, word): (usize, &String)| if is_path(&words, index) { absolute(word) } else { word.clone() };
-        let mut located: Vec<String> = words.iter().enumerate().map(locate).collect();
+        let mut hashed_words: Vec<String> = words
+            .iter()
+            .enumerate()
+            .map(|(index, word)| if is_path(&words, index) { absolute(word) } else { word.clone() })
+            .collect();
         if runs_current_project(&words) {
-            located.push(absolute("."));
+            hashed_words.push(absolute("."));
         }
-        Self { digest: digest(&located.join("\0")), name: name(command) }
+        Self { digest: digest(&hashed_words.join("\0")), name: display_name(command) }
     }
 }
 
@@ -50,10 +61,7 @@ fn program(command: &[String]) -> &str {
     command.first().and_then(|path| Path::new(path).file_stem()?.to_str()).unwrap_or_default()
 }
 
-/// `node server.js` is another server in another directory, but `npx server` and `python -m acme.server` are not.
-///
-/// After the script, only the spelling counts: a server must stay the same after it has created a file that it is
-/// given.
+/// Whether the word at `index` names a local file or directory.
 fn is_path(command: &[String], index: usize) -> bool {
     let word = &command[index];
     let path = Path::new(word);
@@ -64,36 +72,57 @@ fn is_path(command: &[String], index: usize) -> bool {
     if path.starts_with(".") || path.starts_with("..") {
         return true;
     }
+
+    // The first operand is the first word after the program that is not an option. It is the script or the package.
     let is_first_operand = command[1..index].iter().all(|word| word.starts_with('-'));
-    if command[index - 1] == "-m" || (is_first_operand && words::lists(PACKAGE_RUNNERS, program(command))) {
+    let is_python_module = command[index - 1] == "-m";
+    let is_package = is_first_operand && words::lists(PACKAGE_RUNNERS, program(command));
+    if is_python_module || is_package {
         return false;
     }
-    let has_suffix =
-        path.extension().is_some_and(|it| it.as_encoded_bytes().first().is_some_and(u8::is_ascii_alphabetic));
-    // This excludes `--config=a.json`, `https://example.com` and `pkg@1.x`.
-    let is_file_name = has_suffix && !word.starts_with('-') && !word.contains([':', '@']);
-    is_file_name || (is_first_operand && path.components().count() > 1 && path.exists())
+    if is_spelled_like_file_name(word) {
+        return true;
+    }
+
+    // A script may lack an extension, as in `node bin/server`. Later words are not looked up on the disk, because the
+    // server may create a file that one of them names, and must keep its identity afterwards.
+    is_first_operand && path.components().count() > 1 && path.exists()
+}
+
+/// Accepts `server.js`, but not `1.2`, `--config=a.json`, `https://example.com` or `pkg@1.x`.
+fn is_spelled_like_file_name(word: &str) -> bool {
+    let Some(extension) = Path::new(word).extension() else { return false };
+    let extension_starts_with_letter = extension.as_encoded_bytes().first().is_some_and(u8::is_ascii_alphabetic);
+    extension_starts_with_letter && !word.starts_with('-') && !word.contains([':', '@'])
 }
 
 /// Whether the command is like `npm start`, which names no file.
 fn runs_current_project(command: &[String]) -> bool {
-    let names_location = |word: &String| {
-        words::lists(LOCATION_OPTIONS, word.split('=').next().unwrap_or(word)) || Path::new(word).is_absolute()
-    };
+    let [_, subcommand, arguments @ ..] = command else { return false };
     words::lists(PROJECT_RUNNERS, program(command))
-        && command.get(1).is_some_and(|verb| verb == "run" || verb == "start")
-        && !command[1..].iter().any(names_location)
+        && (subcommand == "run" || subcommand == "start")
+        && !arguments.iter().any(|argument| names_location(argument))
 }
 
-/// The program and its script or package. The rest of a command line may hold credentials.
-fn name(command: &[OsString]) -> String {
-    let is_plain = |word: &&str| word.chars().all(|c| c.is_alphanumeric() || "@/\\._- ".contains(c));
+/// Whether an argument says where the server is, as `--prefix=mail` and `/srv/mail.py` do.
+fn names_location(argument: &str) -> bool {
+    let option = argument.split('=').next().unwrap_or(argument);
+    words::lists(LOCATION_OPTIONS, option) || Path::new(argument).is_absolute()
+}
+
+/// The program and its script or package, such as "npx mail". The rest of a command line may hold credentials.
+fn display_name(command: &[OsString]) -> String {
     // In `npx -y server`, the package follows `-y`.
     let mut words = command.iter().filter_map(|word| word.to_str()).filter(|word| *word != "-y");
     let program = words.next();
-    let script = words.next().filter(|word| !word.starts_with('-')).filter(is_plain);
+    let script = words.next().filter(|word| is_safe_to_show(word));
     let names = program.into_iter().chain(script).filter_map(|word| word.rsplit(['/', '\\']).next());
     names.collect::<Vec<_>>().join(" ")
+}
+
+/// Accepts a path or a package name, but not an option or a URL such as `postgres://me:s3cret@db`.
+fn is_safe_to_show(word: &str) -> bool {
+    !word.starts_with('-') && word.chars().all(|c| c.is_alphanumeric() || "@/\\._- ".contains(c))
 }
 
 #[cfg(test)]

@@ -1,4 +1,7 @@
-//! The queries on the `calls` table.
+//! The SQL queries on the `calls` table, which has one row for each tool call that a guard has sent.
+//!
+//! A row holds a [`Record`], the server that it belongs to, and a [`Payload`]: the arguments and the response, which
+//! can be large and are loaded separately. [`Table`] documents most of the methods.
 
 use rusqlite::types::{ToSql, Value, ValueRef};
 use rusqlite::{Connection, OptionalExtension as _, Params, Row, params, params_from_iter};
@@ -27,13 +30,13 @@ impl Calls<'_> {
         Ok(self.connection.query_row("SELECT server_name FROM calls WHERE id = ?", [id], |row| row.get(0))?)
     }
 
-    /// Returns their number.
+    /// Returns the number of deleted records.
     pub(super) fn delete_expired(&self, now: Timestamp) -> Result<usize> {
         Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [now])?)
     }
 
-    /// Deletes the calls of `process` that had one request and expire by `limit`.
-    pub(super) fn delete_unshared(&self, process: ProcessId, limit: Timestamp) -> Result<()> {
+    /// Deletes the calls that expire by `limit`, and whose only request came from the client of `process`.
+    pub(super) fn delete_single_request_calls(&self, process: ProcessId, limit: Timestamp) -> Result<()> {
         self.execute("DELETE FROM calls WHERE expires_at <= ? AND waiter = ? AND attempt = 1", [limit, process])
     }
 
@@ -43,12 +46,12 @@ impl Calls<'_> {
     }
 
     fn query(&self, condition: &str, parameters: impl Params) -> Result<Vec<Record>> {
-        let mut statement = self.connection.prepare_cached(&select(condition))?;
+        let mut statement = self.connection.prepare_cached(&select_statement(condition))?;
         Ok(statement.query_map(parameters, row::read)?.collect::<rusqlite::Result<_>>()?)
     }
 
     /// The columns in which `record` differs from its stored row, with their new values.
-    fn changes(&self, record: &Record) -> Result<Vec<(&'static str, Value)>> {
+    fn changed_columns(&self, record: &Record) -> Result<Vec<(&'static str, Value)>> {
         let compare = |stored: &Row<'_>| {
             let mut changes = Vec::new();
             for (index, (column, value)) in COLUMNS.split(", ").zip(row::values(record, now())).enumerate() {
@@ -58,11 +61,11 @@ impl Calls<'_> {
             }
             Ok(changes)
         };
-        Ok(self.connection.prepare_cached(&select("id = ?"))?.query_row([record.id], compare)?)
+        Ok(self.connection.prepare_cached(&select_statement("id = ?"))?.query_row([record.id], compare)?)
     }
 }
 
-fn select(condition: &str) -> String {
+fn select_statement(condition: &str) -> String {
     format!("SELECT {COLUMNS}, id FROM calls WHERE {condition}")
 }
 
@@ -72,6 +75,7 @@ impl Table for Calls<'_> {
         let condition = "server = ? AND tool = ? AND relevant_until > ?";
         let mut records = self.query(condition, params![server, call.tool, call.arrived_at])?;
         if let Some(identity) = &call.identity {
+            // With `--identity`, an operation may run only once, so its record matters even after `relevant_until`.
             records.extend(self.query("server = ? AND tool = ? AND identity = ?", [server, &call.tool, identity])?);
         }
         records.sort_by_key(|record| record.id);
@@ -99,8 +103,8 @@ impl Table for Calls<'_> {
         let statement =
             format!("INSERT INTO calls ({COLUMNS}, server, server_name, arguments) VALUES ({placeholders}?, ?, ?)");
         let values = row::values(record, now());
-        let rest = params![self.server.digest, self.server.name, arguments];
-        let parameters = values.iter().map(|value| value as &dyn ToSql).chain(rest.iter().copied());
+        let extra_values = params![self.server.digest, self.server.name, arguments];
+        let parameters = values.iter().map(|value| value as &dyn ToSql).chain(extra_values.iter().copied());
         self.execute(&statement, params_from_iter(parameters))?;
         Ok(self.connection.last_insert_rowid())
     }
@@ -108,7 +112,7 @@ impl Table for Calls<'_> {
     /// `SQLite` rewrites a page of every index whose column a statement sets, even to the same value. The next flush
     /// waits for all those pages, so this sets only the columns that have changed.
     fn save(&mut self, record: &Record) -> Result<()> {
-        let (columns, values): (Vec<_>, Vec<_>) = self.changes(record)?.into_iter().unzip();
+        let (columns, values): (Vec<_>, Vec<_>) = self.changed_columns(record)?.into_iter().unzip();
         if columns.is_empty() {
             return Ok(());
         }
@@ -124,10 +128,10 @@ impl Table for Calls<'_> {
         self.execute("UPDATE calls SET response = ? WHERE id = ?", params![response, id])
     }
 
-    fn supersede_all_but(&mut self, own: Option<CallId>) -> Result<()> {
+    fn supersede_all_but(&mut self, spared: Option<CallId>) -> Result<()> {
         let statement =
             "UPDATE calls SET replay_until = NULL WHERE server = ? AND replay_until IS NOT NULL AND id IS NOT ?";
-        self.execute(statement, params![self.server.digest, own])
+        self.execute(statement, params![self.server.digest, spared])
     }
 
     fn is_alive(&self, process: ProcessId) -> bool {

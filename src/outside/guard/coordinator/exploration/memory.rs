@@ -1,4 +1,5 @@
-//! A journal in memory, which can be cloned and compared. It stores no arguments.
+//! A journal in memory, which the exploration can clone and hash. It stores no arguments. It can be given a deliberate
+//! [`Defect`], to test that the exploration finds it.
 
 use std::collections::BTreeMap;
 
@@ -8,21 +9,28 @@ use crate::guard::record::{CallId, ProcessId, Record};
 use crate::guard::store::{Durability, Payload, Result, Store, Table, Target};
 
 #[derive(Clone, Default, Hash)]
-pub(super) struct Memory {
-    pub(super) calls: BTreeMap<CallId, (Record, Payload)>,
-    pub(super) alive: [ProcessId; 2],
+pub(super) struct MemoryJournal {
+    pub(super) calls: BTreeMap<CallId, StoredCall>,
+    /// The current process id of each of the two guards.
+    pub(super) live_processes: [ProcessId; 2],
     pub(super) defect: Option<Defect>,
 }
 
-impl Store for Memory {
+#[derive(Clone, Hash)]
+pub(super) struct StoredCall {
+    pub(super) record: Record,
+    payload: Payload,
+}
+
+impl Store for MemoryJournal {
     fn transaction<T>(&mut self, _: Durability, work: impl FnOnce(&mut dyn Table) -> Result<T>) -> Result<T> {
         work(self)
     }
 }
 
-impl Table for Memory {
+impl Table for MemoryJournal {
     fn related(&self, call: &Call) -> Result<Vec<Record>> {
-        let records = self.calls.values().map(|(record, _)| record);
+        let records = self.calls.values().map(|stored| &stored.record);
         Ok(records.filter(|record| record.relevant_until() > call.arrived_at).cloned().collect())
     }
 
@@ -32,30 +40,32 @@ impl Table for Memory {
             Target::Held => record.held_until.is_some(),
             Target::Task(..) => false,
         };
-        Ok(self.calls.values().map(|(record, _)| record).filter(is_selected).cloned().collect())
+        Ok(self.calls.values().map(|stored| &stored.record).filter(is_selected).cloned().collect())
     }
 
     fn payload(&self, id: CallId) -> Result<Payload> {
-        Ok(self.calls[&id].1.clone())
+        Ok(self.calls[&id].payload.clone())
     }
 
     fn insert(&mut self, record: &Record, _: &str) -> Result<CallId> {
         let id = self.calls.keys().last().map_or(1, |last| last + 1);
-        self.calls.insert(id, (Record { id, ..record.clone() }, Payload::default()));
+        self.calls.insert(id, StoredCall { record: Record { id, ..record.clone() }, payload: Payload::default() });
         Ok(id)
     }
 
     fn save(&mut self, record: &Record) -> Result<()> {
-        let mut record = record.clone();
-        for warning in &mut record.warnings {
-            warning.is_repeat |= self.defect == Some(Defect::CountsWarningToOtherCall);
-            warning.is_foreign &= self.defect != Some(Defect::CountsForeignWarning);
+        let stored = &mut self.calls.get_mut(&record.id).unwrap().record;
+        stored.clone_from(record);
+        for warning in &mut stored.warnings {
+            match self.defect {
+                Some(Defect::CountsWarningToOtherCall) => warning.is_repeat = true,
+                Some(Defect::CountsForeignWarning) => warning.is_foreign = false,
+                _ => {}
+            }
         }
         if self.defect == Some(Defect::ForgetsWarnings) {
-            record.warnings.clear();
+            stored.warnings.clear();
         }
-        let (stored, _) = self.calls.get_mut(&record.id).unwrap();
-        *stored = record;
         Ok(())
     }
 
@@ -64,13 +74,16 @@ impl Table for Memory {
     }
 
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()> {
-        self.calls.get_mut(&id).unwrap().1.response = response.map(str::to_owned);
+        self.calls.get_mut(&id).unwrap().payload.response = response.map(str::to_owned);
         Ok(())
     }
 
-    fn supersede_all_but(&mut self, own: Option<CallId>) -> Result<()> {
-        for (record, _) in self.calls.values_mut() {
-            if Some(record.id) != own && self.defect != Some(Defect::IgnoresLaterWrites) {
+    fn supersede_all_but(&mut self, spared: Option<CallId>) -> Result<()> {
+        if self.defect == Some(Defect::IgnoresLaterWrites) {
+            return Ok(());
+        }
+        for StoredCall { record, .. } in self.calls.values_mut() {
+            if Some(record.id) != spared {
                 record.replay_until = None;
             }
         }
@@ -78,6 +91,6 @@ impl Table for Memory {
     }
 
     fn is_alive(&self, process: ProcessId) -> bool {
-        self.alive.contains(&process)
+        self.live_processes.contains(&process)
     }
 }

@@ -1,13 +1,35 @@
-//! Checks the promises from what a client, a server and a person can observe. It never reads the journal.
+//! Checks the guard's three promises from what a client, a server and a person can observe. It never reads the journal.
+//!
+//! | Promise | Is checked by |
+//! |---|---|
+//! | No silent repeat | [`Observer::check_no_silent_repeat`], when the server runs the tool |
+//! | No lost write | [`Observer::check_no_lost_write`], when a client gets a reply |
+//! | No trouble otherwise | [`Observer::must_forward_at_once`] and [`Observer::check_person_may_be_needed`] |
+//!
+//! A *request* is a message from a client, and a *write* is an execution of the tool. A *call* is the guard's id for a
+//! write. A *repeat* has the same operation as an earlier write. A *foreign* write came through a guard with other
+//! environment variables. Guards, operations, requests and writes are identified by their indexes.
+//!
+//! For example, request 0 causes write 0, and its client times out. Write 0 is now among the client's
+//! [`Knowledge::doubts`]. If request 1 reaches the server before the client has had the result or a warning, the first
+//! promise is broken.
 
 use super::Setup;
 use crate::guard::coordinator::Answer;
 use crate::guard::decision::Relation;
 use crate::guard::record::{CallId, Resolution, Timestamp};
 
+/// The error describes a broken promise.
 pub(super) type Checked = Result<(), &'static str>;
-/// A set of writes, by index.
+/// A set of writes, with one bit for each index. `a & b` is the intersection, and `a & !b` the difference.
 type Writes = u8;
+const NO_WRITES: Writes = 0;
+const ALL_WRITES: Writes = Writes::MAX;
+
+/// The set that holds only this write.
+const fn only(write: usize) -> Writes {
+    1 << write
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Response {
@@ -22,30 +44,37 @@ impl Response {
     const ALL: [Self; 5] =
         [Self::Success, Self::Rejection, Self::OrdinaryError, Self::GuessedTimeout, Self::AmbiguousError];
 
-    /// The text of a response is one digit for its kind and one for its write.
-    fn parse(text: &str) -> (Self, Writes) {
-        let digit = |index: usize| text.as_bytes()[index] - b'0';
-        (Self::ALL[usize::from(digit(0))], 1 << digit(1))
+    /// The text of a response is one digit for its kind and one for its write. "02" is the success of write 2.
+    fn text(self, write: usize) -> String {
+        format!("{}{write}", self as u8)
+    }
+
+    /// The inverse of [`Self::text`].
+    fn parse(text: &str) -> (Self, usize) {
+        let &[kind, write] = text.as_bytes() else { panic!("expected two digits: {text}") };
+        (Self::ALL[usize::from(kind - b'0')], usize::from(write - b'0'))
     }
 }
 
+/// What a client knows about the writes.
 #[derive(Clone, Copy, Default, Hash)]
 struct Knowledge {
-    /// The client has their results.
-    results: Writes,
-    /// It got an ordinary error or a late reply. A reworded retry of these is outside the promise.
+    /// The writes whose operation the client has seen succeed.
+    successes: Writes,
+    /// The writes that ended in an ordinary error or a late reply. Their reworded retry is outside the promises.
     errors: Writes,
-    /// It has a reason to retry them.
+    /// The writes that the client has a reason to retry, such as a timeout.
     doubts: Writes,
+    /// The writes that a warning has named.
     warnings: Writes,
-    /// The warning answered a repeat of the same operation.
+    /// The part of `warnings` for which the warned request had the same operation as the write.
     repeat_warnings: Writes,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Status {
     Waiting,
-    /// It has a reply, and no call has been made since.
+    /// The request has a reply, and no call has been made since. A cancellation may still cross that reply.
     JustAnswered,
     /// The client gave up without saying so.
     TimedOut,
@@ -53,7 +82,7 @@ pub(super) enum Status {
 }
 
 impl Status {
-    pub(super) const fn is_open(self) -> bool {
+    pub(super) const fn can_be_cancelled(self) -> bool {
         matches!(self, Self::Waiting | Self::JustAnswered)
     }
 }
@@ -68,6 +97,7 @@ pub(super) struct Request {
     stale_when_made: Writes,
     /// Whether the server has run the tool for this request, and not only looked up its key.
     has_executed: bool,
+    /// What the client learned from this request's reply, or from the lack of one.
     learned: Knowledge,
 }
 
@@ -82,8 +112,8 @@ pub(super) struct Write {
     key: Option<String>,
     sends: u8,
     is_rejected: bool,
-    /// The errors that had been delivered in its directory when it was sent.
-    follows: Writes,
+    /// The writes in this directory whose errors had been delivered when this write was sent.
+    earlier_errors: Writes,
 }
 
 impl Write {
@@ -94,18 +124,21 @@ impl Write {
 
 #[derive(Clone, Hash)]
 pub(super) struct Observer {
+    /// The setup whose promises the guards must keep.
     promised: Setup,
     pub(super) requests: Vec<Request>,
     pub(super) writes: Vec<Write>,
+    /// The writes that a person has stopped.
     stopped: Writes,
-    /// Their result read like a timeout.
-    guessed: Writes,
-    /// The server has not responded to them.
+    /// The writes whose result read like a timeout, without being an error.
+    guessed_timeouts: Writes,
+    /// The writes that the server has not responded to.
     running: Writes,
-    /// Another write has been sent or has ended since, or a warning has shown their result.
+    /// The writes whose result must no longer answer a new request, because another write was sent or has ended since,
+    /// or because a warning has shown the result.
     stale: Writes,
-    /// A later write has succeeded since their errors.
-    superseded: Writes,
+    /// The failed writes whose error was followed by a successful write, which may have fixed the cause.
+    possibly_fixed: Writes,
     /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution.
     has_had_trouble: bool,
 }
@@ -116,17 +149,17 @@ impl Observer {
             promised,
             requests: vec![],
             writes: vec![],
-            stopped: 0,
-            guessed: 0,
-            running: 0,
-            stale: 0,
-            superseded: 0,
+            stopped: NO_WRITES,
+            guessed_timeouts: NO_WRITES,
+            running: NO_WRITES,
+            stale: NO_WRITES,
+            possibly_fixed: NO_WRITES,
             has_had_trouble: false,
         }
     }
 
-    fn select(&self, condition: impl Fn(&Write) -> bool) -> Writes {
-        self.writes.iter().enumerate().filter(|(_, write)| condition(write)).map(|(index, _)| 1 << index).sum()
+    fn writes_where(&self, condition: impl Fn(&Write) -> bool) -> Writes {
+        self.writes.iter().enumerate().filter(|(_, write)| condition(write)).map(|(index, _)| only(index)).sum()
     }
 
     const fn directory(&self, guard: usize) -> usize {
@@ -137,43 +170,45 @@ impl Observer {
         if self.promised.has_two_environments { guard } else { 0 }
     }
 
-    /// The writes of a request's operation in its directory, from any environment.
-    fn same_writes(&self, request: usize) -> Writes {
-        let Request { operation, guard, .. } = self.requests[request];
-        self.select(|write| write.operation == operation && write.directory == self.directory(guard))
+    /// The writes of an operation in the guard's directory, from any environment.
+    fn writes_of_operation(&self, guard: usize, operation: usize) -> Writes {
+        self.writes_where(|write| write.operation == operation && write.directory == self.directory(guard))
     }
 
-    /// The writes of a request's operation in its directory and its environment.
-    fn own_writes(&self, request: usize) -> Writes {
-        self.same_writes(request) & !self.foreign_writes(self.requests[request].guard)
+    /// The writes with the same operation, directory and environment as a request.
+    fn matching_writes(&self, request: usize) -> Writes {
+        let Request { operation, guard, .. } = self.requests[request];
+        self.writes_of_operation(guard, operation) & !self.foreign_writes(guard)
     }
 
     /// The writes from another environment than the guard's.
     fn foreign_writes(&self, guard: usize) -> Writes {
-        self.select(|write| write.environment != self.environment(guard))
+        self.writes_where(|write| write.environment != self.environment(guard))
     }
 
     /// The writes that the guard names by this id. There are two if a person found that the first had no effect.
-    fn writes_of(&self, call: CallId) -> Writes {
-        self.select(|write| write.call == call)
+    fn writes_of_call(&self, call: CallId) -> Writes {
+        self.writes_where(|write| write.call == call)
     }
 
     /// A send or the end of a write may have undone every other.
     fn make_others_stale(&mut self, call: CallId) {
-        self.stale |= self.select(|write| write.call != call);
+        self.stale |= self.writes_where(|write| write.call != call);
     }
 
-    /// Clients count as one user. But a warning only informs its own directory, and one in another environment does not
-    /// protect the retry of a write in that write's own environment.
+    /// What the client of `guard` is taken to know. All clients share their knowledge, except for warnings.
+    ///
+    /// A warning counts only in the directory that received it. And a warning that went to production does not count in
+    /// staging, if it is about a write in staging.
     fn knowledge(&self, guard: usize) -> Knowledge {
         let mut known = Knowledge::default();
         for Request { learned, guard: other, .. } in &self.requests {
-            known.results |= learned.results;
+            known.successes |= learned.successes;
             known.errors |= learned.errors;
             known.doubts |= learned.doubts;
             if self.directory(*other) == self.directory(guard) {
                 let is_foreign = self.environment(*other) != self.environment(guard);
-                let covered = if is_foreign { self.foreign_writes(guard) } else { Writes::MAX };
+                let covered = if is_foreign { self.foreign_writes(guard) } else { ALL_WRITES };
                 known.warnings |= learned.warnings & covered;
                 known.repeat_warnings |= learned.repeat_warnings & covered;
             }
@@ -181,43 +216,54 @@ impl Observer {
         known
     }
 
-    /// Returns whether the promise of no trouble demands that the call is forwarded at once.
-    pub(super) fn call(&mut self, guard: usize, operation: usize, made_at: Timestamp) -> bool {
-        let known = self.knowledge(guard);
-        let is_twin = |request: &Request| {
+    /// No trouble otherwise: whether the guard would have no excuse for delaying a new request for this operation.
+    pub(super) fn must_forward_at_once(&self, guard: usize, operation: usize) -> bool {
+        let has_doubtful_write = self.stopped != NO_WRITES || self.guessed_timeouts != NO_WRITES;
+        if self.has_had_trouble || has_doubtful_write || self.promised.policy.is_strict {
+            return false;
+        }
+
+        let can_join_identical_request = self.requests.iter().any(|request| {
             request.status == Status::Waiting
                 && request.operation == operation
                 && self.directory(request.guard) == self.directory(guard)
                 && self.environment(request.guard) == self.environment(guard)
-        };
-        let has_twin = self.requests.iter().any(is_twin);
+        });
+        if can_join_identical_request {
+            return false;
+        }
+
+        // The repeat of a failed write may get one warning. The guard need not count a warning to another client.
+        let failed = self.writes_of_operation(guard, operation) & self.knowledge(guard).errors;
+        let own_requests = self.requests.iter().filter(|request| request.guard == guard);
+        let warned = own_requests.fold(NO_WRITES, |warned, request| warned | request.learned.repeat_warnings);
+        failed & !self.possibly_fixed & !warned == NO_WRITES
+    }
+
+    /// A client makes a new request.
+    pub(super) fn call(&mut self, guard: usize, operation: usize, made_at: Timestamp) {
+        let known_when_made = self.knowledge(guard);
         self.close_answered();
-        let learned = Knowledge::default();
         self.requests.push(Request {
             guard,
             operation,
             made_at,
             status: Status::Waiting,
-            known_when_made: known,
+            known_when_made,
             stale_when_made: self.stale,
             has_executed: false,
-            learned,
+            learned: Knowledge::default(),
         });
-        // A warning to another client need not inform this one.
-        let own_requests = self.requests.iter().filter(|request| request.guard == guard);
-        let warned = own_requests.fold(0, |warned, request| warned | request.learned.repeat_warnings);
-        let held = self.same_writes(self.requests.len() - 1) & known.errors & !self.superseded & !warned;
-        let is_calm = !self.has_had_trouble && self.stopped | self.guessed == 0 && !self.promised.policy.is_strict;
-        is_calm && !has_twin && held == 0
     }
 
-    /// After the last call, knowledge only matters to the requests that may still be sent.
+    /// Clears knowledge, so that more states are equal. After the last call, it matters only to the `undecided`
+    /// requests, which may still be sent.
     pub(super) fn forget_all_but(&mut self, undecided: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
             request.learned = Knowledge { errors: request.learned.errors, ..Knowledge::default() };
             if !undecided.contains(&index) {
                 request.known_when_made = Knowledge::default();
-                request.stale_when_made = 0;
+                request.stale_when_made = NO_WRITES;
                 request.has_executed = false;
             }
         }
@@ -229,11 +275,12 @@ impl Observer {
         }
     }
 
-    /// The client loses the reply, if there was one. A warning that is lost in this way is outside the promise.
+    /// The client stops waiting for a request, and drops its reply if there was one. A dropped warning still counts as
+    /// read, because the promises exclude a client that times out just as a warning arrives.
     fn give_up(&mut self, index: usize, status: Status) {
-        let doubts = self.own_writes(index) & !self.requests[index].known_when_made.results;
+        let doubts = self.matching_writes(index) & !self.requests[index].known_when_made.successes;
         let request = &mut self.requests[index];
-        request.learned = Knowledge { doubts, results: 0, errors: 0, ..request.learned };
+        request.learned = Knowledge { doubts, successes: NO_WRITES, errors: NO_WRITES, ..request.learned };
         request.status = status;
     }
 
@@ -244,7 +291,7 @@ impl Observer {
 
     pub(super) fn stop(&mut self, request: usize) {
         if self.requests[request].status == Status::Waiting {
-            self.stopped |= self.own_writes(request);
+            self.stopped |= self.matching_writes(request);
             self.give_up(request, Status::Done);
         }
         self.requests[request].status = Status::Done;
@@ -276,42 +323,43 @@ impl Observer {
         self.writes[write].resolution.get_or_insert(resolution);
     }
 
-    /// A refused request goes on after a person's answer.
-    pub(super) fn resume(&mut self, request: usize, is_in_time: bool) {
-        self.requests[request].status = if is_in_time { Status::Waiting } else { Status::TimedOut };
-    }
-
-    /// Returns the text of the response.
+    /// The server responds to the write at `index`. Returns the text of the response.
     pub(super) fn respond(&mut self, index: usize, response: Response) -> String {
-        self.running &= !(1 << index);
+        self.running &= !only(index);
         self.make_others_stale(self.writes[index].call);
         let write = &mut self.writes[index];
+        // The rejection of a resend says nothing about the first send.
         write.is_rejected = response == Response::Rejection && write.sends == 1;
         self.has_had_trouble |= response == Response::AmbiguousError;
         if response == Response::GuessedTimeout {
-            self.guessed |= 1 << index;
+            self.guessed_timeouts |= only(index);
         }
         if response == Response::Success {
-            self.superseded |= write.follows;
+            self.possibly_fixed |= write.earlier_errors;
         }
-        format!("{}{index}", response as u8)
+        response.text(index)
     }
 
+    /// The guard replies to the request at `index`.
     pub(super) fn reply(&mut self, index: usize, answer: &Answer) -> Checked {
-        self.check_list(answer.open_question().is_some())?;
+        if answer.open_question().is_some() {
+            self.check_person_may_be_needed()?;
+        }
         self.check_no_lost_write(index, answer)?;
-        self.note_quotes(index, answer)?;
-        let lesson = self.lesson(index, answer)?;
+        self.check_and_note_quotes(index, answer)?;
+
+        let conveyed = self.knowledge_from_reply(index, answer)?;
         let request = &mut self.requests[index];
         match request.status {
             Status::Waiting => {
-                request.learned = lesson;
+                request.learned = conveyed;
                 request.status = Status::JustAnswered;
             }
-            // The guard cannot tell this client from a patient one, so a result holds the retry. A warning is lost.
+            // The guard cannot tell that this client has stopped reading. So after a late result, it promises only as
+            // much as after an ordinary error. A late warning teaches the client nothing.
             Status::TimedOut if self.promised.trusts_late_replies => {
-                let errors = lesson.errors | lesson.results;
-                let doubts = request.learned.doubts | lesson.doubts;
+                let errors = conveyed.errors | conveyed.successes;
+                let doubts = request.learned.doubts | conveyed.doubts;
                 request.learned = Knowledge { errors, doubts, ..Knowledge::default() };
             }
             _ => {}
@@ -319,7 +367,8 @@ impl Observer {
         Ok(())
     }
 
-    /// No lost write: every success has an execution of its own, or is shared under the rule.
+    /// No lost write: a request may get a success only if the tool ran for it, or if the success is from a matching
+    /// write that was not stale when the request was made.
     fn check_no_lost_write(&self, index: usize, answer: &Answer) -> Checked {
         let source = match answer {
             Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
@@ -327,22 +376,22 @@ impl Observer {
                 let (Response::Success | Response::GuessedTimeout, write) = Response::parse(text) else {
                     return Ok(());
                 };
-                self.writes[write.trailing_zeros() as usize].call
+                self.writes[write].call
             }
             Answer::Replay(citation, None) => citation.call,
             _ => return Ok(()),
         };
         let request = &self.requests[index];
-        let shareable = self.writes_of(source) & self.own_writes(index) & !request.stale_when_made;
-        if request.has_executed || shareable != 0 {
+        let shareable = self.writes_of_call(source) & self.matching_writes(index) & !request.stale_when_made;
+        if request.has_executed || shareable != NO_WRITES {
             Ok(())
         } else {
             Err("a write was lost, because another call's result answered it")
         }
     }
 
-    /// A result is only quoted in its own environment, and is not shared after that.
-    fn note_quotes(&mut self, request: usize, answer: &Answer) -> Checked {
+    /// Fails if a warning or a refusal quotes a foreign result. Any other result that it quotes becomes stale.
+    fn check_and_note_quotes(&mut self, request: usize, answer: &Answer) -> Checked {
         let obstacles = match answer {
             Answer::Withheld(obstacles) => obstacles.as_slice(),
             Answer::Refused(obstacle) => std::slice::from_ref(obstacle.as_ref()),
@@ -350,11 +399,11 @@ impl Observer {
         };
         let foreign = self.foreign_writes(self.requests[request].guard);
         for obstacle in obstacles {
-            let writes = self.writes_of(obstacle.doubt.call);
-            if obstacle.payload.response.is_some() && writes & foreign != 0 {
+            let writes = self.writes_of_call(obstacle.doubt.call);
+            if obstacle.payload.response.is_some() && writes & foreign != NO_WRITES {
                 return Err("a result from another environment was quoted");
             }
-            let is_quoted = obstacle.doubt.relation != Relation::OtherDirectory && writes & foreign == 0;
+            let is_quoted = obstacle.doubt.relation != Relation::OtherDirectory && writes & foreign == NO_WRITES;
             if is_quoted && obstacle.earlier.state.has_result() {
                 self.stale |= writes;
             }
@@ -362,42 +411,47 @@ impl Observer {
         Ok(())
     }
 
-    fn lesson(&self, request: usize, answer: &Answer) -> Result<Knowledge, &'static str> {
-        let own = self.own_writes(request);
+    fn knowledge_from_reply(&self, request: usize, answer: &Answer) -> Result<Knowledge, &'static str> {
+        let matching = self.matching_writes(request);
         let mut learned = Knowledge::default();
         match answer {
             Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
-                match Response::parse(text) {
-                    (_, write) if write & own == 0 => return Err("a client got the result of another operation"),
-                    (Response::Success, _) => learned.results = own,
-                    (Response::OrdinaryError, write) if !self.promised.policy.is_strict => learned.errors = write,
-                    (_, write) => learned.doubts = write,
+                let (response, write) = Response::parse(text);
+                if only(write) & matching == NO_WRITES {
+                    return Err("a client got the result of another operation");
+                }
+                match response {
+                    Response::Success => learned.successes = matching,
+                    Response::OrdinaryError if !self.promised.policy.is_strict => learned.errors = only(write),
+                    _ => learned.doubts = only(write),
                 }
             }
-            Answer::Replay(call, None) => learned.results = self.writes_of(call.call),
+            Answer::Replay(citation, None) => learned.successes = self.writes_of_call(citation.call),
             Answer::Withheld(obstacles) => {
-                let repeated = self.select(|write| write.operation == self.requests[request].operation);
+                let repeated = self.writes_where(|write| write.operation == self.requests[request].operation);
                 for obstacle in obstacles {
-                    let writes = self.writes_of(obstacle.doubt.call);
+                    let writes = self.writes_of_call(obstacle.doubt.call);
                     learned.warnings |= writes;
                     learned.repeat_warnings |= writes & repeated;
                 }
             }
-            _ => learned.doubts = own,
+            _ => learned.doubts = matching,
         }
         Ok(learned)
     }
 
     /// No trouble otherwise: no person is needed unless there has been trouble.
-    pub(super) const fn check_list(&self, needs_person: bool) -> Checked {
+    pub(super) const fn check_person_may_be_needed(&self) -> Checked {
         let is_excused = self.has_had_trouble || self.promised.policy.is_strict;
-        if needs_person && !is_excused { Err("a person was needed although nothing had gone wrong") } else { Ok(()) }
+        if is_excused { Ok(()) } else { Err("a person was needed although nothing had gone wrong") }
     }
 
-    /// The server receives a request. This is where "no silent repeat" is checked. Returns the index of the write.
+    /// The server receives a request. Returns the index of the write, which is an earlier one if the key is recognised.
     pub(super) fn execute(&mut self, request: usize, call: CallId, key: Option<String>) -> Result<usize, &'static str> {
-        let Request { operation, guard, known_when_made: known, .. } = self.requests[request];
+        let Request { operation, guard, .. } = self.requests[request];
         let environment = self.environment(guard);
+
+        // With trusted keys, the server recognises a key that it has seen, and does not run the tool again.
         let has_key = |write: &Write| write.key == key && write.environment == environment && write.may_have_effect();
         if self.promised.policy.trust_keys
             && let Some(index) = self.writes.iter().rposition(has_key)
@@ -406,35 +460,14 @@ impl Observer {
             self.make_others_stale(self.writes[index].call);
             return Ok(index);
         }
-        let directory = self.directory(guard);
-        let foreign = self.foreign_writes(guard);
-        let waiting = (0..self.requests.len()).filter(|index| self.requests[*index].status == Status::Waiting);
-        let awaited = waiting.fold(0, |writes, index| writes | self.own_writes(index));
-        // A write in another environment only matters if it went wrong, and its own client no longer waits for it.
-        let ignored = foreign & (awaited | !(known.doubts | known.errors));
-        let unknown = self.select(Write::may_have_effect) & !known.results & !ignored;
-        let local = self.select(|write| write.directory == directory);
-        let same = self.select(|write| write.operation == operation);
-        let can_be_excused = self.select(|write| !self.promised.policy.is_strict || write.resolution.is_some());
+        self.check_no_silent_repeat(request)?;
 
-        let unresolved = self.select(|write| write.resolution.is_none());
-        if unknown & local & same & self.running & unresolved & !self.stopped != 0 {
-            return Err("an operation was repeated while it was still running");
-        }
-        // A warning is used up only by the retry that it protects: the same operation, whose client read the warning.
-        let after_warning = (known.errors | self.stopped | self.stale | self.guessed | foreign) & known.repeat_warnings;
-        let may_repeat = (after_warning | (known.errors & self.superseded)) & can_be_excused;
-        if unknown & local & same & !may_repeat != 0 {
-            return Err("an operation was repeated although the client did not know its outcome");
-        }
-        let warned = ((known.warnings & local) | known.repeat_warnings | known.errors) & can_be_excused;
-        if unknown & known.doubts & (local | same) & !warned != 0 {
-            return Err("a possible retry was sent without a warning");
-        }
-        self.stale = self.select(|_| true);
-        self.running |= 1 << self.writes.len();
+        // The new write may undo every earlier one.
+        self.stale = self.writes_where(|_| true);
+        self.running |= only(self.writes.len());
         self.requests[request].has_executed = true;
-        let follows = self.knowledge(guard).errors & local;
+        let directory = self.directory(guard);
+        let earlier_errors = self.knowledge(guard).errors & self.writes_where(|write| write.directory == directory);
         self.writes.push(Write {
             call,
             resolution: None,
@@ -444,8 +477,52 @@ impl Observer {
             key,
             sends: 1,
             is_rejected: false,
-            follows,
+            earlier_errors,
         });
         Ok(self.writes.len() - 1)
+    }
+
+    /// No silent repeat: fails if running the tool for this request may duplicate a write without the client's consent.
+    fn check_no_silent_repeat(&self, request: usize) -> Checked {
+        let Request { operation, guard, known_when_made: known, .. } = self.requests[request];
+        let same_directory = self.writes_where(|write| write.directory == self.directory(guard));
+        let same_operation = self.writes_where(|write| write.operation == operation);
+        let foreign = self.foreign_writes(guard);
+        let resolved = self.writes_where(|write| write.resolution.is_some());
+        // A strict guard has no excuse for a retry until a person has resolved the write.
+        let excusable = if self.promised.policy.is_strict { resolved } else { ALL_WRITES };
+
+        // A write is at risk of a duplicate if it may have had an effect, and the client has not seen it succeed.
+        // A foreign write counts only if it went wrong, and its own client no longer waits for it.
+        let waiting = (0..self.requests.len()).filter(|index| self.requests[*index].status == Status::Waiting);
+        let awaited = waiting.fold(NO_WRITES, |writes, index| writes | self.matching_writes(index));
+        let went_wrong = known.doubts | known.errors;
+        let ignored = foreign & (awaited | !went_wrong);
+        let at_risk = self.writes_where(Write::may_have_effect) & !known.successes & !ignored;
+
+        // Rule 1: a running write is never repeated, unless a person has resolved or stopped it.
+        let repeated = at_risk & same_directory & same_operation;
+        if repeated & self.running & !resolved & !self.stopped != NO_WRITES {
+            return Err("an operation was repeated while it was still running");
+        }
+
+        // Rule 2: a repeat needs one of two excuses. Either the guard had no success to share, and has warned about
+        // this repeat. Or the write failed, and a later success may have fixed the cause.
+        let unshareable = known.errors | self.stopped | self.stale | self.guessed_timeouts | foreign;
+        let excused_by_warning = unshareable & known.repeat_warnings;
+        let excused_by_fix = known.errors & self.possibly_fixed;
+        let may_repeat = (excused_by_warning | excused_by_fix) & excusable;
+        if repeated & !may_repeat != NO_WRITES {
+            return Err("an operation was repeated although the client did not know its outcome");
+        }
+
+        // Rule 3: a retry may also be reworded, or come from another directory. So the client must have had a warning
+        // or an error about each write that it has a reason to retry.
+        let possibly_retried = at_risk & known.doubts & (same_directory | same_operation);
+        let warned = ((known.warnings & same_directory) | known.repeat_warnings | known.errors) & excusable;
+        if possibly_retried & !warned != NO_WRITES {
+            return Err("a possible retry was sent without a warning");
+        }
+        Ok(())
     }
 }
