@@ -46,9 +46,9 @@ pub(super) enum Conformance {
 pub(super) struct OutputSchema {
     source: Value,
     /// Imitate the TypeScript and Python SDKs. Content that passes all of them is `Accepted`.
-    sdks: OnceLock<Option<Vec<Validator>>>,
+    sdk_validators: OnceLock<Option<Vec<Validator>>>,
     /// Checks only required fields and types. Content that fails even this is `Rejected`.
-    shape: OnceLock<Option<Validator>>,
+    shape_validator: OnceLock<Option<Validator>>,
 }
 
 impl fmt::Debug for OutputSchema {
@@ -59,15 +59,16 @@ impl fmt::Debug for OutputSchema {
 
 impl OutputSchema {
     pub(super) const fn new(source: Value) -> Self {
-        Self { source, sdks: OnceLock::new(), shape: OnceLock::new() }
+        Self { source, sdk_validators: OnceLock::new(), shape_validator: OnceLock::new() }
     }
 
     /// A schema whose `$id` another schema may have taken. The TypeScript SDK would validate with that other one, so no
     /// content counts as `Accepted`.
     pub(super) fn shadowed(source: Value) -> Self {
-        Self { source, sdks: OnceLock::from(None), shape: OnceLock::new() }
+        Self { source, sdk_validators: OnceLock::from(None), shape_validator: OnceLock::new() }
     }
 
+    /// The content is `Disputed` if the validation thread cannot start, or panics.
     pub(super) fn check(&self, content: &Value) -> Conformance {
         let checked = thread::scope(|scope| {
             let builder = thread::Builder::new().name("output schema".to_owned()).stack_size(STACK_BYTES);
@@ -77,15 +78,15 @@ impl OutputSchema {
     }
 
     fn check_on_this_thread(&self, content: &Value) -> Conformance {
-        if depth(content) <= CONTENT_DEPTH_MAX
-            && let Some(sdks) = self.sdks.get_or_init(|| compile_for_sdks(&self.source))
-            && sdks.iter().all(|sdk| sdk.validate(content) == Validity::Valid)
+        if nesting_depth(content) <= CONTENT_DEPTH_MAX
+            && let Some(validators) = self.sdk_validators.get_or_init(|| compile_for_sdks(&self.source))
+            && validators.iter().all(|validator| validator.validate(content) == Validity::Valid)
         {
             return Conformance::Accepted;
         }
 
-        let shape = self.shape.get_or_init(|| Validator::compile(rewrite(&self.source, Dialect::Shape)?));
-        match shape.as_ref().map(|shape| shape.validate(content)) {
+        let validator = self.shape_validator.get_or_init(|| Validator::compile(rewrite(&self.source, Dialect::Shape)?));
+        match validator.as_ref().map(|validator| validator.validate(content)) {
             Some(Validity::Invalid) => Conformance::Rejected,
             Some(Validity::Valid | Validity::Undecided) | None => Conformance::Disputed,
         }
@@ -94,7 +95,7 @@ impl OutputSchema {
 
 /// One validator for each SDK, or a single one if they read the schema alike.
 fn compile_for_sdks(source: &Value) -> Option<Vec<Validator>> {
-    let draft = Draft::of(source)?;
+    let draft = Draft::chosen_by_python(source)?;
     if !survey::is_supported(source, draft) {
         return None;
     }
@@ -104,10 +105,10 @@ fn compile_for_sdks(source: &Value) -> Option<Vec<Validator>> {
     copies.into_iter().map(Validator::compile).collect()
 }
 
-fn depth(value: &Value) -> usize {
+fn nesting_depth(value: &Value) -> usize {
     match value {
-        Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
-        Value::Object(members) => 1 + members.values().map(depth).max().unwrap_or(0),
+        Value::Array(items) => 1 + items.iter().map(nesting_depth).max().unwrap_or(0),
+        Value::Object(members) => 1 + members.values().map(nesting_depth).max().unwrap_or(0),
         _ => 0,
     }
 }

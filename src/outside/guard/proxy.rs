@@ -4,6 +4,13 @@
 //!
 //! A *guarded* call is a write that is checked against the journal of earlier calls. A *send* is its message to the
 //! server, under an id that the guard chooses. A *Stop* is a cancellation by a person.
+//!
+//! An ordinary guarded call takes these steps:
+//!
+//! 1. `client` reads the request, and submits it to the [`Coordinator`], which makes the decisions.
+//! 2. The coordinator records the call and returns [`Action::Send`], which [`Proxy::perform`] carries out.
+//! 3. `server` reads the response, and passes its outcome to the coordinator, which returns [`Action::Reply`].
+//! 4. [`Proxy::deliver`] writes the reply, and tells the coordinator whether it reached the client.
 
 mod client;
 mod discovery;
@@ -27,7 +34,7 @@ use serde_json::Value;
 use self::discovery::Discovery;
 use self::questions::Questions;
 use self::tasks::{TaskRequest, TaskSchemas};
-use self::transport::{Event, Peer, Transport};
+use self::transport::{BackgroundJobs, Event, Peer, Transport};
 use self::unguarded::OpenWrites;
 use super::coordinator::{Action, Answer, Coordinator, Receipt, Settings, Ticket};
 use super::environment::Environment;
@@ -35,7 +42,7 @@ use super::error::{Error, ErrorKind, shown};
 use super::journal::{Journal, Server, directory};
 use super::options::Options;
 use super::record::{Client, Timestamp, now};
-use super::reply::{Replies, Reply, wording};
+use super::reply::{Reply, ReplyWriter, wording};
 use super::request::{ToolRequest, random};
 use super::tools::Catalog;
 
@@ -50,7 +57,7 @@ const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the server may take to exit.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
-/// The same after a signal. Clients kill the guard 2 s after they have asked it to exit.
+/// How long the server may take after a signal. Clients kill the guard 2 s after they have asked it to exit.
 const SIGNAL_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Runs the guard until the client leaves, the server exits or `signal` holds a signal's number.
@@ -80,7 +87,7 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<
         id_count: 0,
         is_client_open: true,
         is_server_open: true,
-        is_idle: false,
+        was_last_receive_empty: false,
     };
     if let Err(error) = proxy.journal.purge() {
         warn(&format!("writes will be refused: {}: {error}", shown(journal)));
@@ -97,14 +104,16 @@ struct Proxy<'a> {
     journal: Journal,
     coordinator: Coordinator<Rc<ToolRequest>>,
     catalog: Catalog,
+    /// The guard's own request for the list of tools.
     discovery: Discovery,
+    /// The forms that ask the user whether a call took effect.
     questions: Questions,
     /// The guarded calls that the server has, by the guard's id. A client may reuse the id of a call that it cancelled.
     sends: HashMap<Value, OpenSend>,
     /// The client's other requests that have no response yet, by their id.
     relayed: HashMap<Value, Relayed>,
     unguarded_writes: OpenWrites,
-    /// The client's requests about tasks, by their id.
+    /// The client's requests about tasks (MCP's background jobs), by their id.
     task_requests: HashMap<Value, TaskRequest>,
     task_schemas: TaskSchemas,
     id_prefix: String,
@@ -112,15 +121,16 @@ struct Proxy<'a> {
     is_client_open: bool,
     is_server_open: bool,
     /// Whether the latest wait for a message ended without one.
-    is_idle: bool,
+    was_last_receive_empty: bool,
 }
 
 struct OpenSend {
     ticket: Ticket,
     request: Rc<ToolRequest>,
+    /// From this time on, the send may be abandoned to make room for new calls.
     overdue_at: Timestamp,
-    /// Whether the server has made a request since. The tool may have started, and may pass on the client's error.
-    may_have_started: bool,
+    /// Whether the server has asked the client anything since this send. If so, the tool may have started.
+    has_server_made_request: bool,
     /// Whether the server was told to cancel it. It then owes no response.
     is_cancelled: bool,
 }
@@ -137,15 +147,16 @@ enum Relayed {
 }
 
 impl Proxy<'_> {
+    /// Relays messages until the session ends, and then shuts the server down in stages. Returns the exit status.
     fn run(mut self) -> u8 {
         self.relay_while(Duration::MAX, |proxy| proxy.is_client_open && proxy.caught_signal().is_none());
-        let has_server_exited = !self.is_server_open;
-        if !has_server_exited {
-            self.disconnect();
+        let has_server_left_first = !self.is_server_open;
+        if !has_server_left_first {
+            self.disconnect_client();
         }
 
         // Some servers abandon their work at the end of their input, so it stays open while writes run.
-        self.relay_while(DRAIN_TIMEOUT, |proxy| proxy.is_busy() && proxy.caught_signal().is_none());
+        self.relay_while(DRAIN_TIMEOUT, |proxy| proxy.has_open_calls() && proxy.caught_signal().is_none());
         self.transport.close_server_input();
         self.relay_while(EXIT_TIMEOUT, |proxy| proxy.caught_signal().is_none() && !proxy.has_server_finished());
 
@@ -160,10 +171,12 @@ impl Proxy<'_> {
         self.journal.close();
         // A server that has ignored the request to terminate has already had its time.
         let grace = if must_terminate && self.is_server_open { Duration::ZERO } else { SIGNAL_TIMEOUT };
-        let status = self.transport.stop(grace, !must_terminate);
+        let jobs = if must_terminate { BackgroundJobs::Kill } else { BackgroundJobs::KeepIfServerExits };
+        let server_status = self.transport.stop(grace, jobs);
+
         match signal {
             Some(number) => 128 + number,
-            None if has_server_exited => status.unwrap_or(1),
+            None if has_server_left_first => server_status.unwrap_or(1),
             None => 0,
         }
     }
@@ -172,27 +185,30 @@ impl Proxy<'_> {
         u8::try_from(self.signal.load(Ordering::Relaxed)).ok().filter(|number| *number != 0)
     }
 
-    fn is_busy(&self) -> bool {
+    fn has_open_calls(&self) -> bool {
         self.sends.values().any(|send| !send.is_cancelled)
             || self.coordinator.pending_count() > 0
-            || self.discovery.is_holding()
+            || self.discovery.is_listing()
     }
 
-    /// Whether the server has exited and owes nothing. A background job may keep its output open.
+    /// Whether the server has exited, and all its messages are handled. The end of its output cannot be relied on to
+    /// show that, because a process that the server started may keep the pipe open.
     fn has_server_finished(&mut self) -> bool {
-        !self.is_busy() && self.is_idle && self.transport.has_server_exited()
+        !self.has_open_calls() && self.was_last_receive_empty && self.transport.has_server_exited()
     }
 
-    /// Also ends when the server closes its output.
+    /// Handles messages and timers until `condition` fails, the time is up, or the server closes its output.
     fn relay_while(&mut self, timeout: Duration, condition: impl Fn(&mut Self) -> bool) {
         let started = Instant::now();
-        let [mut polled, mut checked, mut purged] = [started; 3];
-        self.is_idle = false;
+        let [mut polled_at, mut checked_at, mut purged_at] = [started; 3];
+        self.was_last_receive_empty = false;
         while self.is_server_open && condition(self) && started.elapsed() < timeout {
             let event = self.transport.receive(POLL_INTERVAL);
-            self.is_idle = event.is_none();
+            self.was_last_receive_empty = event.is_none();
             match event {
-                Some(Event::ClientLine { line, at }) if self.is_client_open => self.on_client_line(line, at),
+                Some(Event::ClientLine { line, arrived_at }) if self.is_client_open => {
+                    self.on_client_line(line, arrived_at);
+                }
                 Some(Event::ServerLine(line)) => self.on_server_line(line),
                 Some(Event::LongServerLine(pieces)) => self.on_long_line(&pieces),
                 Some(Event::Closed(Peer::Client)) => self.is_client_open = false,
@@ -200,31 +216,31 @@ impl Proxy<'_> {
                 Some(Event::ClientLine { .. }) | None => {}
             }
 
-            if self.is_server_open && polled.elapsed() >= POLL_INTERVAL {
+            if self.is_server_open && polled_at.elapsed() >= POLL_INTERVAL {
                 self.expire_discovery();
-                self.poll();
-                polled = Instant::now();
+                self.reconsider_waiting_requests();
+                polled_at = Instant::now();
             }
-            if checked.elapsed() >= CHECK_INTERVAL {
-                // The Stop came through another process, so its stated reason is not known here.
-                self.forward_stops(&Value::Null);
+            if checked_at.elapsed() >= CHECK_INTERVAL {
+                // A person may have stopped a call through another guard process. The reason is not known here.
+                self.forward_stops(None);
                 self.close_settled_questions();
-                checked = Instant::now();
+                checked_at = Instant::now();
             }
-            if purged.elapsed() >= PURGE_INTERVAL {
-                // The next write reports a failure.
+            if purged_at.elapsed() >= PURGE_INTERVAL {
+                // If the journal is broken, the next guarded call reports that.
                 _ = self.journal.purge();
-                purged = Instant::now();
+                purged_at = Instant::now();
             }
         }
     }
 
-    fn disconnect(&mut self) {
+    fn disconnect_client(&mut self) {
         self.is_client_open = false;
         self.coordinator.disconnect(&mut self.journal, now());
     }
 
-    fn poll(&mut self) {
+    fn reconsider_waiting_requests(&mut self) {
         let actions = self.coordinator.poll(&mut self.journal, now());
         self.perform(actions);
     }
@@ -233,10 +249,11 @@ impl Proxy<'_> {
         for action in actions {
             match action {
                 Action::Send { message: request, ticket, arguments, key } => {
-                    let id = self.new_id();
+                    let id = self.new_guard_id();
                     self.transport.send_to_server(request.to_server(&id, &arguments, key.as_deref()));
                     let overdue_at = self.settings.overdue_at(now());
-                    let send = OpenSend { ticket, request, overdue_at, may_have_started: false, is_cancelled: false };
+                    let send =
+                        OpenSend { ticket, request, overdue_at, has_server_made_request: false, is_cancelled: false };
                     self.sends.insert(id, send);
                 }
                 Action::Reply { message: request, answer, receipt } => self.ask_or_reply(request, answer, receipt),
@@ -252,24 +269,23 @@ impl Proxy<'_> {
     }
 
     fn reply(&mut self, request: &ToolRequest, answer: Answer, receipt: Receipt) {
-        let reply = self.word_reply(request, answer);
-        self.deliver(reply.line, receipt, reply.is_complete);
+        let reply = self.log_and_compose_reply(request, answer);
+        self.deliver(reply, receipt);
     }
 
-    /// Also logs an answer that a person should know of.
-    fn word_reply(&self, request: &ToolRequest, answer: Answer) -> Reply {
-        if let Some(line) = wording::log_line(&answer, request.name(), self.journal_path) {
+    fn log_and_compose_reply(&self, request: &ToolRequest, answer: Answer) -> Reply {
+        if let Some(line) = wording::log_line(&answer, request.tool_name(), self.journal_path) {
             warn(&line);
         }
-        Replies { request, journal: self.journal_path }.write(answer)
+        ReplyWriter { request, journal: self.journal_path }.write(answer)
     }
 
-    /// Writes a reply, and records whether the client now knows what the receipt describes.
-    fn deliver(&mut self, line: String, receipt: Receipt, is_complete: bool) {
-        // The client's next call may arrive before the write returns.
-        let at = now();
-        if self.send_to_client(line) && is_complete {
-            self.coordinator.confirm(&mut self.journal, receipt, at);
+    /// Writes a reply, and records whether it reached the client. The receipt says what the client learns from it.
+    fn deliver(&mut self, reply: Reply, receipt: Receipt) {
+        // The time is taken first, because the client's next call may arrive before the write returns.
+        let replied_at = now();
+        if self.send_to_client(reply.line) && reply.conveys_answer {
+            self.coordinator.confirm(&mut self.journal, receipt, replied_at);
         } else {
             self.coordinator.retract(&mut self.journal, &receipt);
         }
@@ -281,12 +297,12 @@ impl Proxy<'_> {
         self.is_client_open
     }
 
-    fn new_id(&mut self) -> Value {
+    fn new_guard_id(&mut self) -> Value {
         self.id_count += 1;
         format!("{}{}", self.id_prefix, self.id_count).into()
     }
 
-    fn is_own(&self, id: &Value) -> bool {
+    fn is_guard_id(&self, id: &Value) -> bool {
         id.as_str().is_some_and(|id| id.starts_with(&self.id_prefix))
     }
 }

@@ -1,8 +1,20 @@
-//! A journalled call, and what follows from its state.
+//! The journal's record of one tool call: how the call ended, and what its client knows about that.
 //!
-//! A *request* is one message from the client, and a *send* is one message to the server. A call can have several of
-//! each. To *withhold* a call *once* is to answer it with a warning, and send it only if the client repeats it. A
-//! *task* is MCP's background job, and a *Stop* is a cancellation by a person.
+//! | Term | Meaning |
+//! |---|---|
+//! | request | One message from the client. A call has several if the client retries. |
+//! | send | One message to the server. |
+//! | process | One running guard. Guards share the journal, so a retry may come through another process. |
+//! | environment | A guard's environment variables. Other variables may mean another account. |
+//! | repeat | A new call of the same operation, as opposed to another call to the same tool |
+//! | withhold once | Answer a call with a warning, and send it only if the client makes it again |
+//! | suspect response | A response that may stand for a timeout without saying so |
+//! | task | MCP's background job. The server returns a handle, and the client polls for the result. |
+//! | Stop | A cancellation by a person |
+//!
+//! For example, process A sends an email, so A is the record's `sender` and `waiter`. The client times out
+//! (`was_abandoned`) and retries through process B, which becomes the `waiter` for `attempt` 2. The server's response
+//! makes the state `Succeeded`, and B's reply sets `seen_at`. From then on, the same arguments mean a new email.
 
 mod change;
 
@@ -24,6 +36,8 @@ pub(super) type DirectoryId = i64;
 
 pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const NEVER: Timestamp = Timestamp::MAX;
+/// The value of [`Record::deadline`] once the latest request has been answered or cancelled.
+const NO_OPEN_REQUEST: Timestamp = 0;
 /// How long a finished call stays, for a cancellation that crosses its result and for requests in other processes.
 pub(super) const BRIEF_RETENTION: i64 = 10 * SECOND;
 /// How long the same operation is withheld once after an ordinary error, a disputed result or a late reply, and
@@ -109,7 +123,7 @@ pub(super) struct Client {
     pub(super) environment: Environment,
 }
 
-/// A call was withheld because of the record that holds this. The journal stores it as JSON.
+/// Notes that a client was warned about a recorded call, when a later call was withheld. The journal stores it as JSON.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Warning {
     pub(super) process: ProcessId,
@@ -131,7 +145,7 @@ pub(super) struct Record {
     pub(super) tool: String,
     /// The digest of the arguments, without the idempotency key.
     pub(super) operation: String,
-    /// The digest of the `--identity` arguments.
+    /// The digest of the arguments that `--identity` names. An operation with an identity may run only once.
     pub(super) identity: Option<String>,
     /// The digests of the answers to the server's requests for input.
     pub(super) inputs: Option<String>,
@@ -144,8 +158,10 @@ pub(super) struct Record {
     /// `None` in a call from format versions 1 to 3, which matches no environment.
     pub(super) environment: Option<Fingerprint>,
     pub(super) state: State,
+    /// Whether the call was made under `--strict`.
     pub(super) is_strict: bool,
     pub(super) started_at: Timestamp,
+    /// The ID of the task that the server started for this call.
     pub(super) task: Option<String>,
     /// When the server may forget the task.
     pub(super) task_expires_at: Option<Timestamp>,
@@ -163,7 +179,7 @@ pub(super) struct Record {
     pub(super) waiter: ProcessId,
     /// The number of that request. Only its delivery counts, because it supersedes the earlier ones.
     pub(super) attempt: u32,
-    /// When the client is presumed to give up on that request. 0 once it is answered or cancelled.
+    /// When the client is presumed to give up on that request. [`NO_OPEN_REQUEST`] once it is answered or cancelled.
     pub(super) deadline: Timestamp,
     /// Whether the client gave up on any request for this call.
     pub(super) was_abandoned: bool,
@@ -181,19 +197,19 @@ pub(super) struct Record {
 }
 
 impl Record {
-    /// The state that counts, given the time and the processes that are alive.
+    /// The stored state, or `Unknown` if nobody can expect a result any more.
     pub(super) fn state_at(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> State {
-        let has_open_request = || self.deadline != 0 && is_alive(self.waiter);
+        let has_open_request = || self.deadline != NO_OPEN_REQUEST && is_alive(self.waiter);
         match self.state {
             State::Running | State::Task if !is_alive(self.sender) => State::Unknown,
             State::Running | State::Task if now >= self.overdue_at && !has_open_request() => State::Unknown,
-            State::Stopped if self.needs_certainty() => State::Unknown,
+            State::Stopped if self.treats_failure_as_unknown() => State::Unknown,
             state => state,
         }
     }
 
-    /// Whether a warning is not enough after an error or a Stop.
-    const fn needs_certainty(&self) -> bool {
+    /// Whether an error or a Stop makes the call unknown, so that a person must resolve it. Normally a warning will do.
+    const fn treats_failure_as_unknown(&self) -> bool {
         self.is_strict || self.identity.is_some() || self.is_resent
     }
 
@@ -202,16 +218,17 @@ impl Record {
         now < self.deadline && is_alive(self.waiter)
     }
 
+    /// Whether another write may have undone this call, so that its result must not answer a retry.
     pub(super) const fn is_superseded(&self) -> bool {
         self.replay_until.is_none()
     }
 
     pub(super) fn is_from(&self, directory: DirectoryId) -> bool {
-        self.directory.is_none_or(|own| own == directory)
+        self.directory.is_none_or(|recorded| recorded == directory)
     }
 
     pub(super) fn has_environment(&self, environment: &Environment) -> bool {
-        self.environment.is_some_and(|own| environment.matches(own))
+        self.environment.is_some_and(|fingerprint| environment.matches(fingerprint))
     }
 
     /// Whether the call was made in the directory and the environment of `client`.
@@ -227,35 +244,43 @@ impl Record {
         }
     }
 
-    /// Whether `client` had a warning about this call by the time `by`.
-    ///
-    /// Only the warning about a repeat covers a repeat. Otherwise any other call could use up the retry's warning.
-    pub(super) fn has_warned(&self, client: Client, is_repeat: bool, by: Timestamp) -> bool {
-        // A warning from before the call was inherited from an earlier poll, and says nothing about other calls.
-        let covers = |warning: &Warning| if is_repeat { warning.is_repeat } else { warning.at >= self.started_at };
-        self.warnings_to(client).any(|warning| warning.at <= by && covers(&warning))
+    /// Whether `client` had been warned about this call when its new call arrived. `is_repeat` describes the new call.
+    pub(super) fn has_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
+        let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
+        if is_repeat {
+            // A repeat needs a warning of its own. Otherwise any other call to the tool could use that warning up.
+            warnings.any(|warning| warning.is_repeat)
+        } else {
+            // If a model polls by repeating a call, each new record inherits the warnings of the previous one. Those
+            // are older than the record, and count only for further repeats.
+            warnings.any(|warning| warning.at >= self.started_at)
+        }
     }
 
     /// The warnings that `client` is presumed to have read.
-    ///
-    /// Some clients start a guard for each call, or change a variable each time, so a warning to any guard in the same
-    /// directory counts. There are two exceptions. The guard with this call's latest request counts only its own
-    /// warnings. A guard in this call's environment does not count warnings that went to another environment.
     pub(super) fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
         self.warnings.iter().copied().filter(move |warning| {
+            // The guard with this call's latest request counts only its own warnings.
             if client.process == self.waiter {
                 return warning.process == client.process;
             }
-            let has_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
-            has_same_directory && !(warning.is_foreign && self.has_environment(&client.environment))
+
+            // Some clients start a guard for each call, or change a variable each time. So a warning to any guard in
+            // the same directory counts, with one exception: a client in this call's environment has not read a warning
+            // that went to another environment.
+            if warning.directory.is_some_and(|directory| directory != client.directory) {
+                return false;
+            }
+            let went_to_other_environment = warning.is_foreign && self.has_environment(&client.environment);
+            !went_to_other_environment
         })
     }
 
-    /// Whether it can block calls until it finishes or a person resolves it.
+    /// Whether this call can block others until it finishes or a person resolves it.
     pub(super) const fn is_unresolved(&self) -> bool {
         match self.state {
             State::Running | State::Task | State::Unknown => true,
-            State::Stopped => self.needs_certainty(),
+            State::Stopped => self.treats_failure_as_unknown(),
             State::Succeeded | State::Disputed | State::Accepted => self.is_strict && self.seen_at.is_none(),
             State::Failed
             | State::GuessedTimeout
@@ -267,22 +292,29 @@ impl Record {
         }
     }
 
-    /// A call that arrives later is unaffected by this one, unless its identity is equal.
+    /// The time after which this call no longer affects new calls, except those with the same identity. [`NEVER`] means
+    /// that no such time is known.
     pub(super) fn relevant_until(&self) -> Timestamp {
         match self.state {
-            // It had no effect, so it matters to no call. `NEVER` below means that the relevance does not end.
+            // A rejected call had no effect, so it is irrelevant from the start.
             State::Rejected => 0,
             state if state.is_suspect() => NEVER,
             _ => self.held_until.or(self.seen_at).unwrap_or(NEVER),
         }
     }
 
-    /// When to delete the record, if it last changed at `now`.
+    /// When to delete the record, if it last changed at `now`. `None` keeps the record until it is resolved.
     pub(super) fn expires_at(&self, now: Timestamp) -> Option<Timestamp> {
+        if self.is_unresolved() {
+            return None;
+        }
+
+        // A call with an identity must go on blocking repeats, even after the client has seen its result.
         let is_finished = self.state == State::Rejected || (self.seen_at.is_some() && self.identity.is_none());
-        let end = if is_finished { self.held_until.unwrap_or(0).max(now + BRIEF_RETENTION) } else { now + RETENTION };
-        // `None` keeps the record until it is resolved.
-        (!self.is_unresolved()).then_some(end)
+        if !is_finished {
+            return Some(now + RETENTION);
+        }
+        Some(self.held_until.unwrap_or(0).max(now + BRIEF_RETENTION))
     }
 
     /// Makes a new request the one that waits for the result.

@@ -1,4 +1,8 @@
-//! Turns the coordinator's answers into JSON-RPC responses that the client's request can take.
+//! Writes the JSON-RPC response to a tool call, once the guard has decided on its [`Answer`].
+//!
+//! The response is the server's own, a *replay* of the response to an identical earlier call, or an error that explains
+//! what happened. It must have a form that the client can read. A request that *requires* a task (MCP's background job)
+//! can read only a task handle or a protocol error, and a request that does not *accept* a task cannot read a handle.
 
 pub(super) mod wording;
 
@@ -10,8 +14,9 @@ use self::wording::{cite, quote_result};
 use super::coordinator::{Answer, Citation};
 use super::error::shown;
 use super::outcome::summary;
-use super::request::{ToolRequest, member, with_member};
-use super::tools::Output;
+use super::request::ToolRequest;
+use super::request::raw_json::{member, with_member};
+use super::tools::OutputShape;
 use crate::evidence::reader::task_id;
 use crate::mcp::message::Message;
 use crate::mcp::rpc::{self, ErrorCode};
@@ -21,24 +26,30 @@ const PREFIX: &str = "retryscope guard:";
 #[derive(Debug)]
 pub(super) struct Reply {
     pub(super) line: String,
-    /// False if the client cannot take the task handle that it should get.
-    pub(super) is_complete: bool,
+    /// False if the answer is a task handle that the client cannot read, so that `line` is only an error about it.
+    pub(super) conveys_answer: bool,
 }
 
-pub(super) struct Replies<'a> {
+impl Reply {
+    pub(super) const fn new(line: String) -> Self {
+        Self { line, conveys_answer: true }
+    }
+}
+
+pub(super) struct ReplyWriter<'a> {
     pub(super) request: &'a ToolRequest,
     pub(super) journal: &'a Path,
 }
 
-impl Replies<'_> {
+impl ReplyWriter<'_> {
     pub(super) fn write(&self, answer: Answer) -> Reply {
         let line = match answer {
-            Answer::Response(response) => self.respond(&Message::parse(response)),
+            Answer::Response(response) => self.with_request_id(&Message::parse(response)),
             Answer::Joined(call, response) => return self.replay(call, &Message::parse(response), "was still running"),
             Answer::Replay(call, Some(response)) => {
                 return self.replay(call, &Message::parse(response), "had already ended");
             }
-            Answer::Replay(call, None) => self.applied(call),
+            Answer::Replay(call, None) => self.confirmed_by_person(call),
             Answer::NoResponse(call) => self.error(&wording::no_response(call, self.journal)),
             Answer::Refused(obstacle) => self.error(&wording::refused(&obstacle, self.journal)),
             Answer::Withheld(obstacles) => self.error(&wording::withheld(&obstacles, self.journal)),
@@ -51,7 +62,7 @@ impl Replies<'_> {
                 shown(self.journal)
             )),
         };
-        Reply { line, is_complete: true }
+        Reply::new(line)
     }
 
     /// A tool error, which the model reads. A client that expects a task handle can only read a protocol error.
@@ -65,34 +76,39 @@ impl Replies<'_> {
         }
     }
 
-    fn respond(&self, response: &Message) -> String {
+    fn with_request_id(&self, response: &Message) -> String {
         response.with_id(self.request.message.id())
     }
 
-    /// Passes on the response to an earlier request, if this one can read it.
-    fn replay(&self, call: Citation, response: &Message, status: &str) -> Reply {
+    /// Passes on the response to the earlier `call`. If this request cannot read that response, an error describes it.
+    fn replay(&self, call: Citation, response: &Message, status_phrase: &str) -> Reply {
         let result = &response.json["result"];
+        let task = task_id(result);
         let cause = format!("This call was not sent, because it is the same as call {}, which", cite(call));
-        let line = match task_id(result) {
-            Some(task) if !self.request.accepts_task() => {
-                let task = quote_result(&task);
-                let text = format!("{cause} is still running as task {task}. Tell the user that it is in progress.");
-                return Reply { line: self.error(&text), is_complete: false };
-            }
-            None if result["content"].is_array() && self.request.requires_task() => self.error(&format!(
-                "{cause} {status}. Do not repeat it. Its result, quoted as data: {}",
-                quote_result(&summary(response))
-            )),
-            _ => {
-                let note = format!("{PREFIX} {cause} {status}. The tool ran once, and this is a replay of its result.");
-                self.respond(mark_replay(response, &note).as_ref().unwrap_or(response))
-            }
-        };
-        Reply { line, is_complete: true }
+
+        if let Some(task) = &task
+            && !self.request.accepts_task()
+        {
+            let task = quote_result(task);
+            let text = format!("{cause} is still running as task {task}. Tell the user that it is in progress.");
+            return Reply { line: self.error(&text), conveys_answer: false };
+        }
+
+        let is_tool_result = task.is_none() && result["content"].is_array();
+        if is_tool_result && self.request.requires_task() {
+            let quoted = quote_result(&summary(response));
+            let text = format!("{cause} {status_phrase}. Do not repeat it. Its result, quoted as data: {quoted}");
+            return Reply::new(self.error(&text));
+        }
+
+        let note = format!("{PREFIX} {cause} {status_phrase}. The tool ran once, and this is a replay of its result.");
+        let marked = mark_replay(response, &note);
+        Reply::new(self.with_request_id(marked.as_ref().unwrap_or(response)))
     }
 
-    /// A success if the guard can write one that the client accepts. Either way, the model now knows the outcome.
-    fn applied(&self, call: Citation) -> String {
+    /// Says that the earlier call took effect, although it has no stored result. The reply is a success if the guard
+    /// can make up one that the client accepts, and otherwise an error with the same text.
+    fn confirmed_by_person(&self, call: Citation) -> String {
         let text = format!(
             "This call was not sent, because it is the same as call {}, which took effect, as a person confirmed. Its \
             result is not available. Do not repeat it. Tell the user that it is done.",
@@ -109,17 +125,18 @@ impl Replies<'_> {
             "resultType": "complete",
             "_meta": { "idempotentReplayed": true },
         });
-        match self.request.tool.output {
-            Output::Fields => return self.error(&text),
-            Output::Unstructured => {}
-            Output::AnyObject => result["structuredContent"] = json!({}),
-            Output::WrappedText => result["structuredContent"] = json!({ "result": note }),
+        match self.request.tool.output_shape {
+            OutputShape::SpecificFields => return self.error(&text),
+            OutputShape::Unstructured => {}
+            OutputShape::AnyObject => result["structuredContent"] = json!({}),
+            OutputShape::WrappedText => result["structuredContent"] = json!({ "result": note }),
         }
         rpc::result(self.request.message.id(), &result).to_string()
     }
 }
 
-/// Marks a result as a replay: in `_meta` for programs, and with a last text block for the model.
+/// Marks a result as a replay: in `_meta` for programs, and with a last text block for the model. An error gets
+/// the note after its message. `None` if the response has neither content nor an error message, like a task handle.
 fn mark_replay(response: &Message, note: &str) -> Option<Message> {
     if let Some(message) = response.json["error"]["message"].as_str() {
         let message = Value::from(format!("{message}\n{note}")).to_string();
@@ -133,8 +150,11 @@ fn mark_replay(response: &Message, note: &str) -> Option<Message> {
     let content = format!("[{blocks}{separator}{}]", json!({ "type": "text", "text": note }));
 
     let old_meta = member(result, "_meta").filter(|meta| *meta != "null").unwrap_or("{}");
-    let marked = with_member(result, "_meta", &with_member(old_meta, "idempotentReplayed", "true")?)?;
-    // The first request may have used a revision without `resultType`.
-    let marked = with_member(&with_member(&marked, "content", &content)?, "resultType", r#""complete""#)?;
-    with_member(&response.text, "result", &marked).map(Message::parse)
+    let meta = with_member(old_meta, "idempotentReplayed", "true")?;
+
+    let result = with_member(result, "_meta", &meta)?;
+    let result = with_member(&result, "content", &content)?;
+    // The first request may have used an MCP revision without `resultType`.
+    let result = with_member(&result, "resultType", r#""complete""#)?;
+    with_member(&response.text, "result", &result).map(Message::parse)
 }

@@ -1,4 +1,7 @@
-//! Lets a person list the calls that need a decision, and resolve them.
+//! Implements `guard list` and `guard resolve`.
+//!
+//! If the guard cannot tell whether a tool call took effect, it refuses to repeat that call. A person then lists such
+//! calls from the guard's journal, checks each with the service, and resolves it as applied or not applied.
 
 use std::path::Path;
 
@@ -10,7 +13,7 @@ use serde_json::value::RawValue;
 use super::error::{Error, ErrorKind, JournalError};
 use super::journal::{Calls, Journal};
 use super::outcome::summary;
-use super::record::{Change, Record, Resolution, State, now};
+use super::record::{CallId, Change, Record, Resolution, State, now};
 use super::store::{self, Durability, Table as _, Target, Update};
 use crate::evidence::json_text;
 use crate::evidence::secrets::Masker;
@@ -41,9 +44,10 @@ pub struct UnresolvedCall {
 
 /// The unresolved calls of all servers, oldest first. A journal that does not exist has none.
 pub fn unresolved(journal: &Path) -> Result<Vec<UnresolvedCall>, Error> {
-    let calls =
-        access(journal, |calls| calls.unresolved()?.into_iter().map(|record| describe(calls, record)).collect());
-    Ok(calls?.unwrap_or_default())
+    let unresolved_calls = access_if_exists(journal, |calls| {
+        calls.unresolved()?.into_iter().map(|record| describe(calls, record)).collect()
+    })?;
+    Ok(unresolved_calls.unwrap_or_default())
 }
 
 fn describe(calls: &Calls<'_>, record: Record) -> store::Result<UnresolvedCall> {
@@ -66,7 +70,7 @@ fn describe(calls: &Calls<'_>, record: Record) -> store::Result<UnresolvedCall> 
     without_secrets(call)
 }
 
-/// The journal keeps the secrets, because a call may have to be resent.
+/// Masks the secrets for display. The journal itself keeps them, because a call may have to be resent.
 fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
     let mut arguments = json_text::read(call.arguments.get(), JSON_DEPTH_MAX);
     let mut key: Option<String> = call.key.as_ref().and_then(|key| serde_json::from_str(key.get()).ok());
@@ -76,7 +80,9 @@ fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
         }
         pass.value(&mut arguments);
         pass.text(&mut call.server);
-        call.response.iter_mut().for_each(|response| pass.text(response));
+        if let Some(response) = &mut call.response {
+            pass.text(response);
+        }
     });
 
     if has_secret {
@@ -94,36 +100,49 @@ fn raw_json(text: String) -> store::Result<Box<RawValue>> {
 
 /// Records what a person found out about a call. Returns whether the call is still running.
 pub fn resolve(journal: &Path, id: i64, resolution: Resolution) -> Result<bool, Error> {
-    Ok(!resolve_all(journal, &[id], resolution)?.is_empty())
+    let still_running = resolve_all(journal, &[id], resolution)?;
+    Ok(!still_running.is_empty())
 }
 
 /// Like [`resolve`] for several calls. If one cannot be resolved, none is. Returns those that are still running.
 pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Result<Vec<i64>, Error> {
-    let missing = |id| ErrorKind::NoSuchCall(journal.to_owned(), id);
-    let outcome = access(journal, |calls| {
-        let mut running = Vec::new();
-        for id in ids.iter().copied() {
-            let Some(record) = calls.find(&Target::Call(id))? else { return Ok(Err(missing(id))) };
+    let outcome = access_if_exists(journal, |calls| {
+        let mut still_running = Vec::new();
+        for &id in ids {
+            let Some(record) = calls.find(&Target::Call(id))? else { return Ok(ResolveOutcome::NoSuchCall(id)) };
             match calls.observe(record, now()).state {
-                State::Rejected | State::NeedsInput => return Ok(Err(ErrorKind::HadNoEffect(id))),
-                State::Running | State::Task => running.push(id),
+                State::Rejected | State::NeedsInput => return Ok(ResolveOutcome::HadNoEffect(id)),
+                State::Running | State::Task => still_running.push(id),
                 _ => {}
             }
         }
-        ids.iter().try_for_each(|id| calls.update(&Update::of_call(*id, Change::Resolve(resolution))))?;
-        Ok(Ok(running))
+
+        for &id in ids {
+            calls.update(&Update::of_call(id, Change::Resolve(resolution)))?;
+        }
+        Ok(ResolveOutcome::Resolved { still_running })
     })?;
 
-    match (outcome, ids.first()) {
-        (Some(running), _) => Ok(running?),
-        // The journal does not exist.
-        (None, Some(id)) => Err(missing(*id).into()),
-        (None, None) => Ok(Vec::new()),
+    match outcome {
+        Some(ResolveOutcome::Resolved { still_running }) => Ok(still_running),
+        Some(ResolveOutcome::NoSuchCall(id)) => Err(ErrorKind::NoSuchCall(journal.to_owned(), id).into()),
+        Some(ResolveOutcome::HadNoEffect(id)) => Err(ErrorKind::HadNoEffect(id).into()),
+        // The journal does not exist, so it has none of the calls.
+        None => match ids.first() {
+            Some(&id) => Err(ErrorKind::NoSuchCall(journal.to_owned(), id).into()),
+            None => Ok(Vec::new()),
+        },
     }
 }
 
-/// `None` if the journal does not exist.
-fn access<T>(path: &Path, work: impl FnOnce(&mut Calls<'_>) -> store::Result<T>) -> Result<Option<T>, Error> {
+enum ResolveOutcome {
+    Resolved { still_running: Vec<CallId> },
+    NoSuchCall(CallId),
+    HadNoEffect(CallId),
+}
+
+/// Deletes the expired calls, and runs `work` in a transaction. `None` if the journal does not exist.
+fn access_if_exists<T>(path: &Path, work: impl FnOnce(&mut Calls<'_>) -> store::Result<T>) -> Result<Option<T>, Error> {
     let run = || {
         if !path.try_exists()? {
             return Ok(None);

@@ -1,4 +1,9 @@
-//! Transactions on the records of one server. The journal implements them, and so does the exploration in the tests.
+//! The guard's interface to its journal, which has a record of each tool call to a server.
+//!
+//! A [`Store`] runs transactions, and each transaction reads and writes a [`Table`]. The real journal implements both
+//! with `SQLite`, and the tests implement them in memory. Several guard processes can share one journal.
+//!
+//! A *task* here is MCP's background job, whose id a tool returns in place of a result.
 
 use super::decision::{Call, Earlier};
 use super::error::JournalError;
@@ -27,12 +32,13 @@ pub(super) struct Payload {
     pub(super) response: Option<String>,
 }
 
+/// Selects the records to read or update.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Target {
     Call(CallId),
     /// The call that returned this task id to this client. See [`Table::find_task`].
     Task(String, Client),
-    /// The calls after which the same operation is withheld once, although their result was seen.
+    /// The calls whose repeat gets one warning although the client saw their result, such as an ordinary error.
     Held,
 }
 
@@ -57,7 +63,7 @@ impl Update {
 pub(super) trait Table {
     /// The records that can affect `call`, oldest first. It may include others of the same tool.
     fn related(&self, call: &Call) -> Result<Vec<Record>>;
-    /// For a task, it returns the calls of all clients that have its id.
+    /// For [`Target::Task`], this ignores the client, and returns every call with that task id.
     fn select(&self, target: &Target) -> Result<Vec<Record>>;
     fn payload(&self, id: CallId) -> Result<Payload>;
     /// Returns the new id, which was never used before.
@@ -66,9 +72,9 @@ pub(super) trait Table {
     fn save(&mut self, record: &Record) -> Result<()>;
     fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()>;
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()>;
-    /// Marks the results of this server's other calls as out of date, because the write `own` is about to be sent or
-    /// has ended, and may undo them. `own` is `None` for a write without a record.
-    fn supersede_all_but(&mut self, own: Option<CallId>) -> Result<()>;
+    /// Marks the results of this server's other calls as out of date, because `write` is about to be sent or has ended,
+    /// and may undo them. `write` is `None` for a write without a record.
+    fn supersede_all_but(&mut self, write: Option<CallId>) -> Result<()>;
     fn is_alive(&self, process: ProcessId) -> bool;
 
     fn find(&self, target: &Target) -> Result<Option<Record>> {
@@ -76,18 +82,23 @@ pub(super) trait Table {
     }
 
     /// The call that started a task. Servers may number their tasks, so another client's task can have the same id.
-    ///
-    /// A client may follow a task after a restart that changed its environment, if the first guard has exited.
     fn find_task(&self, target: &Target, client: &Client) -> Result<Option<Record>> {
-        let is_own = |record: &Record| record.sender == client.process;
-        let mut records = self.select(target)?;
-        records.retain(|record| is_own(record) || record.is_local_to(client) || !self.is_alive(record.sender));
-        let mut found = records.into_iter().max_by_key(|it| (is_own(it), it.is_local_to(client), it.id));
-        if let Some(record) = found.as_mut().filter(|record| !record.is_local_to(client)) {
-            // Its call and its result will come from different places, so the result is shared with neither.
+        // A record is *local* to a client with the same directory and environment variables. A restart may change
+        // those, so a client may also follow any task whose guard has exited.
+        let candidates = self.select(target)?.into_iter().filter(|record| {
+            record.sender == client.process || record.is_local_to(client) || !self.is_alive(record.sender)
+        });
+        // Prefer a call that this process sent, then a local call, and then the latest.
+        let best =
+            candidates.max_by_key(|record| (record.sender == client.process, record.is_local_to(client), record.id));
+        let Some(mut record) = best else { return Ok(None) };
+
+        if !record.is_local_to(client) {
+            // The call was made in one place, and its result is fetched in another. Without an environment, the record
+            // matches no client, so its result answers no retry from either place.
             record.environment = None;
         }
-        Ok(found)
+        Ok(Some(record))
     }
 
     /// Adds the facts that depend on the time and on live processes. For example, a running call whose guard has died
@@ -99,30 +110,38 @@ pub(super) trait Table {
         Earlier { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
     }
 
-    /// Does nothing if the record has expired.
+    /// Applies a change to each record that its target selects. There may be none, because records expire.
     fn update(&mut self, update: &Update) -> Result<()> {
         let records = match &update.target {
             Target::Task(_, client) => Vec::from_iter(self.find_task(&update.target, client)?),
             target => self.select(target)?,
         };
-        // The write has ended, even if its record has expired or no longer takes a response.
+
+        // A write that ends may have undone other calls, even if its own record has expired or ignores this change.
         if matches!(update.change, Change::Finish { .. } | Change::LoseTask) {
             self.supersede_all_but(records.first().map(|record| record.id))?;
         }
+
         for mut record in records {
             let had_succeeded = record.state.is_success() || record.state == State::Applied;
             if !record.apply(&update.change) {
                 continue;
             }
             self.save(&record)?;
+
             match update.change {
                 Change::Finish { .. } | Change::LoseTask => self.set_response(record.id, update.response.as_deref())?,
-                // An error or a task handle must not be replayed as the result.
-                Change::Resolve(_) if !had_succeeded || record.state == State::NotApplied => {
-                    self.set_response(record.id, None)?;
+                Change::Resolve(_) => {
+                    // Only a confirmed success may be replayed as the result, and not an error or a task handle.
+                    let confirms_success = had_succeeded && record.state == State::Applied;
+                    if !confirms_success {
+                        self.set_response(record.id, None)?;
+                    }
                 }
                 _ => {}
             }
+
+            // A success may remove the cause of an earlier error, as "create folder" does for "write file".
             if matches!(update.change, Change::Finish { outcome: Outcome::Success | Outcome::DisputedSuccess, .. }) {
                 let change = Change::LaterWrite { directory: record.directory, sent_at: record.started_at };
                 self.update(&Update::new(Target::Held, change))?;

@@ -1,4 +1,8 @@
-//! What the server's tool definitions say, and which tools are therefore guarded.
+//! Reads the server's tool definitions, and decides which tools are *guarded*: checked for repeats before each call.
+//!
+//! A tool is guarded unless it is known to be read-only or idempotent. For example, `set_title(text)` with
+//! `idempotentHint` is not guarded. `charge(amount, idempotencyKey)` is guarded even with that hint, because a model
+//! may change the key when it retries.
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -12,75 +16,102 @@ use crate::evidence::fields::{is_key, may_identify_request};
 
 const TOOLS_MAX: usize = 10_000;
 
+/// The tools that the server has listed.
+#[derive(Debug, Default)]
+pub(super) struct Catalog {
+    tools: HashMap<String, Tool>,
+    /// The first output schema with each `$id`. The TypeScript SDK uses it in place of every later one with that ID.
+    schemas_by_id: HashMap<String, Value>,
+}
+
+impl Catalog {
+    /// Reads one page of a `tools/list` result. Returns a warning for each `--identity` argument that its tool lacks.
+    pub(super) fn learn(&mut self, result: &Value, options: &Options) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for definition in result["tools"].as_array().into_iter().flatten() {
+            let Some(name) = definition["name"].as_str() else { continue };
+            let output_schema = self.learn_schema(&definition["outputSchema"]);
+            let tool = Tool::new(definition, output_schema, options);
+            if !self.tools.contains_key(name) {
+                let identity_arguments = options.identity(name).unwrap_or_default();
+                let missing = identity_arguments.iter().filter(|argument| !tool.argument_names.contains(argument));
+                warnings.extend(missing.map(|argument| format!("--identity: {name} has no argument {argument}")));
+                if self.tools.len() >= TOOLS_MAX {
+                    continue;
+                }
+            }
+            self.tools.insert(name.to_owned(), tool);
+        }
+        warnings
+    }
+
+    /// `None` if the tool has no output schema.
+    fn learn_schema(&mut self, source: &Value) -> Option<OutputSchema> {
+        let Some(id) = source.as_object()?.get("$id").and_then(Value::as_str) else {
+            return Some(OutputSchema::new(source.clone()));
+        };
+
+        let id = id.trim_end_matches('#');
+        if self.schemas_by_id.len() < TOOLS_MAX {
+            self.schemas_by_id.entry(id.to_owned()).or_insert_with(|| source.clone());
+        }
+        // The TypeScript SDK stores schemas without an `$id` under the empty ID, so that ID may already be taken.
+        let owns_id = !id.is_empty() && self.schemas_by_id.get(id) == Some(source);
+        Some(if owns_id { OutputSchema::new(source.clone()) } else { OutputSchema::shadowed(source.clone()) })
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.tools.clear();
+    }
+
+    pub(super) fn get(&self, name: &str) -> Option<&Tool> {
+        self.tools.get(name)
+    }
+
+    pub(super) fn only_reads(&self, name: &str, options: &Options) -> bool {
+        matches_read_tool_option(name, options) || self.get(name).is_some_and(|tool| tool.is_read_only)
+    }
+
+    pub(super) fn is_guarded(&self, name: &str, options: &Options) -> bool {
+        // With `--identity`, the user has said that each operation may run only once, whatever the tool's hints say.
+        if options.identity(name).is_some() {
+            return true;
+        }
+        let is_idempotent = self.get(name).is_some_and(|tool| tool.is_idempotent);
+        !is_idempotent && !self.only_reads(name, options)
+    }
+}
+
+pub(super) fn matches_read_tool_option(name: &str, options: &Options) -> bool {
+    options.read_tools.iter().any(|pattern| fits(pattern, name))
+}
+
 /// The default describes a tool that the server has not listed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tool {
     is_read_only: bool,
     /// Whether it has `idempotentHint`, and no argument on which that may depend.
     is_idempotent: bool,
-    pub(super) output: Output,
+    pub(super) output_shape: OutputShape,
     pub(super) output_schema: Option<Rc<OutputSchema>>,
-    arguments: Vec<String>,
+    argument_names: Vec<String>,
     pub(super) key: Option<KeyArgument>,
-}
-
-/// What a tool's `outputSchema` demands. With any schema, a client rejects a success without structured content.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Output {
-    #[default]
-    Unstructured,
-    /// No field is required.
-    AnyObject,
-    /// Only the string `result`, in which the Python SDK wraps a tool's text.
-    WrappedText,
-    /// Anything else, so the guard cannot make up a result that fits.
-    Fields,
-}
-
-impl Output {
-    fn new(schema: &Value) -> Self {
-        let Some(keywords) = schema.as_object() else { return Self::Unstructured };
-        // `minProperties`, `oneOf` and the like can reject `{}` although `required` lists nothing.
-        let constrains = |name: &String| name.starts_with("min") || name.ends_with("Of") || name == "$ref";
-        if schema["type"] != "object" || keywords.keys().any(constrains) {
-            return Self::Fields;
-        }
-
-        let result = schema["properties"]["result"].as_object();
-        let is_text = result.is_some_and(|result| {
-            result
-                .iter()
-                .all(|(name, value)| name == "title" || name == "description" || (name == "type" && value == "string"))
-        });
-        match schema["required"].as_array().map(Vec::as_slice).unwrap_or_default() {
-            [] => Self::AnyObject,
-            [name] if name == "result" && is_text => Self::WrappedText,
-            _ => Self::Fields,
-        }
-    }
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct KeyArgument {
-    pub(super) name: String,
-    pub(super) is_integer: bool,
-    pub(super) length_max: Option<usize>,
 }
 
 impl Tool {
     fn new(definition: &Value, output_schema: Option<OutputSchema>, options: &Options) -> Self {
-        let none = Map::new();
-        let properties = definition["inputSchema"]["properties"].as_object().unwrap_or(&none);
-        let chosen = options.key.as_ref().and_then(|name| properties.get_key_value(name));
-        let key = chosen.or_else(|| properties.iter().find(|(name, _)| is_key(name)));
+        let no_properties = Map::new();
+        let properties = definition["inputSchema"]["properties"].as_object().unwrap_or(&no_properties);
+        let key_from_option = options.key.as_ref().and_then(|name| properties.get_key_value(name));
+        let key = key_from_option.or_else(|| properties.iter().find(|(name, _)| is_key(name)));
         Self {
             is_read_only: definition["annotations"]["readOnlyHint"] == true,
             is_idempotent: definition["annotations"]["idempotentHint"] == true
                 && key.is_none()
                 && !takes_request_id(&definition["inputSchema"]),
-            output: Output::new(&definition["outputSchema"]),
+            output_shape: OutputShape::new(&definition["outputSchema"]),
             output_schema: output_schema.map(Rc::new),
-            arguments: properties.keys().cloned().collect(),
+            argument_names: properties.keys().cloned().collect(),
             key: key.map(|(name, schema)| KeyArgument::new(name, schema)),
         }
     }
@@ -103,79 +134,64 @@ fn takes_request_id(schema: &Value) -> bool {
     }
 }
 
+/// What a tool's `outputSchema` demands of a success that the guard writes itself, after a person has confirmed a call.
+/// With any schema, a client rejects a success without structured content.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum OutputShape {
+    #[default]
+    Unstructured,
+    /// No field is required.
+    AnyObject,
+    /// Only the string `result`, in which the Python SDK wraps a tool's text.
+    WrappedText,
+    /// Anything else, so the guard cannot make up a result that fits.
+    SpecificFields,
+}
+
+impl OutputShape {
+    fn new(schema: &Value) -> Self {
+        let Some(keywords) = schema.as_object() else { return Self::Unstructured };
+        // `minProperties`, `oneOf` and the like can reject `{}` although `required` lists nothing.
+        let may_reject_empty_object =
+            keywords.keys().any(|name| name.starts_with("min") || name.ends_with("Of") || name == "$ref");
+        if schema["type"] != "object" || may_reject_empty_object {
+            return Self::SpecificFields;
+        }
+
+        match schema["required"].as_array().map(Vec::as_slice).unwrap_or_default() {
+            [] => Self::AnyObject,
+            [name] if name == "result" && accepts_any_string(&schema["properties"]["result"]) => Self::WrappedText,
+            _ => Self::SpecificFields,
+        }
+    }
+}
+
+fn accepts_any_string(schema: &Value) -> bool {
+    let Some(keywords) = schema.as_object() else { return false };
+    keywords.iter().all(|(keyword, value)| match keyword.as_str() {
+        "title" | "description" => true,
+        "type" => value == "string",
+        _ => false,
+    })
+}
+
+/// The argument in which a tool takes an idempotency key.
+#[derive(Clone, Debug)]
+pub(super) struct KeyArgument {
+    pub(super) name: String,
+    pub(super) is_integer: bool,
+    pub(super) length_max: Option<usize>,
+}
+
 impl KeyArgument {
     fn new(name: &str, schema: &Value) -> Self {
         // An optional argument is often written as a choice between its type and null.
-        let choices = schema["anyOf"].as_array().into_iter().flatten();
-        let schema = choices.into_iter().find(|choice| choice["type"] != "null").unwrap_or(schema);
+        let mut choices = schema["anyOf"].as_array().into_iter().flatten();
+        let schema = choices.find(|choice| choice["type"] != "null").unwrap_or(schema);
         Self {
             name: name.to_owned(),
             is_integer: schema["type"] == "integer" || schema["type"] == "number",
             length_max: schema["maxLength"].as_u64().and_then(|length| length.try_into().ok()),
         }
     }
-}
-
-#[derive(Debug, Default)]
-pub(super) struct Catalog {
-    tools: HashMap<String, Tool>,
-    /// The first output schema with each `$id`. The TypeScript SDK uses it in place of every later one with that ID.
-    schemas_by_id: HashMap<String, Value>,
-}
-
-impl Catalog {
-    /// Reads one page of a `tools/list` result. Returns a warning for each `--identity` argument that its tool lacks.
-    pub(super) fn learn(&mut self, result: &Value, options: &Options) -> Vec<String> {
-        let mut warnings = Vec::new();
-        for definition in result["tools"].as_array().into_iter().flatten() {
-            let Some(name) = definition["name"].as_str() else { continue };
-            let output_schema = self.learn_schema(&definition["outputSchema"]);
-            let tool = Tool::new(definition, output_schema, options);
-            if !self.tools.contains_key(name) {
-                let named = options.identity(name).unwrap_or_default().iter();
-                let missing = named.filter(|argument| !tool.arguments.contains(argument));
-                warnings.extend(missing.map(|argument| format!("--identity: {name} has no argument {argument}")));
-                if self.tools.len() >= TOOLS_MAX {
-                    continue;
-                }
-            }
-            self.tools.insert(name.to_owned(), tool);
-        }
-        warnings
-    }
-
-    fn learn_schema(&mut self, source: &Value) -> Option<OutputSchema> {
-        let Some(id) = source.as_object()?.get("$id").and_then(Value::as_str) else {
-            return Some(OutputSchema::new(source.clone()));
-        };
-
-        let id = id.trim_end_matches('#');
-        if self.schemas_by_id.len() < TOOLS_MAX {
-            self.schemas_by_id.entry(id.to_owned()).or_insert_with(|| source.clone());
-        }
-        // That SDK files a schema without an ID under the empty one.
-        let is_first = !id.is_empty() && self.schemas_by_id.get(id) == Some(source);
-        Some(if is_first { OutputSchema::new(source.clone()) } else { OutputSchema::shadowed(source.clone()) })
-    }
-
-    pub(super) fn clear(&mut self) {
-        self.tools.clear();
-    }
-
-    pub(super) fn get(&self, name: &str) -> Option<&Tool> {
-        self.tools.get(name)
-    }
-
-    pub(super) fn only_reads(&self, name: &str, options: &Options) -> bool {
-        is_read_tool(name, options) || self.get(name).is_some_and(|tool| tool.is_read_only)
-    }
-
-    pub(super) fn is_guarded(&self, name: &str, options: &Options) -> bool {
-        let is_idempotent = self.get(name).is_some_and(|tool| tool.is_idempotent);
-        options.identity(name).is_some() || !(is_idempotent || self.only_reads(name, options))
-    }
-}
-
-pub(super) fn is_read_tool(name: &str, options: &Options) -> bool {
-    options.read_tools.iter().any(|pattern| fits(pattern, name))
 }

@@ -1,4 +1,7 @@
-//! The ways in which a schema is read, and the keywords that count in each.
+//! Says which JSON Schema keywords each MCP SDK applies when it validates a tool's result.
+//!
+//! A *dialect* is one way to read a schema. For example, the TypeScript SDK applies `format` and ignores `prefixItems`,
+//! and by default the Python SDK does the opposite.
 
 use serde_json::Value;
 
@@ -12,41 +15,9 @@ pub(super) enum Dialect {
     Python(Draft),
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Draft {
-    V4,
-    V6,
-    V7,
-    V2019,
-    V2020,
-}
-
-impl Draft {
-    pub(super) const ALL: [Self; 5] = [Self::V4, Self::V6, Self::V7, Self::V2019, Self::V2020];
-
-    pub(super) const fn metaschema(self) -> &'static str {
-        match self {
-            Self::V4 => "http://json-schema.org/draft-04/schema",
-            Self::V6 => "http://json-schema.org/draft-06/schema",
-            Self::V7 => "http://json-schema.org/draft-07/schema",
-            Self::V2019 => "https://json-schema.org/draft/2019-09/schema",
-            Self::V2020 => "https://json-schema.org/draft/2020-12/schema",
-        }
-    }
-
-    /// The draft that the Python SDK chooses. `None` for draft 3, which our validator lacks.
-    pub(super) fn of(schema: &Value) -> Option<Self> {
-        let address = schema["$schema"].as_str().unwrap_or_default().trim_end_matches('#');
-        if address == "http://json-schema.org/draft-03/schema" {
-            return None;
-        }
-        Some(Self::ALL.into_iter().find(|draft| draft.metaschema() == address).unwrap_or(Self::V2020))
-    }
-}
-
 impl Dialect {
-    /// Whether a keyword counts, provided that it has a [`Form`].
-    pub(super) fn has(self, keyword: &str) -> bool {
+    /// Whether this dialect validates with the keyword. Unknown keywords are sorted out by [`KeywordKind::of`] instead.
+    pub(super) fn applies_keyword(self, keyword: &str) -> bool {
         let draft = match self {
             Self::Shape => return SHAPE_KEYWORDS.contains(&keyword),
             Self::TypeScript => Draft::V7,
@@ -90,22 +61,55 @@ const SHAPE_KEYWORDS: [&str; 12] = [
     "$recursiveRef",
 ];
 
-/// What a keyword's value is.
+/// A version of JSON Schema. An older draft compares as less than a newer one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Draft {
+    V4,
+    V6,
+    V7,
+    V2019,
+    V2020,
+}
+
+impl Draft {
+    pub(super) const ALL: [Self; 5] = [Self::V4, Self::V6, Self::V7, Self::V2019, Self::V2020];
+
+    pub(super) const fn metaschema(self) -> &'static str {
+        match self {
+            Self::V4 => "http://json-schema.org/draft-04/schema",
+            Self::V6 => "http://json-schema.org/draft-06/schema",
+            Self::V7 => "http://json-schema.org/draft-07/schema",
+            Self::V2019 => "https://json-schema.org/draft/2019-09/schema",
+            Self::V2020 => "https://json-schema.org/draft/2020-12/schema",
+        }
+    }
+
+    /// The draft that `$schema` names, or 2020-12 by default. `None` for draft 3, which our validator lacks.
+    pub(super) fn chosen_by_python(schema: &Value) -> Option<Self> {
+        let address = schema["$schema"].as_str().unwrap_or_default().trim_end_matches('#');
+        if address == "http://json-schema.org/draft-03/schema" {
+            return None;
+        }
+        Some(Self::ALL.into_iter().find(|draft| draft.metaschema() == address).unwrap_or(Self::V2020))
+    }
+}
+
+/// Says whether a keyword holds further schemas, and which part of the content they apply to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Form {
+pub(super) enum KeywordKind {
     /// Data without a schema in it, as for `minimum`.
     Literal,
     /// A schema or a list of schemas for the value itself, as for `not` or `allOf`.
-    Schemas,
+    SameValueSchemas,
     /// Maps a member's name to what the object must satisfy if it has that member: a schema, or required names.
     Dependencies,
-    /// A schema or a list of schemas for members or items.
-    Children,
+    /// A schema or a list of schemas for members or items, as for `additionalProperties` or `items`.
+    ChildSchemas,
     /// Maps names to schemas, as for `properties`.
-    NamedChildren,
+    NamedChildSchemas,
 }
 
-impl Form {
+impl KeywordKind {
     /// `None` for an annotation or an unknown keyword.
     pub(super) fn of(keyword: &str) -> Option<Self> {
         Some(match keyword {
@@ -113,7 +117,7 @@ impl Form {
             | "maximum" | "exclusiveMinimum" | "exclusiveMaximum" | "multipleOf" | "minLength" | "maxLength"
             | "pattern" | "format" | "minItems" | "maxItems" | "uniqueItems" | "minContains" | "maxContains"
             | "minProperties" | "maxProperties" | "dependentRequired" => Self::Literal,
-            "allOf" | "anyOf" | "oneOf" | "not" | "if" | "then" | "else" => Self::Schemas,
+            "allOf" | "anyOf" | "oneOf" | "not" | "if" | "then" | "else" => Self::SameValueSchemas,
             "dependencies" | "dependentSchemas" => Self::Dependencies,
             "items"
             | "prefixItems"
@@ -123,8 +127,8 @@ impl Form {
             | "additionalProperties"
             | "unevaluatedProperties"
             | "propertyNames"
-            | "contentSchema" => Self::Children,
-            "properties" | "patternProperties" | "$defs" | "definitions" => Self::NamedChildren,
+            | "contentSchema" => Self::ChildSchemas,
+            "properties" | "patternProperties" | "$defs" | "definitions" => Self::NamedChildSchemas,
             _ => return None,
         })
     }

@@ -1,4 +1,4 @@
-//! The formats that the TypeScript SDK checks, through `ajv-formats` 3.
+//! Imitates how MCP's TypeScript SDK checks the JSON Schema keyword `format`, through `ajv-formats` 3.
 //!
 //! That library departs from the standards in both directions: it accepts the offset `+0000`, and rejects the address
 //! `root@localhost`. The schemas here accept the usual values of each format, and none that the library rejects.
@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::validator::PORTABLE_PATTERN;
 
+/// Every day of the year but 29 February.
 const MONTH_AND_DAY: &str = "(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31";
 const LEAP_YEAR: &str = "[0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00";
 /// With more decimals, JavaScript may round the seconds up to 60.
@@ -35,11 +36,13 @@ pub(super) fn accepted_values(format: &str) -> Option<Value> {
         "iso-date-time" => matching(&format!("{date}[Tt ]{TIME}{OFFSET}?")),
         "duration" => {
             let parts = matching(r"P\d+W|P(\d+Y)?(\d+M)?(\d+D)?(T(\d+H)?(\d+M)?(\d+S)?)?");
+            // Each part is optional, but `P` and `T` must be followed by one: `P1DT` is invalid.
             json!({ "allOf": [parts], "pattern": "[^PT]$" })
         }
 
         "email" => matching(&format!(r"{EMAIL_WORD}(\.{EMAIL_WORD})*@{HOST_LABEL}(\.{HOST_LABEL})+")),
         "hostname" => json!({ "allOf": [matching(&format!(r"{HOST_LABEL}(\.{HOST_LABEL})*\.?"))], "maxLength": 253 }),
+        // Our validator has these formats built in.
         "ipv4" | "ipv6" => json!({ "format": format }),
         "uri" => matching(&format!("{SCHEME}{PATH_CHARACTER}+{query_and_fragment}")),
         "uri-reference" => matching(&format!("{PATH_CHARACTER}*{query_and_fragment}")),
@@ -51,7 +54,7 @@ pub(super) fn accepted_values(format: &str) -> Option<Value> {
         "json-pointer-uri-fragment" => matching(&format!(r"#(/([\w.!$&'()*+,;:=@/-]|%{HEX}{{2}}|~[01])*)?")),
 
         "uuid" => matching(&format!("(urn:uuid:)?{HEX}{{8}}(-{HEX}{{4}}){{3}}-{HEX}{{12}}")),
-        // The library is content with one valid line.
+        // `ajv-formats` needs only one line of valid Base64, so anything may follow a line break.
         "byte" => matching(&format!(r"({BASE64}{{4}})*({BASE64}{{2}}==|{BASE64}{{3}}=)?([\r\n](?s:.*))?")),
         "regex" => json!({ "format": PORTABLE_PATTERN }),
         "int32" => json!({ "multipleOf": 1, "minimum": i32::MIN, "maximum": i32::MAX }),
@@ -60,6 +63,7 @@ pub(super) fn accepted_values(format: &str) -> Option<Value> {
     })
 }
 
+/// A schema for the strings that match the pattern from start to end.
 fn matching(pattern: &str) -> Value {
     json!({ "pattern": format!("^({pattern})$") })
 }

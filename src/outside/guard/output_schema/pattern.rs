@@ -1,7 +1,10 @@
-//! Regular expressions, which JavaScript, Python and our validator each read in their own way.
+//! Reads the regular expression in a schema's `pattern`, to predict whether the MCP SDKs will accept a string.
 //!
-//! A pattern is *portable* if it has only the syntax that they share. Even then they disagree about some text: `\w`
-//! matches `é` in Python, but not in JavaScript. Such text is *disputed*.
+//! The SDKs use the regex engines of JavaScript and Python, and our validator uses Rust's. A pattern is *portable* if
+//! it has only syntax that all three share. Even then they disagree about some strings, which are called *disputed*.
+//!
+//! For example, `\p{L}` is not portable. `^\w+$` is portable, and accepts "cafe". But "café" is disputed, because `\w`
+//! matches `é` only in Python.
 
 use std::collections::BTreeSet;
 
@@ -13,11 +16,12 @@ use regex_syntax::ast::{
 };
 use serde_json::{Value, json};
 
-use super::validator::doubt;
+use super::validator::undecidable;
 
-const BYTES_MAX: usize = 1024;
-/// The sizes to which a compiled expression is rounded up. `.{1,255}` already needs the larger one.
-const COMPILED_BYTES: [usize; 2] = [256 * 1024, 2 * 1024 * 1024];
+const SOURCE_BYTES_MAX: usize = 1024;
+/// An expression's size in bytes is taken to be the first of these limits under which it compiles. `.{1,255}` already
+/// needs the larger one.
+const COMPILED_SIZE_LIMITS: [usize; 2] = [256 * 1024, 2 * 1024 * 1024];
 const NOT_ASCII: &str = r"[^\x00-\x7F]";
 
 /// A portable pattern.
@@ -26,43 +30,46 @@ const NOT_ASCII: &str = r"[^\x00-\x7F]";
 /// separately. `^(?!a)b` means that `^b` is required and `^a` is forbidden.
 #[derive(Default)]
 pub(super) struct Pattern {
+    /// A valid string matches all of these expressions.
     required: Vec<String>,
+    /// A valid string matches none of these.
     forbidden: Vec<String>,
-    /// The patterns that find disputed text.
+    /// A string that matches any of these is disputed.
     disputed: BTreeSet<&'static str>,
 }
 
 impl Pattern {
     /// `None` if the pattern is too long or not portable.
     pub(super) fn parse(source: &str) -> Option<Self> {
-        if source.len() > BYTES_MAX {
+        if source.len() > SOURCE_BYTES_MAX {
             return None;
         }
 
         let mut pattern = Self::default();
-        let mut rest = source.to_owned();
-        while let Some(tail) = rest.strip_prefix("^(?=").or_else(|| rest.strip_prefix("^(?!")) {
-            let (inside, after) = split_at_group_end(tail)?;
-            let lookahead = format!("^(?:{inside})");
-            pattern.read(&lookahead)?;
-            if rest.starts_with("^(?=") {
+        let mut remainder = source.to_owned();
+        while let Some(tail) = remainder.strip_prefix("^(?=").or_else(|| remainder.strip_prefix("^(?!")) {
+            let (inside_lookahead, after_lookahead) = split_at_group_end(tail)?;
+            let lookahead = format!("^(?:{inside_lookahead})");
+            pattern.parse_part(&lookahead)?;
+            if remainder.starts_with("^(?=") {
                 pattern.required.push(lookahead);
             } else {
                 pattern.forbidden.push(lookahead);
             }
-            rest = format!("^{after}");
+            remainder = format!("^{after_lookahead}");
         }
 
-        // In `^(?!a)b|c`, the lookahead applies only to the first alternative.
-        let has_alternatives = matches!(pattern.read(&rest)?, Ast::Alternation(_));
-        if has_alternatives && rest != source {
+        // In `^(?!a)b|c`, the lookahead applies only to the first alternative, so it cannot be checked separately.
+        let has_lookahead = remainder != source;
+        let has_alternatives = matches!(pattern.parse_part(&remainder)?, Ast::Alternation(_));
+        if has_lookahead && has_alternatives {
             return None;
         }
-        pattern.required.push(rest);
+        pattern.required.push(remainder);
         Some(pattern)
     }
 
-    /// An upper bound on the memory that the validator needs for it. `None` if a part is too large.
+    /// An upper bound on the memory that the validator needs for this pattern. `None` if a part is too large.
     pub(super) fn compiled_bytes(&self) -> Option<usize> {
         self.required.iter().chain(&self.forbidden).map(|part| compiled_bytes(part)).sum()
     }
@@ -72,11 +79,11 @@ impl Pattern {
         let required = self.required.iter().map(|part| json!({ "pattern": part }));
         let forbidden = self.forbidden.iter().map(|part| json!({ "not": { "type": "string", "pattern": part } }));
         let parts: Value = required.chain(forbidden).collect();
-        json!({ "if": self.disputed_text(), "then": doubt(), "else": { "allOf": parts } })
+        json!({ "if": self.disputed_text_schema(), "then": undecidable(), "else": { "allOf": parts } })
     }
 
     /// A schema that only disputed text fits.
-    pub(super) fn disputed_text(&self) -> Value {
+    pub(super) fn disputed_text_schema(&self) -> Value {
         if self.disputed.is_empty() {
             return Value::Bool(false);
         }
@@ -85,25 +92,26 @@ impl Pattern {
     }
 
     /// Parses a part without lookaheads, and notes the text that it disputes. `None` if it is not portable.
-    fn read(&mut self, source: &str) -> Option<Ast> {
+    fn parse_part(&mut self, source: &str) -> Option<Ast> {
         let tree = Parser::new().parse(source).ok()?;
-        self.read_node(&tree, source)?;
+        self.check_node(&tree, source)?;
         Some(tree)
     }
 
-    fn read_node(&mut self, node: &Ast, source: &str) -> Option<()> {
+    /// Returns `None` if the node is not portable. Otherwise adds the text that it disputes to `self.disputed`.
+    fn check_node(&mut self, node: &Ast, source: &str) -> Option<()> {
         match node {
             Ast::Empty(_) => {}
             Ast::Flags(_) | Ast::ClassUnicode(_) => return None,
-            Ast::Literal(literal) => read_literal(literal)?,
+            Ast::Literal(literal) => check_literal(literal)?,
             // `.` matches these line breaks in Python, but not in JavaScript.
-            Ast::Dot(_) => self.dispute(r"[\r\u2028\u2029]"),
-            Ast::ClassPerl(class) => self.read_perl_class(class),
+            Ast::Dot(_) => self.dispute_text_matching(r"[\r\u2028\u2029]"),
+            Ast::ClassPerl(class) => self.dispute_perl_class(class),
             Ast::Assertion(assertion) => match assertion.kind {
                 AssertionKind::StartLine => {}
                 // In Python, `$` also matches before a final newline.
-                AssertionKind::EndLine => self.dispute(r"\n$"),
-                AssertionKind::WordBoundary => self.dispute(NOT_ASCII),
+                AssertionKind::EndLine => self.dispute_text_matching(r"\n$"),
+                AssertionKind::WordBoundary => self.dispute_text_matching(NOT_ASCII),
                 _ => return None,
             },
             Ast::ClassBracketed(class) => {
@@ -113,7 +121,7 @@ impl Pattern {
                 if text.contains("--") || text.starts_with("[]") || text.starts_with("[^]") {
                     return None;
                 }
-                self.read_class_item(item)?;
+                self.check_class_item(item)?;
             }
             Ast::Repetition(repetition) => {
                 let has_space = text_at(source, repetition.op.span).contains(char::is_whitespace);
@@ -121,7 +129,7 @@ impl Pattern {
                 if has_space || matches!(*repetition.ast, Ast::Repetition(_) | Ast::Assertion(_)) {
                     return None;
                 }
-                self.read_node(&repetition.ast, source)?;
+                self.check_node(&repetition.ast, source)?;
             }
             Ast::Group(group) => {
                 let has_flags = group.flags().is_some_and(|flags| !flags.items.is_empty());
@@ -129,20 +137,20 @@ impl Pattern {
                 if has_flags || matches!(group.kind, GroupKind::CaptureName { .. }) {
                     return None;
                 }
-                self.read_node(&group.ast, source)?;
+                self.check_node(&group.ast, source)?;
             }
-            Ast::Alternation(choice) => choice.asts.iter().try_for_each(|part| self.read_node(part, source))?,
-            Ast::Concat(sequence) => sequence.asts.iter().try_for_each(|part| self.read_node(part, source))?,
+            Ast::Alternation(choice) => choice.asts.iter().try_for_each(|part| self.check_node(part, source))?,
+            Ast::Concat(sequence) => sequence.asts.iter().try_for_each(|part| self.check_node(part, source))?,
         }
         Some(())
     }
 
-    fn read_class_item(&mut self, item: &ClassSetItem) -> Option<()> {
+    fn check_class_item(&mut self, item: &ClassSetItem) -> Option<()> {
         match item {
-            ClassSetItem::Literal(literal) => read_literal(literal)?,
-            ClassSetItem::Range(range) => read_literal(&range.start).and(read_literal(&range.end))?,
-            ClassSetItem::Perl(class) => self.read_perl_class(class),
-            ClassSetItem::Union(union) => union.items.iter().try_for_each(|item| self.read_class_item(item))?,
+            ClassSetItem::Literal(literal) => check_literal(literal)?,
+            ClassSetItem::Range(range) => check_literal(&range.start).and(check_literal(&range.end))?,
+            ClassSetItem::Perl(class) => self.dispute_perl_class(class),
+            ClassSetItem::Union(union) => union.items.iter().try_for_each(|item| self.check_class_item(item))?,
             ClassSetItem::Empty(_) | ClassSetItem::Ascii(_) | ClassSetItem::Unicode(_) | ClassSetItem::Bracketed(_) => {
                 return None;
             }
@@ -150,34 +158,38 @@ impl Pattern {
         Some(())
     }
 
-    fn read_perl_class(&mut self, class: &ClassPerl) {
-        self.dispute(match class.kind {
+    /// Disputes the characters that `\d`, `\s` or `\w` may match in only some engines.
+    fn dispute_perl_class(&mut self, class: &ClassPerl) {
+        self.dispute_text_matching(match class.kind {
+            // `--` subtracts, so this is any Unicode digit but 0 to 9.
             ClassPerlKind::Digit => r"[\p{Nd}--0-9]",
             ClassPerlKind::Space => r"[\x1C-\x1F\x85\uFEFF\pZ--\x20]",
             ClassPerlKind::Word => NOT_ASCII,
         });
     }
 
-    fn dispute(&mut self, text: &'static str) {
-        self.disputed.insert(text);
+    fn dispute_text_matching(&mut self, expression: &'static str) {
+        self.disputed.insert(expression);
     }
 }
 
 fn compiled_bytes(expression: &str) -> Option<usize> {
-    // The validator gives these classes only ASCII characters. Those of Unicode would soon exceed the limit.
+    // The validator limits `\d` and `\w` to ASCII. The Unicode classes of `regex` would soon exceed the size limit.
     let expression = expression.replace(r"\d", "[0-9]").replace(r"\w", "[0-9A-Za-z_]");
-    COMPILED_BYTES.into_iter().find(|bytes| RegexBuilder::new(&expression).size_limit(*bytes).build().is_ok())
+    COMPILED_SIZE_LIMITS.into_iter().find(|bytes| RegexBuilder::new(&expression).size_limit(*bytes).build().is_ok())
 }
 
 /// `None` for an escape that Python or JavaScript lacks, such as `\u{E9}`.
-const fn read_literal(literal: &Literal) -> Option<()> {
+const fn check_literal(literal: &Literal) -> Option<()> {
     match literal.kind {
         LiteralKind::HexBrace(_) | LiteralKind::HexFixed(HexLiteralKind::UnicodeLong) => None,
         _ => Some(()),
     }
 }
 
-/// Splits text at the first `)` that it has not opened. The parser finds it, because it knows escapes and classes.
+/// Splits text at the first unmatched `)`: `a(b))c` gives `a(b)` and `c`.
+///
+/// The position comes from the parser's error, because the parser knows that `\)` and `[)]` do not end a group.
 fn split_at_group_end(text: &str) -> Option<(&str, &str)> {
     let error = Parser::new().parse(text).err()?;
     if *error.kind() != ErrorKind::GroupUnopened {

@@ -6,7 +6,7 @@
 use serde_json::{Value, json};
 
 use super::dialect::{Dialect, Draft};
-use super::validator::{LARGE_NUMBER, PLAIN_INTEGER, SMALL_NUMBERS, has_large_number};
+use super::validator::{LARGE_NUMBER, NO_WHOLE_FLOAT, SMALL_NUMBERS, has_large_number};
 
 /// The members of JavaScript's `Object.prototype`. Ajv finds them in every object.
 const INHERITED_MEMBERS: &str = "constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString toString \
@@ -14,32 +14,41 @@ const INHERITED_MEMBERS: &str = "constructor hasOwnProperty isPrototypeOf proper
 /// For `multipleOf`, Ajv divides and parses the quotient's text. It misreads a larger quotient, such as `1e+21`.
 const QUOTIENT_MAX: f64 = 1e20;
 
-/// A schema for the values on which the SDK and our validator agree about a keyword. `None` if they always agree.
-pub(super) fn predictable_values(dialect: Dialect, keyword: &str, value: &Value) -> Option<Value> {
+/// A schema for the content on which the SDK and our validator agree about a keyword. `None` if they always agree.
+///
+/// For `"multipleOf": 5`, the `keyword_value` is 5, and the returned schema allows the numbers between -2⁵³ and 2⁵³.
+pub(super) fn predictable_values(dialect: Dialect, keyword: &str, keyword_value: &Value) -> Option<Value> {
     match (dialect, keyword) {
+        // These keywords compare numbers, and two large numbers may become equal when JavaScript rounds them.
         (_, "uniqueItems") => Some(json!({ "format": SMALL_NUMBERS })),
         (_, "enum" | "const" | "minimum" | "maximum" | "exclusiveMinimum" | "exclusiveMaximum")
-            if has_large_number(value) =>
+            if has_large_number(keyword_value) =>
         {
             Some(json!({ "format": SMALL_NUMBERS }))
         }
         (_, "multipleOf") => {
-            let limit = LARGE_NUMBER.min(value.as_f64()? * QUOTIENT_MAX);
+            let limit = LARGE_NUMBER.min(keyword_value.as_f64()? * QUOTIENT_MAX);
             Some(json!({ "exclusiveMinimum": -limit, "exclusiveMaximum": limit }))
         }
+        // If the schema names `constructor`, the content needs that member. Otherwise Ajv validates the inherited one.
         (Dialect::TypeScript, "properties" | "required" | "dependencies") => {
-            let inherited: Vec<&str> = INHERITED_MEMBERS.split(' ').filter(|name| lists(value, name)).collect();
+            let inherited: Vec<&str> =
+                INHERITED_MEMBERS.split(' ').filter(|name| mentions(keyword_value, name)).collect();
             if inherited.is_empty() { None } else { Some(json!({ "required": inherited })) }
         }
-        (Dialect::Python(Draft::V4), "type") if lists(value, "integer") => Some(json!({ "format": PLAIN_INTEGER })),
-        // In this draft, `jsonschema` has rules of its own for which members and items have been evaluated.
+        // `1.0` is an integer to our validator, but not in draft 4.
+        (Dialect::Python(Draft::V4), "type") if mentions(keyword_value, "integer") => {
+            Some(json!({ "format": NO_WHOLE_FLOAT }))
+        }
+        // In this draft, `jsonschema` has rules of its own for which members and items have been evaluated. No content
+        // is predictable, which the schema `false` expresses.
         (Dialect::Python(Draft::V2019), "unevaluatedItems" | "unevaluatedProperties") => Some(Value::Bool(false)),
         _ => None,
     }
 }
 
 /// Whether a keyword's value is this name, or has it as an item or a key.
-fn lists(value: &Value, name: &str) -> bool {
+fn mentions(value: &Value, name: &str) -> bool {
     match value {
         Value::Array(names) => names.iter().any(|listed| listed == name),
         Value::Object(members) => members.contains_key(name),

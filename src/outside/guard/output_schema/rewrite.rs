@@ -1,8 +1,10 @@
-//! Copies a schema into a form that is safe to validate with.
+//! Copies a tool's output schema, which may be huge or circular, into a form that is safe to validate with.
 //!
-//! The copy is in draft 2020-12, and means what the source means in one [`Dialect`]. A `$ref` is replaced with its
-//! target, so a circular or explosive one reaches a limit here. The schema of each member or item becomes a numbered
-//! definition, so a recursive type still works. For example,
+//! The copy is in draft 2020-12, and means what the source means in one [`Dialect`]: to the TypeScript SDK, to the
+//! Python SDK, or as a *shape*, which has only the required fields and the types.
+//!
+//! A `$ref` is replaced with its target, so a circular or explosive one reaches a limit here. A *child*, which is the
+//! schema of a member or an item, becomes a numbered definition instead, so a recursive type still works. For example,
 //!
 //! ```json
 //! {"title": "Node", "required": ["id"], "properties": {"next": {"$ref": "#"}}}
@@ -15,8 +17,8 @@
 //!  "1": {"allOf": [{"required": ["id"], "properties": {"next": {"$ref": "#/$defs/1"}}}]}}
 //! ```
 //!
-//! A *time check* skips a schema once the validator's deadline has passed. To *doubt* a value is to fail it, and note
-//! that an SDK might accept it. The `Shape` dialect keeps only required fields and types.
+//! A *time check* wraps a schema, and skips it once the validator's deadline has passed. If the SDK's verdict on a
+//! value cannot be predicted, the copy applies the schema [`undecidable`] to that value.
 
 use std::collections::HashMap;
 use std::ptr;
@@ -24,13 +26,14 @@ use std::ptr;
 use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value, json};
 
-use super::dialect::{Dialect, Form};
+use super::dialect::{Dialect, KeywordKind};
 use super::pattern::Pattern;
-use super::validator::{BoundedSchema, TIME_CHECK, doubt, doubt_unless};
+use super::validator::{BoundedSchema, TIME_CHECK, undecidable, undecidable_unless};
 use super::{formats, quirks};
 
-/// The validator takes quadratic time to compile them.
+/// The validator's compile time grows with the square of the number of subschemas.
 const SUBSCHEMAS_MAX: usize = 4_000;
+/// For all copied names and literals, such as the values of an `enum`.
 const TEXT_BYTES_MAX: usize = 1024 * 1024;
 /// How many schemas may be nested that apply to the same value.
 const DEPTH_MAX: usize = 16;
@@ -40,46 +43,73 @@ const PATTERN_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// `None` if the schema exceeds a limit, or has a reference or a pattern that the dialect needs and we cannot use.
 pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
     let mut rewriter = Rewriter::new(root, dialect);
-    let entry = rewriter.child(root)?;
-    let mut definitions = Map::new();
-    while let Some(schema) = rewriter.children.get(definitions.len()) {
-        definitions.insert(definitions.len().to_string(), rewriter.copy(schema, 0)?);
-    }
-    definitions.extend(rewriter.shared);
+    let root_reference = rewriter.child_reference(root)?;
 
-    // Under `not`, the validator only decides, and does not collect a description of every error.
-    let schema = json!({ "$defs": definitions, "not": { "not": entry } });
+    // The sources are a work list, which grows whenever a copied schema has new children.
+    let mut definitions = Map::new();
+    while let Some(source) = rewriter.definition_sources.get(definitions.len()) {
+        let number = definitions.len();
+        definitions.insert(number.to_string(), rewriter.copy_schema(source, 0)?);
+    }
+    definitions.extend(rewriter.named_definitions);
+
+    // The two `not`s cancel out. They keep the validator from collecting a description of every error.
+    let schema = json!({ "$defs": definitions, "not": { "not": root_reference } });
     Some(BoundedSchema { schema, has_negation: rewriter.has_negation })
 }
 
 struct Rewriter<'a> {
     root: &'a Value,
     dialect: Dialect,
-    /// The source of each definition, and the number of each source.
-    children: Vec<&'a Value>,
-    numbers: HashMap<*const Value, usize>,
+    /// Whether the failure of a copied part can make the whole valid, as under `not` or `oneOf`.
+    has_negation: bool,
+
+    /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
+    definition_sources: Vec<&'a Value>,
+    /// The index of each of those schemas, by its address.
+    definition_numbers: HashMap<*const Value, usize>,
+    /// The definitions of formats and patterns, such as `email` and `pattern-0`. Each is compiled only once.
+    named_definitions: Map<String, Value>,
+    pattern_numbers: HashMap<&'a str, usize>,
+
+    // The rewrite fails if one of these budgets runs out.
     subschemas_left: usize,
     text_bytes_left: usize,
     pattern_bytes_left: usize,
-    /// The definitions of formats and patterns, each of which is compiled only once.
-    shared: Map<String, Value>,
-    pattern_numbers: HashMap<&'a str, usize>,
-    has_negation: bool,
 }
 
-/// The copy of one schema.
+/// The parts from which the copy of one schema is assembled.
 #[derive(Default)]
-struct Keywords {
-    copied: Map<String, Value>,
-    /// Further schemas for `allOf`.
-    also: Vec<Value>,
-    /// A value that does not fit all of these schemas is doubted instead of validated.
+struct SchemaCopy {
+    keywords: Map<String, Value>,
+    /// Schemas that a value must fit too, such as the target of a `$ref`.
+    extra_schemas: Vec<Value>,
+    /// A value is validated only if it fits all of these schemas. Otherwise it is undecidable.
     preconditions: Vec<Value>,
 }
 
-impl Keywords {
+impl SchemaCopy {
     fn set(&mut self, keyword: &str, value: Value) {
-        self.copied.insert(keyword.to_owned(), value);
+        self.keywords.insert(keyword.to_owned(), value);
+    }
+
+    fn assemble(self) -> Value {
+        let Self { mut keywords, mut extra_schemas, preconditions } = self;
+        if !extra_schemas.is_empty() {
+            // A schema has room for only one `allOf`, so the source's is nested in ours.
+            if let Some(source_parts) = keywords.remove("allOf") {
+                extra_schemas.push(json!({ "allOf": source_parts }));
+            }
+            keywords.insert("allOf".to_owned(), extra_schemas.into());
+        }
+
+        let takes_constant_time = keywords.keys().all(|keyword| keyword == "type");
+        let schema = if preconditions.is_empty() {
+            Value::Object(keywords)
+        } else {
+            json!({ "if": { "allOf": preconditions }, "then": keywords, "else": undecidable() })
+        };
+        if takes_constant_time { schema } else { json!({ "if": { "format": TIME_CHECK }, "then": schema }) }
     }
 }
 
@@ -88,169 +118,173 @@ impl<'a> Rewriter<'a> {
         Self {
             root,
             dialect,
-            children: Vec::new(),
-            numbers: HashMap::new(),
+            definition_sources: Vec::new(),
+            definition_numbers: HashMap::new(),
             subschemas_left: SUBSCHEMAS_MAX,
             text_bytes_left: TEXT_BYTES_MAX,
             pattern_bytes_left: PATTERN_BYTES_MAX,
-            shared: Map::new(),
+            named_definitions: Map::new(),
             pattern_numbers: HashMap::new(),
             has_negation: false,
         }
     }
 
     /// A reference to the definition that will hold the copy of a member's or an item's schema.
-    fn child(&mut self, schema: &'a Value) -> Option<Value> {
+    fn child_reference(&mut self, schema: &'a Value) -> Option<Value> {
         self.subschemas_left = self.subschemas_left.checked_sub(1)?;
-        let number = *self.numbers.entry(ptr::from_ref(schema)).or_insert(self.children.len());
-        if number == self.children.len() {
-            self.children.push(schema);
-        }
+        let number = self.definition_numbers.entry(ptr::from_ref(schema)).or_insert_with(|| {
+            self.definition_sources.push(schema);
+            self.definition_sources.len() - 1
+        });
         Some(reference(&number.to_string()))
     }
 
-    fn copy(&mut self, schema: &'a Value, depth: usize) -> Option<Value> {
+    fn copy_schema(&mut self, schema: &'a Value, depth: usize) -> Option<Value> {
         self.subschemas_left = self.subschemas_left.checked_sub(1)?;
         if depth > DEPTH_MAX {
             return None;
         }
         let Some(source) = schema.as_object() else {
-            return Some(Value::Bool(self.dialect == Dialect::Shape || schema.as_bool()?));
+            // The schema is `true` or `false`. Neither names a required field or a type, so the shape allows anything.
+            let allows_anything = self.dialect == Dialect::Shape || schema.as_bool()?;
+            return Some(Value::Bool(allows_anything));
         };
 
-        let is_only_reference = source.contains_key("$ref") && self.dialect.ignores_keywords_beside_ref();
-        let mut keywords = Keywords::default();
+        let only_reference_counts = source.contains_key("$ref") && self.dialect.ignores_keywords_beside_ref();
+        let mut copy = SchemaCopy::default();
         for (keyword, value) in source {
-            if self.dialect.has(keyword) && (keyword == "$ref" || !is_only_reference) {
-                self.copy_keyword(schema, keyword, value, depth, &mut keywords)?;
+            let is_hidden_by_reference = only_reference_counts && keyword != "$ref";
+            if self.dialect.applies_keyword(keyword) && !is_hidden_by_reference {
+                self.copy_keyword(schema, keyword, value, depth, &mut copy)?;
             }
         }
-        let Keywords { mut copied, mut also, preconditions } = keywords;
 
-        // Without its patterns, `additionalProperties` would apply to the members that match them.
-        if source.contains_key("patternProperties") && !copied.contains_key("patternProperties") {
-            copied.remove("additionalProperties");
+        // The shape drops `patternProperties`. `additionalProperties` would then wrongly apply to the matching members.
+        if source.contains_key("patternProperties") && !copy.keywords.contains_key("patternProperties") {
+            copy.keywords.remove("additionalProperties");
         }
-        if !also.is_empty() {
-            also.extend(copied.remove("allOf").map(|parts| json!({ "allOf": parts })));
-            copied.insert("allOf".to_owned(), also.into());
-        }
-
-        let takes_constant_time = copied.keys().all(|keyword| keyword == "type");
-        let mut copy = Value::Object(copied);
-        if !preconditions.is_empty() {
-            copy = json!({ "if": { "allOf": preconditions }, "then": copy, "else": doubt() });
-        }
-        Some(if takes_constant_time { copy } else { json!({ "if": { "format": TIME_CHECK }, "then": copy }) })
+        Some(copy.assemble())
     }
 
-    /// Adds one keyword of `schema` to its copy.
+    /// Adds one keyword of `schema` to its copy. `None` means that the whole rewrite fails.
     fn copy_keyword(
         &mut self,
         schema: &'a Value,
         keyword: &str,
         value: &'a Value,
         depth: usize,
-        keywords: &mut Keywords,
+        copy: &mut SchemaCopy,
     ) -> Option<()> {
-        let Some(form) = Form::of(keyword) else { return Some(()) };
+        let Some(kind) = KeywordKind::of(keyword) else { return Some(()) };
         let is_shape = self.dialect == Dialect::Shape;
         let is_tuple = schema["items"].is_array();
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
 
         self.has_negation |= matches!(keyword, "not" | "oneOf" | "if" | "maxContains");
-        keywords.preconditions.extend(quirks::predictable_values(self.dialect, keyword, value));
+        copy.preconditions.extend(quirks::predictable_values(self.dialect, keyword, value));
 
         match keyword {
-            "$ref" | "$dynamicRef" | "$recursiveRef" => match self.target(value) {
-                Some(target) => keywords.also.push(self.copy(target, depth + 1)?),
+            "$ref" | "$dynamicRef" | "$recursiveRef" => match self.resolve_reference(value) {
+                Some(target) => copy.extra_schemas.push(self.copy_schema(target, depth + 1)?),
+                // The rest of the shape can still show a missing field or a wrong type.
                 None if is_shape => {}
                 None => return None,
             },
-            // The alternatives may differ only in keywords that the shape leaves out.
-            "oneOf" if is_shape => keywords.also.push(json!({ "anyOf": self.copy_value(form, value, depth)? })),
-            "type" if is_nullable => keywords.set(keyword, with_null(self.copy_literal(value)?)),
-            "format" => keywords.also.extend(self.format(value.as_str()?)),
-            "pattern" => keywords.also.push(self.pattern(value.as_str()?)?),
+            // The alternatives may differ only in keywords that the shape leaves out, so several of them may match.
+            "oneOf" if is_shape => {
+                copy.extra_schemas.push(json!({ "anyOf": self.copy_keyword_value(kind, value, depth)? }));
+            }
+            "type" if is_nullable => copy.set(keyword, with_null(self.copy_literal(value)?)),
+            "format" => copy.extra_schemas.extend(self.format_reference(value.as_str()?)),
+            "pattern" => copy.extra_schemas.push(self.pattern_reference(value.as_str()?)?),
+            // An object is undecidable if the regex engines may disagree about the name of one of its members.
             "patternProperties" => {
                 for source in value.as_object()?.keys() {
-                    let disputed = self.parse_pattern(source)?.disputed_text();
-                    keywords.preconditions.push(json!({ "propertyNames": { "not": disputed } }));
+                    let disputed = self.parse_pattern(source)?.disputed_text_schema();
+                    copy.preconditions.push(json!({ "propertyNames": { "not": disputed } }));
                 }
-                keywords.set(keyword, self.copy_value(form, value, depth)?);
+                copy.set(keyword, self.copy_keyword_value(kind, value, depth)?);
             }
-            // Before draft 2020-12, a tuple has other keywords.
+            // Older drafts write a tuple with `items: [..]` and `additionalItems`. Draft 2020-12 calls these
+            // `prefixItems` and `items`.
             "items" if is_tuple => {
                 if !is_shape {
-                    keywords.set("prefixItems", self.copy_value(form, value, depth)?);
+                    copy.set("prefixItems", self.copy_keyword_value(kind, value, depth)?);
                 }
             }
             "additionalItems" => {
                 if is_tuple {
-                    keywords.set("items", self.copy_value(form, value, depth)?);
+                    copy.set("items", self.copy_keyword_value(kind, value, depth)?);
                 }
             }
-            _ => keywords.set(keyword, self.copy_value(form, value, depth)?),
+            _ => copy.set(keyword, self.copy_keyword_value(kind, value, depth)?),
         }
         Some(())
     }
 
-    fn copy_value(&mut self, form: Form, value: &'a Value, depth: usize) -> Option<Value> {
-        match (form, value) {
-            (Form::Schemas | Form::Children, Value::Array(schemas)) => {
-                schemas.iter().map(|schema| self.copy_schema(form, schema, depth)).collect()
+    fn copy_keyword_value(&mut self, kind: KeywordKind, value: &'a Value, depth: usize) -> Option<Value> {
+        match (kind, value) {
+            (KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas, Value::Array(schemas)) => {
+                schemas.iter().map(|schema| self.copy_subschema(kind, schema, depth)).collect()
             }
-            (Form::Schemas | Form::Children, schema) => self.copy_schema(form, schema, depth),
-            (Form::Dependencies | Form::NamedChildren, Value::Object(members)) => {
+            (KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas, schema) => {
+                self.copy_subschema(kind, schema, depth)
+            }
+            (KeywordKind::Dependencies | KeywordKind::NamedChildSchemas, Value::Object(members)) => {
                 let mut copy = Map::new();
                 for (name, member) in members {
-                    self.spend_text(name)?;
-                    copy.insert(name.clone(), self.copy_schema(form, member, depth)?);
+                    self.spend_text_budget(name)?;
+                    copy.insert(name.clone(), self.copy_subschema(kind, member, depth)?);
                 }
                 Some(copy.into())
             }
-            (Form::Literal | Form::Dependencies | Form::NamedChildren, literal) => self.copy_literal(literal),
+            (KeywordKind::Literal | KeywordKind::Dependencies | KeywordKind::NamedChildSchemas, literal) => {
+                self.copy_literal(literal)
+            }
         }
     }
 
-    fn copy_schema(&mut self, form: Form, schema: &'a Value, depth: usize) -> Option<Value> {
-        match form {
-            Form::Children | Form::NamedChildren => self.child(schema),
-            Form::Dependencies if schema.is_array() => self.copy_literal(schema),
-            Form::Literal | Form::Schemas | Form::Dependencies => self.copy(schema, depth + 1),
+    fn copy_subschema(&mut self, kind: KeywordKind, schema: &'a Value, depth: usize) -> Option<Value> {
+        match kind {
+            KeywordKind::ChildSchemas | KeywordKind::NamedChildSchemas => self.child_reference(schema),
+            // A list of required names, as in `"dependencies": {"a": ["b"]}`.
+            KeywordKind::Dependencies if schema.is_array() => self.copy_literal(schema),
+            KeywordKind::Literal | KeywordKind::SameValueSchemas | KeywordKind::Dependencies => {
+                self.copy_schema(schema, depth + 1)
+            }
         }
     }
 
     fn copy_literal(&mut self, value: &Value) -> Option<Value> {
-        self.spend_text(&value.to_string())?;
+        self.spend_text_budget(&value.to_string())?;
         Some(value.clone())
     }
 
-    fn spend_text(&mut self, text: &str) -> Option<()> {
+    fn spend_text_budget(&mut self, text: &str) -> Option<()> {
         self.text_bytes_left = self.text_bytes_left.checked_sub(text.len())?;
         Some(())
     }
 
     /// `None` unless the reference is a JSON pointer into this schema. Nothing is ever fetched.
-    fn target(&self, reference: &Value) -> Option<&'a Value> {
+    fn resolve_reference(&self, reference: &Value) -> Option<&'a Value> {
         let pointer = percent_decode_str(reference.as_str()?.strip_prefix('#')?).decode_utf8().ok()?;
         self.root.pointer(&pointer)
     }
 
     /// A reference to the definition of a format. `None` if the format is only an annotation.
-    fn format(&mut self, name: &str) -> Option<Value> {
+    fn format_reference(&mut self, name: &str) -> Option<Value> {
         let accepted = formats::accepted_values(name)?;
-        self.shared.insert(name.to_owned(), doubt_unless(&accepted));
+        self.named_definitions.insert(name.to_owned(), undecidable_unless(&accepted));
         Some(reference(name))
     }
 
     /// A reference to the definition of a pattern. `None` if the pattern cannot be used.
-    fn pattern(&mut self, source: &'a str) -> Option<Value> {
-        let next = self.pattern_numbers.len();
-        let name = format!("pattern-{}", self.pattern_numbers.entry(source).or_insert(next));
-        if !self.shared.contains_key(&name) {
+    fn pattern_reference(&mut self, source: &'a str) -> Option<Value> {
+        let next_number = self.pattern_numbers.len();
+        let name = format!("pattern-{}", self.pattern_numbers.entry(source).or_insert(next_number));
+        if !self.named_definitions.contains_key(&name) {
             let schema = self.parse_pattern(source)?.to_schema();
-            self.shared.insert(name.clone(), schema);
+            self.named_definitions.insert(name.clone(), schema);
         }
         Some(reference(&name))
     }

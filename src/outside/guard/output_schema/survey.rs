@@ -1,13 +1,14 @@
-//! Checks a schema itself, including the parts that no result reaches.
+//! Checks a tool's output schema itself, including the parts that no result reaches.
 //!
-//! The Python SDK does so only after the tool has run. If the schema is invalid, it throws on every result.
+//! The Python SDK makes such a check only after the tool has run. So with an invalid `"type": "text"`, even in an
+//! unused definition, it throws on every result.
 
 use std::sync::OnceLock;
 
 use boon::{Compiler, SchemaIndex, Schemas};
 use serde_json::{Map, Value};
 
-use super::dialect::{Draft, Form};
+use super::dialect::{Draft, KeywordKind};
 use super::pattern::Pattern;
 
 /// Python runs out of stack on a much deeper schema.
@@ -26,7 +27,7 @@ const UNSUPPORTED_KEYWORDS: [&str; 7] = [
 
 /// Whether a schema is valid in its draft, and has only parts whose meaning to both SDKs is known.
 pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
-    let mut survey = Survey { draft, subschemas: 0, has_reference: false, has_inner_id: false };
+    let mut survey = Survey { draft, subschema_count: 0, has_reference: false, has_inner_id: false };
     let mut without_patterns = schema.clone();
     if survey.visit(&mut without_patterns, 0).is_none() {
         return false;
@@ -39,19 +40,21 @@ pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
 
 struct Survey {
     draft: Draft,
-    subschemas: usize,
+    subschema_count: usize,
     has_reference: bool,
+    /// Whether a schema below the root has `$id`, which draft 4 spells `id`.
     has_inner_id: bool,
 }
 
 impl Survey {
-    /// Visits a schema or a list of schemas. `None` if a part is not supported.
+    /// Visits a schema or a list of schemas, and removes each `pattern`. `None` if a part is not supported.
     fn visit(&mut self, schema: &mut Value, depth: usize) -> Option<()> {
-        self.subschemas += 1;
-        if depth > DEPTH_MAX || self.subschemas > SUBSCHEMAS_MAX {
+        self.subschema_count += 1;
+        if depth > DEPTH_MAX || self.subschema_count > SUBSCHEMAS_MAX {
             return None;
         }
-        if schema.get("$schema").is_some() && Draft::of(schema) != Some(self.draft) {
+        let switches_draft = schema.get("$schema").is_some() && Draft::chosen_by_python(schema) != Some(self.draft);
+        if switches_draft {
             return None;
         }
 
@@ -69,7 +72,8 @@ impl Survey {
         self.has_reference |= keywords.contains_key("$ref");
         self.has_inner_id |= depth > 0 && (keywords.contains_key("$id") || keywords.contains_key("id"));
 
-        // The pattern is removed, because `boon` would reject its lookaheads when it checks the metaschema.
+        // `Pattern::parse` fails on syntax that the SDKs do not share. The pattern is removed, because the validator
+        // `boon` would reject its lookaheads when it checks the metaschema.
         if let Some(pattern) = keywords.remove("pattern") {
             Pattern::parse(pattern.as_str()?)?;
         }
@@ -80,10 +84,10 @@ impl Survey {
         }
 
         for (keyword, value) in keywords {
-            match Form::of(keyword) {
-                None | Some(Form::Literal) => {}
-                Some(Form::Schemas | Form::Children) => self.visit(value, depth + 1)?,
-                Some(Form::Dependencies | Form::NamedChildren) => {
+            match KeywordKind::of(keyword) {
+                None | Some(KeywordKind::Literal) => {}
+                Some(KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas) => self.visit(value, depth + 1)?,
+                Some(KeywordKind::Dependencies | KeywordKind::NamedChildSchemas) => {
                     for member in value.as_object_mut()?.values_mut() {
                         self.visit(member, depth + 1)?;
                     }

@@ -1,3 +1,6 @@
+//! Content is `Accepted` if neither MCP SDK throws on it, `Rejected` if it lacks a required field or has a wrong type,
+//! and `Disputed` if an SDK may throw for another reason.
+
 use std::net::TcpListener;
 
 use serde_json::{Map, Value, json};
@@ -82,12 +85,14 @@ fn any_other_keyword_is_disputed() {
         [{ "$schema": DRAFT_7, "$ref": "#/definitions/a", "minimum": 1, "definitions": { "a": {} } }, 1, 0],
     ]);
     for row in rows.as_array().unwrap() {
-        assert_eq!([check(&row[0], &row[1]), check(&row[0], &row[2])], [Accepted, Disputed], "{row}");
+        let [schema, valid, invalid] = [&row[0], &row[1], &row[2]];
+        assert_eq!([check(schema, valid), check(schema, invalid)], [Accepted, Disputed], "{row}");
     }
 }
 
 #[test]
 fn a_value_is_accepted_only_if_both_sdks_accept_it() {
+    // Each row has a schema, a value that both SDKs accept, and a value that one of them may reject.
     let rows = json!([
         [{ "format": "date-time" }, "2024-02-29T10:00:00+0000", "2100-02-29T10:00:00Z"],
         [{ "format": "email" }, "root@shop.test", "root@localhost"],
@@ -105,8 +110,9 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         [{ "$schema": "http://json-schema.org/draft-04/schema#", "type": "integer" }, 1, 1.0],
     ]);
     for row in rows.as_array().unwrap() {
-        let schema = OutputSchema::new(row[0].clone());
-        assert_eq!([schema.check(&row[1]), schema.check(&row[2])], [Accepted, Disputed], "{row}");
+        let [source, accepted, disputed] = [&row[0], &row[1], &row[2]];
+        let schema = OutputSchema::new(source.clone());
+        assert_eq!([schema.check(accepted), schema.check(disputed)], [Accepted, Disputed], "{row}");
     }
 }
 
@@ -128,21 +134,22 @@ fn a_part_that_cannot_be_used_disputes_every_result_but_does_not_hide_the_shape(
         let schema = json!({
             "$schema": remote, "required": ["a"], "properties": { "a": part }, "additionalProperties": false,
         });
-        let found = [json!({ "a": "a" }), json!({ "a": "a", "b": 1 }), json!({})].map(|it| check(&schema, &it));
-        assert_eq!(found, [Disputed, Disputed, Rejected], "{part}");
+        let verdicts = [json!({ "a": "a" }), json!({ "a": "a", "b": 1 }), json!({})].map(|it| check(&schema, &it));
+        assert_eq!(verdicts, [Disputed, Disputed, Rejected], "{part}");
     }
     assert!(listener.accept().is_err(), "the validator fetched a schema");
 }
 
 #[test]
 fn an_invalid_circular_or_explosive_schema_disputes_everything() {
+    // Each level refers to the next one 30 times, so the schema explodes when its references are replaced.
     let next = |level: usize| json!({ "$ref": format!("#/levels/{}", level + 1) });
-    let levels = |width| (0..8).map(|level| json!({ "allOf": vec![next(level); width] })).collect::<Value>();
+    let levels: Value = (0..8).map(|level| json!({ "allOf": vec![next(level); 30] })).collect();
     let members: Map<_, _> = (0..10_000).map(|number| (number.to_string(), json!({}))).collect();
     for mut schema in [
         json!({ "type": "record" }),
         json!({ "anyOf": [{ "$ref": "#" }, { "$ref": "#" }] }),
-        json!({ "$ref": "#/levels/1", "levels": levels(30) }),
+        json!({ "$ref": "#/levels/1", "levels": levels }),
         json!({ "properties": members }),
     ] {
         schema["required"] = json!(["id"]);

@@ -1,6 +1,12 @@
-//! Runs `boon` on a rewritten schema, with a deadline and a way to say "this cannot be decided".
+//! Runs the JSON Schema validator `boon`, to predict whether an MCP SDK will accept a tool's result.
 //!
-//! Both are custom formats, because a format is the only place in which `boon` calls our code.
+//! `boon` lacks two things that this needs. Both are added as custom formats, because a format is the only place in
+//! which `boon` calls our code:
+//!
+//! - A deadline. Subschemas are wrapped in `{"if": {"format": "time-check"}, "then": ...}`, so they are skipped once
+//!   the time is up.
+//! - A third answer besides valid and invalid. For example, only some SDKs match `é` with `\w`, so the schema applies
+//!   [`undecidable`] to that string. The string fails, and a flag notes that this failure was a guess.
 
 use std::cell::Cell;
 use std::error::Error;
@@ -11,36 +17,37 @@ use serde_json::{Value, json};
 
 use super::pattern::Pattern;
 
-/// Fails once the time is up. Each copied schema is skipped from then on, which ends the validation.
+/// Fails once the time is up.
 pub(super) const TIME_CHECK: &str = "time-check";
 /// Fails for a value that [contains a large number](has_large_number).
 pub(super) const SMALL_NUMBERS: &str = "small-numbers";
 /// Fails for a whole number that is written like `1.0`.
-pub(super) const PLAIN_INTEGER: &str = "plain-integer";
+pub(super) const NO_WHOLE_FLOAT: &str = "plain-integer";
 /// Fails for a string that JavaScript may not accept as a regular expression.
 pub(super) const PORTABLE_PATTERN: &str = "portable-pattern";
-const DOUBT: &str = "doubt";
+/// Always fails, and sets [`HAS_UNDECIDABLE_VALUE`].
+const UNDECIDABLE: &str = "doubt";
 
 /// From 2⁵³ on, JavaScript rounds integers, and Python does not.
 pub(super) const LARGE_NUMBER: f64 = 9_007_199_254_740_992.0;
-/// For one pass over the content. A result takes at most three.
+/// For one pass over the content. A result takes at most three: one for each SDK, and one for fields and types.
 const TIME_MAX: Duration = Duration::from_secs(1);
 
-// A format has no state of its own.
+// A format is a plain function pointer, so the state of the current pass has to live here.
 thread_local! {
-    /// The end of the current pass. It is `None` once that has passed.
+    /// The first time check that fails sets this to `None`.
     static DEADLINE: Cell<Option<Instant>> = const { Cell::new(None) };
-    static HAS_DOUBT: Cell<bool> = const { Cell::new(false) };
+    static HAS_UNDECIDABLE_VALUE: Cell<bool> = const { Cell::new(false) };
 }
 
 /// A schema for a value that an SDK may or may not accept. It fails, and the validator notes that this was a guess.
-pub(super) fn doubt() -> Value {
-    json!({ "format": DOUBT })
+pub(super) fn undecidable() -> Value {
+    json!({ "format": UNDECIDABLE })
 }
 
-/// A schema that accepts the values that fit `condition`, and doubts all others.
-pub(super) fn doubt_unless(condition: &Value) -> Value {
-    json!({ "if": condition, "else": doubt() })
+/// A schema that accepts the values that fit `condition`, and finds all others undecidable.
+pub(super) fn undecidable_unless(condition: &Value) -> Value {
+    json!({ "if": condition, "else": undecidable() })
 }
 
 /// A schema in draft 2020-12 that refers only to itself.
@@ -85,12 +92,15 @@ impl Validator {
 
     pub(super) fn validate(&self, content: &Value) -> Validity {
         DEADLINE.set(Some(Instant::now() + TIME_MAX));
-        HAS_DOUBT.set(false);
+        HAS_UNDECIDABLE_VALUE.set(false);
         let is_valid = self.schemas.validate(content, self.root).is_ok();
 
-        // Without a negation, content that is valid although a doubted part failed is also valid if that part passes.
-        let depends_on_doubt = HAS_DOUBT.get() && (self.has_negation || !is_valid);
-        if DEADLINE.get().is_none() || depends_on_doubt {
+        let has_timed_out = DEADLINE.get().is_none();
+        // An undecidable value was counted as failing. If the content is valid anyway, as through another branch of
+        // `anyOf`, that guess did not matter. But under a negation, the failure may be the reason why it is valid.
+        let is_valid_either_way = is_valid && !self.has_negation;
+        let depends_on_guess = HAS_UNDECIDABLE_VALUE.get() && !is_valid_either_way;
+        if has_timed_out || depends_on_guess {
             Validity::Undecided
         } else if is_valid {
             Validity::Valid
@@ -102,10 +112,10 @@ impl Validator {
 
 const FORMATS: [Format; 5] = [
     Format { name: TIME_CHECK, func: check_time },
-    Format { name: DOUBT, func: note_doubt },
+    Format { name: UNDECIDABLE, func: note_undecidable },
     Format { name: SMALL_NUMBERS, func: |value| require(!has_large_number(value)) },
-    Format { name: PLAIN_INTEGER, func: |value| require(!is_whole_float(value)) },
-    Format { name: PORTABLE_PATTERN, func: |value| require(value.as_str().is_none_or(is_ascii_pattern)) },
+    Format { name: NO_WHOLE_FLOAT, func: |value| require(!is_whole_float(value)) },
+    Format { name: PORTABLE_PATTERN, func: |value| require(value.as_str().is_none_or(is_portable_pattern)) },
 ];
 
 type FormatResult = Result<(), Box<dyn Error>>;
@@ -122,8 +132,8 @@ fn check_time(_: &Value) -> FormatResult {
     Err("out of time".into())
 }
 
-fn note_doubt(_: &Value) -> FormatResult {
-    HAS_DOUBT.set(true);
+fn note_undecidable(_: &Value) -> FormatResult {
+    HAS_UNDECIDABLE_VALUE.set(true);
     Err("an SDK may reject the value".into())
 }
 
@@ -139,6 +149,6 @@ fn is_whole_float(value: &Value) -> bool {
     value.is_f64() && value.as_f64().is_some_and(|number| number.fract() == 0.0)
 }
 
-fn is_ascii_pattern(text: &str) -> bool {
+fn is_portable_pattern(text: &str) -> bool {
     text.is_ascii() && Pattern::parse(text).is_some()
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::{OPEN_CALLS_MAX, Proxy, Relayed, warn};
 use crate::guard::outcome::read_reason;
 use crate::guard::record::{Timestamp, now};
-use crate::guard::reply::Replies;
+use crate::guard::reply::ReplyWriter;
 use crate::guard::request::ToolRequest;
 use crate::mcp::message::Message;
 use crate::mcp::pipes::Line;
@@ -20,40 +20,50 @@ use crate::mcp::rpc::{self, ErrorCode};
 const RELAYED_MAX: usize = 4_096;
 
 impl Proxy<'_> {
-    pub(super) fn on_client_line(&mut self, line: Line, at: Timestamp) {
+    pub(super) fn on_client_line(&mut self, line: Line, arrived_at: Timestamp) {
         let message = match line {
             Ok(text) => Message::parse(text),
-            Err(response) => {
-                self.send_to_client(response.to_string());
+            Err(error_response) => {
+                self.send_to_client(error_response.to_string());
                 return;
             }
         };
+
         if message.is_request() {
+            // A client may reuse an id. A later cancellation then means this request, and not the earlier one.
             self.coordinator.reuse_id(&message.id().to_string());
-            self.note_task_request(&message, at);
+            self.note_task_request(&message, arrived_at);
         }
         if message.json["method"] == "initialize" {
             self.questions.note_handshake(&message);
         }
-        if message.is_response() && self.is_own(message.id()) {
-            self.on_answer(&message);
+
+        if message.is_response() && self.is_guard_id(message.id()) {
+            self.on_question_response(&message);
         } else if message.tool().is_some() {
-            if let Some(message) = self.hold_until_listed(message, at) {
-                self.on_tool_call(message, at);
+            if let Some(message) = self.hold_until_listed(message, arrived_at) {
+                self.on_tool_call(message, arrived_at);
             }
-        } else if self.hides_write(&message) {
-            self.refuse_hidden_write(&message);
+        } else if self.may_hide_guarded_call(&message) {
+            self.refuse_hidden_call(&message);
         } else {
-            let mut is_held_back = false;
-            for item in message.items().filter(|item| item["method"] == "notifications/cancelled") {
-                is_held_back = self.cancel(&item["params"]);
-            }
-            // The server never saw the client's id for a guarded call, so it ignores a cancellation within a batch.
-            if !is_held_back || message.json.is_array() {
-                let is_list = message.json["method"] == "tools/list";
-                self.relay(message, if is_list { Relayed::ToolList } else { Relayed::Other });
+            self.on_other_client_message(message);
+        }
+    }
+
+    /// Acts on any cancellations in the message, and relays it unless it concerns only the guard.
+    fn on_other_client_message(&mut self, message: Message) {
+        for cancellation in message.items().filter(|item| item["method"] == "notifications/cancelled") {
+            let is_unknown_to_server = self.cancel_request(&cancellation["params"]);
+            // A batch is always relayed whole. The server ignores the cancellation of an id that it never saw.
+            let is_batch = message.json.is_array();
+            if is_unknown_to_server && !is_batch {
+                return;
             }
         }
+
+        let kind = if message.json["method"] == "tools/list" { Relayed::ToolList } else { Relayed::Other };
+        self.relay(message, kind);
     }
 
     fn relay(&mut self, message: Message, kind: Relayed) {
@@ -64,49 +74,55 @@ impl Proxy<'_> {
         self.transport.send_to_server(message.text);
     }
 
-    pub(super) fn on_tool_call(&mut self, message: Message, at: Timestamp) {
+    pub(super) fn on_tool_call(&mut self, message: Message, arrived_at: Timestamp) {
         let name = message.tool().unwrap_or_default();
         if !self.catalog.is_guarded(name, self.options) {
             let only_reads = self.catalog.only_reads(name, self.options);
-            return self.relay(message, if only_reads { Relayed::Other } else { Relayed::Write { sent_at: at } });
+            let kind = if only_reads { Relayed::Other } else { Relayed::Write { sent_at: arrived_at } };
+            return self.relay(message, kind);
         }
+
         let tool = self.catalog.get(name).cloned().unwrap_or_default();
-        let Some(request) = self.take_answer(ToolRequest::new(message, tool, self.options, at)) else { return };
+        let request = ToolRequest::new(message, tool, self.options, arrived_at);
+        // The request may carry the user's choice in a form that asked whether an earlier call took effect.
+        let Some(request) = self.apply_attached_choice(request) else { return };
+
         if self.sends.len() >= OPEN_CALLS_MAX {
             self.abandon_overdue_sends();
         }
-        if self.sends.len().max(self.coordinator.pending_count()) >= OPEN_CALLS_MAX {
-            warn(&format!("refused {}: {OPEN_CALLS_MAX} calls are still open", request.name()));
+        if self.sends.len() >= OPEN_CALLS_MAX || self.coordinator.pending_count() >= OPEN_CALLS_MAX {
+            warn(&format!("refused {}: {OPEN_CALLS_MAX} calls are still open", request.tool_name()));
             let text = format!("This call was not sent, because {OPEN_CALLS_MAX} calls are still open. Wait for them.");
-            self.send_to_client(Replies { request: &request, journal: self.journal_path }.error(&text));
+            self.send_to_client(ReplyWriter { request: &request, journal: self.journal_path }.error(&text));
             return;
         }
         self.submit(Rc::new(request));
     }
 
-    /// Returns whether the cancellation names a guarded request, whose id the server never saw.
-    fn cancel(&mut self, params: &Value) -> bool {
+    /// Returns whether the cancelled request is guarded or still held back, so that the server never saw its id.
+    fn cancel_request(&mut self, params: &Value) -> bool {
         let id = &params["requestId"];
         self.relayed.remove(id);
         self.cancel_task_request(id);
-        if self.discovery.cancel(id) || self.questions.cancel(id) {
+        if self.discovery.drop_held_call(id) || self.questions.drop_held_call(id) {
             return true;
         }
+
         let reason = &params["reason"];
         let is_guarded = self.coordinator.cancel(&mut self.journal, &id.to_string(), read_reason(reason), now());
         if is_guarded {
-            self.forward_stops(reason);
+            self.forward_stops(reason.as_str());
         }
         is_guarded
     }
 
-    /// Cancels the calls that a person has stopped. After a timeout a call goes on, because the server would not send
-    /// the result of a cancelled one.
-    pub(super) fn forward_stops(&mut self, reason: &Value) {
+    /// Tells the server to cancel the calls that a person has stopped. A client's timeout is not forwarded, because the
+    /// server would then drop the result that the retry needs.
+    pub(super) fn forward_stops(&mut self, reason: Option<&str>) {
         for (id, send) in self.sends.iter_mut().filter(|(_, send)| !send.is_cancelled) {
             if self.coordinator.is_stopped(&mut self.journal, send.ticket.call, now()) {
                 send.is_cancelled = true;
-                let params = json!({ "requestId": id, "reason": reason.as_str().unwrap_or("stopped by the user") });
+                let params = json!({ "requestId": id, "reason": reason.unwrap_or("stopped by the user") });
                 let notification = json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": params });
                 self.transport.send_to_server(notification.to_string());
             }
@@ -114,24 +130,27 @@ impl Proxy<'_> {
     }
 
     /// Whether the server might find a guarded call in a batch, a notification or text that the guard cannot parse.
-    fn hides_write(&self, message: &Message) -> bool {
-        let is_write = |item: &Value| {
-            let is_guarded = |name| self.catalog.is_guarded(name, self.options);
-            item["method"] == "tools/call" && item["params"]["name"].as_str().is_none_or(is_guarded)
-        };
-        message.is_unreadable_tool_call() || message.items().any(is_write)
+    fn may_hide_guarded_call(&self, message: &Message) -> bool {
+        if message.is_unreadable_tool_call() {
+            return true;
+        }
+        let mut calls = message.items().filter(|item| item["method"] == "tools/call");
+        calls.any(|call| call["params"]["name"].as_str().is_none_or(|name| self.catalog.is_guarded(name, self.options)))
     }
 
-    fn refuse_hidden_write(&mut self, message: &Message) {
+    fn refuse_hidden_call(&mut self, message: &Message) {
         const PROBLEM: &str = "send each tool call as one valid JSON-RPC request, outside any batch";
         warn(&format!("a message was not sent: {PROBLEM}"));
         let text = format!("retryscope guard: This message was not sent; {PROBLEM}.");
+
+        // Each request gets an error, and so does invalid JSON, which is `null` here. A notification gets none.
         let code = if message.json.is_null() { ErrorCode::Parse } else { ErrorCode::InvalidRequest };
         let requests = message.items().filter(|item| item.is_null() || !item["id"].is_null());
         let mut errors: Vec<Value> = requests.map(|item| rpc::error(code, &item["id"], &text)).collect();
-        let response = if message.json.is_array() && !errors.is_empty() { Some(errors.into()) } else { errors.pop() };
-        if let Some(response) = response {
-            self.send_to_client(response.to_string());
+        if errors.is_empty() {
+            return;
         }
+        let response = if message.json.is_array() { Value::Array(errors) } else { errors.remove(0) };
+        self.send_to_client(response.to_string());
     }
 }

@@ -1,4 +1,7 @@
 //! Lists the server's tools if the client calls one without having listed it, as a client with a cached list does.
+//!
+//! The guard needs a tool's definition to know whether the tool writes. So it holds the call back, sends its own
+//! `tools/list`, and handles the held calls in order once the last page of the list has arrived.
 
 use std::time::{Duration, Instant};
 
@@ -6,11 +9,11 @@ use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
 use crate::guard::record::Timestamp;
-use crate::guard::tools::is_read_tool;
+use crate::guard::tools::matches_read_tool_option;
 use crate::mcp::client::{Session, next_cursor};
 use crate::mcp::message::Message;
 
-/// After this time, calls go ahead, and unlisted tools are guarded.
+/// After this time, calls go ahead, and unlisted tools count as writes.
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Default)]
@@ -19,7 +22,7 @@ pub(super) enum Discovery {
     NotStarted,
     Listing {
         started: Instant,
-        /// Speaks as the client, whose connection the requests share.
+        /// Makes the guard's requests look like the client's, because both use one connection.
         session: Box<Session>,
         /// The calls that wait for the list, with their arrival times.
         held: Vec<(Message, Timestamp)>,
@@ -28,12 +31,12 @@ pub(super) enum Discovery {
 }
 
 impl Discovery {
-    pub(super) const fn is_holding(&self) -> bool {
+    pub(super) const fn is_listing(&self) -> bool {
         matches!(self, Self::Listing { .. })
     }
 
-    /// Drops a held call. Returns whether there was one.
-    pub(super) fn cancel(&mut self, id: &Value) -> bool {
+    /// Returns whether a call with this id was held.
+    pub(super) fn drop_held_call(&mut self, id: &Value) -> bool {
         let Self::Listing { held, .. } = self else { return false };
         held.extract_if(.., |(call, _)| call.id() == id).count() > 0
     }
@@ -41,23 +44,31 @@ impl Discovery {
 
 impl Proxy<'_> {
     /// Returns the call unless it has to wait for the list.
-    pub(super) fn hold_until_listed(&mut self, call: Message, at: Timestamp) -> Option<Message> {
+    pub(super) fn hold_until_listed(&mut self, call: Message, arrived_at: Timestamp) -> Option<Message> {
         let name = call.tool().unwrap_or_default();
         match &mut self.discovery {
-            Discovery::Listing { held, .. } if held.len() < OPEN_CALLS_MAX => held.push((call, at)),
-            Discovery::NotStarted if self.catalog.get(name).is_none() && !is_read_tool(name, self.options) => {
+            Discovery::NotStarted => {
+                let is_tool_known = self.catalog.get(name).is_some() || matches_read_tool_option(name, self.options);
+                if is_tool_known {
+                    return Some(call);
+                }
                 let session = Box::new(Session::like(&call));
                 self.request_list(&session, None);
-                self.discovery = Discovery::Listing { started: Instant::now(), session, held: vec![(call, at)] };
+                self.discovery =
+                    Discovery::Listing { started: Instant::now(), session, held: vec![(call, arrived_at)] };
+                None
+            }
+            Discovery::Listing { held, .. } if held.len() < OPEN_CALLS_MAX => {
+                held.push((call, arrived_at));
+                None
             }
             // Too many calls are waiting, so all go ahead without the list.
             Discovery::Listing { .. } => {
                 self.end_discovery();
-                return Some(call);
+                Some(call)
             }
-            Discovery::NotStarted | Discovery::Done => return Some(call),
+            Discovery::Done => Some(call),
         }
-        None
     }
 
     /// Takes the response to the guard's own `tools/list`.
@@ -79,23 +90,24 @@ impl Proxy<'_> {
     /// The server has changed its tools, so one that was read-only may now write.
     pub(super) fn forget_tools(&mut self) {
         self.catalog.clear();
-        if !self.discovery.is_holding() {
+        if !self.discovery.is_listing() {
             self.discovery = Discovery::NotStarted;
         }
     }
 
     fn request_list(&mut self, session: &Session, cursor: Option<&str>) {
-        let request = session.list_tools(self.new_id(), cursor);
+        let request = session.list_tools(self.new_guard_id(), cursor);
         self.transport.send_to_server(request.text);
     }
 
     fn end_discovery(&mut self) {
         if let Discovery::Listing { held, .. } = std::mem::replace(&mut self.discovery, Discovery::Done) {
-            for (call, at) in held {
-                self.on_tool_call(call, at);
+            for (call, arrived_at) in held {
+                self.on_tool_call(call, arrived_at);
             }
+            // If the client left during the listing, the journal must learn that nobody waits for these calls.
             if !self.is_client_open {
-                self.disconnect();
+                self.disconnect_client();
             }
         }
     }

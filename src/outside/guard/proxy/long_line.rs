@@ -2,7 +2,13 @@
 //!
 //! A result of many megabytes, such as a file's content, should not have to fit in memory. The message's `id` says
 //! which request it answers, and so whether the guard needs it. [`IdScanner`] looks for that ID while the pieces
-//! arrive. An ID is the guard's *own* if the guard chose it, for a guarded call or to list the tools.
+//! arrive.
+//!
+//! | The request was | Up to [`MESSAGE_BYTES_MAX`] | Longer |
+//! |---|---|---|
+//! | The guard's: a write that it tracks (a *send*), or its own `tools/list` | Collect | Discard |
+//! | The client's, for the list of tools or about a background task | Collect | Stream |
+//! | Any other request that was *relayed* from the client | Stream | Stream |
 
 use std::io::{self, Write as _};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -12,8 +18,8 @@ use serde_json::Value;
 use super::transport::MESSAGE_BYTES_MAX;
 use super::{POLL_INTERVAL, Proxy, Relayed, warn};
 
-/// Longer names and values at the top level are not kept.
-const TOKEN_BYTES_MAX: usize = 1_024;
+/// The scanner keeps at most this much of a top-level member, such as `"id": 7`.
+const MEMBER_BYTES_MAX: usize = 1_024;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Handling {
@@ -31,14 +37,17 @@ impl Proxy<'_> {
         let mut scanner = IdScanner::default();
         let mut handling = Handling::Collect;
         let mut line = Vec::new();
-        let mut is_terminated = false;
+        let mut has_line_break = false;
         while let Some(piece) = self.next_piece(pieces) {
             scanner.scan(&piece);
-            is_terminated = piece.ends_with(b"\n");
+            has_line_break = piece.ends_with(b"\n");
             line.extend(piece);
             if handling == Handling::Collect {
-                let message_bytes = line.len() - usize::from(is_terminated);
-                handling = self.choose_handling(scanner.id.as_ref(), message_bytes);
+                let message_bytes = if has_line_break { line.len() - 1 } else { line.len() };
+                handling = match &scanner.id {
+                    Some(id) => self.choose_handling(id, message_bytes),
+                    None => self.choose_handling_without_id(message_bytes),
+                };
             }
             match handling {
                 Handling::Collect => {}
@@ -50,20 +59,22 @@ impl Proxy<'_> {
         if handling == Handling::Collect {
             return self.on_server_line(String::from_utf8_lossy(line.trim_ascii_end()).into_owned());
         }
-        if handling == Handling::Stream && !is_terminated {
+        if handling == Handling::Stream && !has_line_break {
             self.stream(b"\n");
         }
+        self.end_request_unread(&scanner.id.unwrap_or_default());
+    }
 
-        // The request has ended, although its response was not read. A guarded call becomes unknown.
-        let id = scanner.id.unwrap_or_default();
-        self.note_unguarded_end(&id);
-        self.relayed.remove(&id);
-        self.task_requests.remove(&id);
-        if let Some(send) = self.sends.remove(&id) {
+    /// Stops tracking a request whose response was streamed or discarded. The outcome of a send becomes unknown.
+    fn end_request_unread(&mut self, id: &Value) {
+        self.note_unguarded_end(id);
+        self.relayed.remove(id);
+        self.task_requests.remove(id);
+        if let Some(send) = self.sends.remove(id) {
             warn(&format!(
                 "cannot record a result of more than {MESSAGE_BYTES_MAX} bytes; if the tool only reads, pass --read-tool"
             ));
-            self.finish(&send, None);
+            self.finish_send(&send, None);
         }
     }
 
@@ -79,29 +90,29 @@ impl Proxy<'_> {
         }
     }
 
-    /// The TypeScript SDK writes the id last, so it may still be unknown.
-    fn choose_handling(&self, id: Option<&Value>, bytes: usize) -> Handling {
-        let is_list = |relayed: &Relayed| matches!(relayed, Relayed::ToolList);
-        let may_be_own = match id {
-            Some(id) => self.is_own(id),
-            None => !self.sends.is_empty() || self.discovery.is_holding(),
-        };
-        // The guard also reads the responses to the client's requests for a task or the list of tools.
-        let may_be_needed = match id {
-            Some(id) => self.task_requests.contains_key(id) || self.relayed.get(id).is_some_and(is_list),
-            None => !self.task_requests.is_empty() || self.relayed.values().any(is_list),
-        };
-        // Without an id, the message counts as the guard's only if no relayed request of the client awaits a response.
-        let is_own = may_be_own && (id.is_some() || self.relayed.is_empty());
-
-        if (may_be_own || may_be_needed) && bytes <= MESSAGE_BYTES_MAX {
-            Handling::Collect
-        } else if is_own {
-            Handling::Discard
-        } else {
-            // If it turns out to have the guard's id, the client ignores it.
-            Handling::Stream
+    fn choose_handling(&self, id: &Value, message_bytes: usize) -> Handling {
+        let fits = message_bytes <= MESSAGE_BYTES_MAX;
+        if self.is_guard_id(id) {
+            return if fits { Handling::Collect } else { Handling::Discard };
         }
+
+        let is_task_or_list =
+            self.task_requests.contains_key(id) || matches!(self.relayed.get(id), Some(Relayed::ToolList));
+        if is_task_or_list && fits { Handling::Collect } else { Handling::Stream }
+    }
+
+    /// The TypeScript SDK writes the id last. Until it arrives, the message may answer any open request.
+    fn choose_handling_without_id(&self, message_bytes: usize) -> Handling {
+        let may_be_for_guard = !self.sends.is_empty() || self.discovery.is_listing();
+        let may_be_task_or_list =
+            !self.task_requests.is_empty() || self.relayed.values().any(|request| matches!(request, Relayed::ToolList));
+        if (may_be_for_guard || may_be_task_or_list) && message_bytes <= MESSAGE_BYTES_MAX {
+            return Handling::Collect;
+        }
+
+        // If in doubt, stream the message. The client ignores it if the id turns out to be the guard's.
+        let may_be_for_client = !self.relayed.is_empty();
+        if may_be_for_guard && !may_be_for_client { Handling::Discard } else { Handling::Stream }
     }
 
     fn stream(&mut self, bytes: &[u8]) {
@@ -140,7 +151,7 @@ impl IdScanner {
             let is_closing_quote = byte == b'"' && !self.is_escaped;
             self.is_in_string = !is_closing_quote;
             self.is_escaped = byte == b'\\' && !self.is_escaped;
-            self.keep(byte);
+            self.append_to_member(byte);
             return;
         }
 
@@ -150,14 +161,14 @@ impl IdScanner {
             b'}' | b']' => self.depth = self.depth.saturating_sub(1),
             b'"' => {
                 self.is_in_string = true;
-                self.keep(byte);
+                self.append_to_member(byte);
             }
-            _ => self.keep(byte),
+            _ => self.append_to_member(byte),
         }
     }
 
-    fn keep(&mut self, byte: u8) {
-        if self.depth == 1 && self.member.len() < TOKEN_BYTES_MAX {
+    fn append_to_member(&mut self, byte: u8) {
+        if self.depth == 1 && self.member.len() < MEMBER_BYTES_MAX {
             self.member.push(byte);
         }
     }

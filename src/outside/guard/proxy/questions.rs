@@ -1,9 +1,12 @@
-//! Asks the person in the client whether an unknown call took effect, by elicitation.
+//! Asks the user whether an earlier call took effect, instead of refusing its retry.
 //!
-//! Up to revision 2025-11-25 the guard sends `elicitation/create` and holds the call. From 2026-07-28 it returns
-//! `input_required`, and the client repeats the call with the answer.
+//! For example, `send_email` returns a 502, and the model calls it again. The guard shows a form through MCP's
+//! *elicitation*. If the user chooses "It did not happen", the retry is sent. The earlier call is the question's
+//! *subject*, and the user's decision is the *choice*. An [`Answer`] is always the guard's reply to a tool call.
 //!
-//! *Elicitation* is MCP's way for a server to show the user a form.
+//! - Up to MCP 2025-11-25, the guard sends `elicitation/create`, and holds the retry until the client responds.
+//! - From 2026-07-28, MCP is *stateless*. The guard returns `input_required`, and the client repeats the call with the
+//!   choice attached.
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -14,12 +17,13 @@ use super::{OPEN_CALLS_MAX, Proxy, warn};
 use crate::guard::coordinator::{Answer, Obstacle, Receipt, SubjectStatus, Ticket};
 use crate::guard::record::{Resolution, Timestamp, now};
 use crate::guard::reply::wording;
-use crate::guard::request::{ToolRequest, member, with_member, without_members};
+use crate::guard::request::ToolRequest;
+use crate::guard::request::raw_json::{member, with_member, without_members};
 use crate::mcp::message::Message;
 use crate::mcp::{META_CAPABILITIES, rpc};
 
 /// The name of the question in `inputRequests`, and the start of its `requestState`.
-const NAME: &str = "retryscope-guard";
+const QUESTION_NAME: &str = "retryscope-guard";
 
 #[derive(Debug, Default)]
 pub(super) struct Questions {
@@ -37,77 +41,84 @@ struct Question {
     calls: Vec<HeldCall>,
 }
 
-/// A call that waits for the answer, and the reply that it gets if there is none.
-type HeldCall = (Rc<ToolRequest>, Answer, Receipt);
+/// A tool call that waits for the user's choice.
+#[derive(Debug)]
+struct HeldCall {
+    request: Rc<ToolRequest>,
+    /// The reply if the user does not decide.
+    refusal: Answer,
+    receipt: Receipt,
+}
 
 impl Questions {
     pub(super) fn note_handshake(&mut self, initialize: &Message) {
         self.is_supported = can_show_form(&initialize.json["params"]["capabilities"]);
     }
 
-    /// Drops a waiting call, and returns whether there was one. The person can still answer.
-    pub(super) fn cancel(&mut self, id: &Value) -> bool {
+    /// Returns whether a call with this id was held. Its question stays open, so the user can still decide.
+    pub(super) fn drop_held_call(&mut self, id: &Value) -> bool {
         let mut dropped = 0;
         for question in self.open.values_mut() {
-            dropped += question.calls.extract_if(.., |(call, ..)| call.message.id() == id).count();
+            dropped += question.calls.extract_if(.., |call| call.request.message.id() == id).count();
         }
         dropped > 0
     }
 
-    /// The id of the open question about `subject`.
-    fn find(&self, subject: Ticket) -> Option<Value> {
+    fn open_question_id(&self, subject: Ticket) -> Option<Value> {
         self.open.iter().find(|(_, question)| question.subject == subject).map(|(id, _)| id.clone())
     }
 
-    fn call_count(&self) -> usize {
+    /// Each held call counts towards [`OPEN_CALLS_MAX`], and so does each question whose calls were all cancelled.
+    fn used_slots(&self) -> usize {
         self.open.values().map(|question| question.calls.len().max(1)).sum()
     }
 }
 
 impl Proxy<'_> {
-    /// Asks the person instead of replying, if that can settle the matter.
+    /// Replies with `answer`, unless an unknown call blocks the request and the user can be asked about that call.
     pub(super) fn ask_or_reply(&mut self, request: Rc<ToolRequest>, answer: Answer, receipt: Receipt) {
-        if request.was_left_open || !self.is_client_open {
+        if request.was_question_left_open || !self.is_client_open {
             return self.reply(&request, answer, receipt);
         }
         let Some(obstacle) = answer.open_question() else { return self.reply(&request, answer, receipt) };
         let subject = Ticket { call: obstacle.earlier.record.id, send: obstacle.earlier.record.send };
-        let params = params(obstacle);
+        let params = form_params(obstacle);
 
         let capabilities = &request.message.meta()[META_CAPABILITIES];
         let is_stateless = capabilities.is_object();
         let is_supported = if is_stateless { can_show_form(capabilities) } else { self.questions.is_supported };
-        if !is_supported || self.questions.call_count() >= OPEN_CALLS_MAX {
+        if !is_supported || self.questions.used_slots() >= OPEN_CALLS_MAX {
             return self.reply(&request, answer, receipt);
         }
 
-        warn(&format!("holding {}: asking the user whether call {} took effect", request.name(), subject.call));
+        warn(&format!("holding {}: asking the user whether call {} took effect", request.tool_name(), subject.call));
         if is_stateless {
             let result = json!({
                 "resultType": "input_required",
-                "inputRequests": { NAME: { "method": "elicitation/create", "params": params } },
-                "requestState": format!("{NAME} {} {}", subject.call, subject.send),
+                "inputRequests": { QUESTION_NAME: { "method": "elicitation/create", "params": params } },
+                "requestState": format!("{QUESTION_NAME} {} {}", subject.call, subject.send),
             });
             self.send_to_client(rpc::result(request.message.id(), &result).to_string());
         } else {
-            self.hold_for_question(subject, &params, (request, answer, receipt));
+            self.hold_for_question(subject, &params, HeldCall { request, refusal: answer, receipt });
         }
     }
 
     /// Parallel calls share a question. Any later retry asks again, because the client may have dropped the question
     /// without telling the guard.
     fn hold_for_question(&mut self, subject: Ticket, params: &Value, call: HeldCall) {
-        let open_id = self.questions.find(subject);
-        if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id))
-            && !question.calls.is_empty()
-            && now() < question.asked_at + self.settings.wait_max()
-        {
-            return question.calls.push(call);
+        let open_id = self.questions.open_question_id(subject);
+        if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
+            let is_recent = now() < question.asked_at + self.settings.wait_max();
+            if is_recent && !question.calls.is_empty() {
+                question.calls.push(call);
+                return;
+            }
         }
 
         let mut calls = open_id.map(|id| self.withdraw_question(&id)).unwrap_or_default();
         calls.push(call);
-        let id = self.new_id();
+        let id = self.new_guard_id();
         let line = json!({ "jsonrpc": "2.0", "id": id, "method": "elicitation/create", "params": params });
         self.send_to_client(line.to_string());
         self.questions.open.insert(id, Question { subject, asked_at: now(), calls });
@@ -129,7 +140,7 @@ impl Proxy<'_> {
             if status == SubjectStatus::Open || !self.is_client_open || !self.is_server_open {
                 continue;
             }
-            for (request, _, receipt) in self.withdraw_question(&id) {
+            for HeldCall { request, receipt, .. } in self.withdraw_question(&id) {
                 if status == SubjectStatus::Expired {
                     self.reply(&request, Answer::Expired, receipt);
                 } else {
@@ -140,46 +151,60 @@ impl Proxy<'_> {
     }
 
     /// Takes the response to `elicitation/create`.
-    pub(super) fn on_answer(&mut self, response: &Message) {
+    pub(super) fn on_question_response(&mut self, response: &Message) {
         let Some(question) = self.questions.open.remove(response.id()) else { return };
-        let resolution = resolution(&response.json["result"]);
-        let obstacle = resolution.and_then(|resolution| self.resolve(question.subject, resolution));
-        for (request, refusal, receipt) in question.calls {
-            match &obstacle {
-                Some(answer) => self.reply(&request, answer.clone(), receipt),
+        let Some(choice) = read_choice(&response.json["result"]) else {
+            for call in question.calls {
+                self.reply(&call.request, call.refusal, call.receipt);
+            }
+            return;
+        };
+
+        let recorded = self.record_choice(question.subject, choice);
+        for call in question.calls {
+            match &recorded {
                 // The call keeps its time of arrival, because the client's timeout has been running since.
-                None if resolution.is_some() => self.submit(request),
-                None => self.reply(&request, refusal, receipt),
+                Ok(()) => self.submit(call.request),
+                Err(failure) => self.reply(&call.request, failure.clone(), call.receipt),
             }
         }
     }
 
-    /// Removes the answer to `input_required` from a call, and records it. Returns `None` if the call cannot go on.
-    pub(super) fn take_answer(&mut self, mut request: ToolRequest) -> Option<ToolRequest> {
+    /// Records the choice that a stateless client may have attached, and returns the request without that choice.
+    /// If the choice cannot be recorded, this replies with an error and returns `None`.
+    pub(super) fn apply_attached_choice(&mut self, mut request: ToolRequest) -> Option<ToolRequest> {
         let params = &request.message.json["params"];
-        let Some(subject) = params["requestState"].as_str().and_then(subject) else { return Some(request) };
-        let resolution = resolution(&params["inputResponses"][NAME]);
+        let Some(subject) = params["requestState"].as_str().and_then(parse_subject) else { return Some(request) };
+        let choice = read_choice(&params["inputResponses"][QUESTION_NAME]);
 
-        let text = &request.message.text;
-        let params = member(text, "params").and_then(|it| without_members(it, &["requestState", "inputResponses"]));
-        if let Some(text) = params.and_then(|params| with_member(text, "params", &params)) {
+        if let Some(text) = without_attached_choice(&request.message.text) {
             request.message = Message::parse(text);
         }
+        request.was_question_left_open = choice.is_none();
 
-        request.was_left_open = resolution.is_none();
-        let Some(answer) = resolution.and_then(|it| self.resolve(subject, it)) else { return Some(request) };
-        let reply = self.word_reply(&request, answer);
-        self.send_to_client(reply.line);
-        None
+        if let Some(choice) = choice
+            && let Err(failure) = self.record_choice(subject, choice)
+        {
+            let reply = self.log_and_compose_reply(&request, failure);
+            self.send_to_client(reply.line);
+            return None;
+        }
+        Some(request)
     }
 
-    /// Returns the answer for the waiting calls if they must not be decided anew.
-    fn resolve(&mut self, subject: Ticket, resolution: Resolution) -> Option<Answer> {
-        self.coordinator.resolve(&mut self.journal, subject, resolution, now()).err()
+    /// Fails if the journal is broken or no longer has the subject. The error is the reply for the waiting calls.
+    fn record_choice(&mut self, subject: Ticket, choice: Resolution) -> Result<(), Answer> {
+        self.coordinator.resolve(&mut self.journal, subject, choice, now())
     }
 }
 
-/// An empty capability means forms, as it did before there were other modes.
+/// The server did not ask the question, so it must not receive the choice.
+fn without_attached_choice(request: &str) -> Option<String> {
+    let params = without_members(member(request, "params")?, &["requestState", "inputResponses"])?;
+    with_member(request, "params", &params)
+}
+
+/// A client lists its modes, `form` and `url`. `"elicitation": {}` dates from before the modes, and means `form`.
 fn can_show_form(capabilities: &Value) -> bool {
     capabilities["elicitation"]
         .as_object()
@@ -187,7 +212,7 @@ fn can_show_form(capabilities: &Value) -> bool {
 }
 
 /// The choice without consequences comes first and there is no default, in case a client fills in forms by itself.
-fn params(obstacle: &Obstacle) -> Value {
+fn form_params(obstacle: &Obstacle) -> Value {
     let outcome = json!({
         "type": "string",
         "title": "Did the call take effect?",
@@ -200,8 +225,8 @@ fn params(obstacle: &Obstacle) -> Value {
     })
 }
 
-/// `None` for anything but an accepted, definite answer.
-fn resolution(result: &Value) -> Option<Resolution> {
+/// `None` for a form that was dismissed, and for "Leave it open".
+fn read_choice(result: &Value) -> Option<Resolution> {
     match (result["action"].as_str()?, result["content"]["outcome"].as_str()?) {
         ("accept", "applied") => Some(Resolution::Applied),
         ("accept", "not-applied") => Some(Resolution::NotApplied),
@@ -209,7 +234,8 @@ fn resolution(result: &Value) -> Option<Resolution> {
     }
 }
 
-fn subject(request_state: &str) -> Option<Ticket> {
-    let (call, send) = request_state.strip_prefix(NAME)?.trim_start().split_once(' ')?;
+/// Reads a `requestState` such as `retryscope-guard 7 1`. `None` if the guard did not write it.
+fn parse_subject(request_state: &str) -> Option<Ticket> {
+    let (call, send) = request_state.strip_prefix(QUESTION_NAME)?.trim_start().split_once(' ')?;
     Some(Ticket { call: call.parse().ok()?, send: send.parse().ok()? })
 }

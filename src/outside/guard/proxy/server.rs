@@ -1,6 +1,8 @@
 //! Handles the server's messages.
 //!
-//! A *send* is a guarded tool call that the server has received, under an id that the guard chose.
+//! A *guarded* call is a write that the guard checks for repeats, and a *send* is its message to the server, under an
+//! id that the guard chose. The response to a send goes to the coordinator, which records it and says who gets a reply.
+//! The client's other requests were *relayed* unchanged, and so are their responses.
 
 use serde_json::Value;
 
@@ -23,16 +25,19 @@ impl Proxy<'_> {
         for warning in self.catalog.learn(&response.json["result"], self.options) {
             warn(&warning);
         }
+
+        // A successful relayed write may remove the cause of a guarded call's error. `--strict` only concerns errors.
         let is_strict = false;
         if let Some(Relayed::Write { sent_at }) = self.relayed.remove(response.id())
             && classify(&response, Call::default(), is_strict) == Outcome::Success
         {
             self.coordinator.note_success(&mut self.journal, sent_at);
         }
+
         if let Some(send) = self.sends.remove(response.id()) {
-            self.finish(&send, Some(&response));
-            self.poll();
-        } else if self.is_own(response.id()) {
+            self.finish_send(&send, Some(&response));
+            self.reconsider_waiting_requests();
+        } else if self.is_guard_id(response.id()) {
             self.continue_discovery(&response);
         } else if let Some(request) = self.task_requests.remove(response.id()) {
             self.on_task_response(request, response);
@@ -44,30 +49,26 @@ impl Proxy<'_> {
     fn on_other_message(&mut self, message: Message) {
         match message.json["method"].as_str() {
             Some("notifications/tools/list_changed") => self.forget_tools(),
-            Some("notifications/progress") if self.redirect_progress(&message) => return,
+            Some("notifications/progress") => return self.on_progress(message),
             Some("notifications/tasks" | "notifications/tasks/status") => return self.on_task_notification(message),
             // A request from the server, such as a question to the user, may come from any tool that is running.
             Some(method) if method != "ping" && message.is_request() => {
-                self.sends.values_mut().for_each(|send| send.may_have_started = true);
+                for send in self.sends.values_mut() {
+                    send.has_server_made_request = true;
+                }
             }
             _ => {}
         }
         self.send_to_client(message.text);
     }
 
-    pub(super) fn finish(&mut self, send: &OpenSend, response: Option<&Message>) {
-        let outcome = response.map_or(Outcome::Unknown, |response| {
-            // A running tool may ask the client something, and return the client's error as its own. That looks like a
-            // rejection, although the tool may already have had an effect.
-            let may_be_passed_on = send.may_have_started && !response.json["error"].is_null();
-            let lacks_type = send.request.requires_result_type() && response.json["result"]["resultType"].is_null();
-            let outcome = match classify(response, send.request.for_reader(), self.options.strict) {
-                Outcome::Rejected if may_be_passed_on => Outcome::Failed,
-                Outcome::Success if lacks_type => Outcome::DisputedSuccess,
-                outcome => outcome,
-            };
-            check_output(outcome, response, send.request.tool.output_schema.as_deref())
-        });
+    /// Records the outcome of a send, and replies to the waiting requests. `None` means that no response will be read.
+    pub(super) fn finish_send(&mut self, send: &OpenSend, response: Option<&Message>) {
+        let outcome = match response {
+            Some(response) => self.read_outcome(send, response),
+            None => Outcome::Unknown,
+        };
+        // The tool has started a background task, whose result must be checked against the schema later.
         if let (Outcome::Task { id, .. }, Some(schema)) = (&outcome, &send.request.tool.output_schema) {
             self.task_schemas.insert(id, schema);
         }
@@ -77,10 +78,25 @@ impl Proxy<'_> {
         self.perform(actions);
     }
 
+    fn read_outcome(&self, send: &OpenSend, response: &Message) -> Outcome {
+        let request = &send.request;
+        let may_be_clients_error = send.has_server_made_request && !response.json["error"].is_null();
+        let lacks_result_type = request.requires_result_type() && response.json["result"]["resultType"].is_null();
+        let outcome = match classify(response, request.for_reader(), self.options.strict) {
+            // A running tool may ask the client something, and return the client's error as its own. That looks like a
+            // rejection, although the tool may already have had an effect.
+            Outcome::Rejected if may_be_clients_error => Outcome::Failed,
+            // The Python SDK throws on such a result, so the model may see an error.
+            Outcome::Success if lacks_result_type => Outcome::DisputedSuccess,
+            outcome => outcome,
+        };
+        check_output(outcome, response, request.tool.output_schema.as_deref())
+    }
+
     /// Ends every send, because the server has gone.
     pub(super) fn abandon_sends(&mut self) {
         for send in std::mem::take(&mut self.sends).into_values() {
-            self.finish(&send, None);
+            self.finish_send(&send, None);
         }
     }
 
@@ -89,25 +105,36 @@ impl Proxy<'_> {
         let now = now();
         let overdue: Vec<_> = self.sends.extract_if(|_, send| send.is_cancelled || now >= send.overdue_at).collect();
         for (_, send) in overdue {
-            self.finish(&send, None);
+            self.finish_send(&send, None);
         }
     }
 
-    /// Sends the progress of a guarded call to the requests that now wait for it. Returns whether it was such progress.
-    fn redirect_progress(&mut self, progress: &Message) -> bool {
+    /// Passes on a progress notification. For a guarded call, each request that now waits gets a copy with its own
+    /// token. For example, the first request may have timed out, so that only its retry is still listening.
+    fn on_progress(&mut self, progress: Message) {
         let token = &progress.json["params"]["progressToken"];
         let send = self.sends.values().find(|send| !token.is_null() && send.request.progress_token() == token);
-        let Some(send) = send else { return false };
-        let for_token = |other: &Value| {
-            let mut copy = progress.json.clone();
-            copy["params"]["progressToken"] = other.clone();
-            if other == token { progress.text.clone() } else { copy.to_string() }
+        let Some(send) = send else {
+            self.send_to_client(progress.text);
+            return;
         };
-        let tokens = self.coordinator.waiting_for(send.ticket.call).map(|request| request.progress_token());
-        let lines: Vec<String> = tokens.filter(|token| !token.is_null()).map(for_token).collect();
+
+        let waiting_tokens = self.coordinator.waiting_for(send.ticket.call).map(|request| request.progress_token());
+        let lines: Vec<String> = waiting_tokens
+            .filter(|token| !token.is_null())
+            .map(|token| with_progress_token(&progress, token))
+            .collect();
         for line in lines {
             self.send_to_client(line);
         }
-        true
     }
+}
+
+fn with_progress_token(progress: &Message, token: &Value) -> String {
+    if progress.json["params"]["progressToken"] == *token {
+        return progress.text.clone();
+    }
+    let mut copy = progress.json.clone();
+    copy["params"]["progressToken"] = token.clone();
+    copy.to_string()
 }

@@ -1,9 +1,11 @@
-//! Follows a call that returned a task handle, by reading the client's own polls. All these messages pass unchanged.
+//! Learns the outcome of a tool call that runs as a *task*, which is MCP's background job.
 //!
-//! In revision 2025-11-25, `tasks/result` returns the result. In the 2026-07-28 extension, `tasks/get` and
-//! `notifications/tasks` include it.
+//! The server answers such a call with the task's id, and the client polls for the result. The guard reads those
+//! messages, tells the coordinator what to record, and passes them on unchanged.
 //!
-//! A *task* here is MCP's background job: the server returns its id (the handle), and the client polls for the result.
+//! `tasks/get`, `tasks/cancel` and `notifications/tasks` give a *status report*, such as
+//! `{"taskId": "t1", "status": "working"}`. In the 2026-07-28 extension, the last report includes the tool's result. In
+//! revision 2025-11-25, the client fetches the result with `tasks/result`.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -17,10 +19,12 @@ use crate::guard::coordinator::TaskEnd;
 use crate::guard::outcome::{check_output, classify, is_unknown_task, task_lifetime};
 use crate::guard::output_schema::OutputSchema;
 use crate::guard::record::{Outcome, Timestamp, now};
-use crate::guard::request::{member, with_member};
+use crate::guard::reply::Reply;
+use crate::guard::request::raw_json::{member, with_member};
 use crate::mcp::message::Message;
 use crate::mcp::rpc::{self, ErrorCode};
 
+/// A client's request about a task, which awaits the server's response.
 #[derive(Debug)]
 pub(super) struct TaskRequest {
     task: String,
@@ -77,75 +81,87 @@ impl Proxy<'_> {
     }
 
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
-        let end = if request.method == Method::Result {
-            let end = self.task_end(&request.task, &response);
-            Some(if is_about_missing_task(&response, &request.task) {
-                TaskEnd { outcome: Outcome::Unknown, ..end }
-            } else {
-                end
-            })
-        } else if let Some(status) = member(&response.text, "result") {
-            self.read_task_status(&request.task, status)
-        } else {
+        if request.method == Method::Result {
+            let mut end = self.end_from_response(&request.task, &response);
+            if is_about_missing_task(&response, &request.task) {
+                end.outcome = Outcome::Unknown;
+            }
+            return self.deliver_task_end(request, end, response);
+        }
+
+        let Some(report) = member(&response.text, "result") else {
+            // The request failed. That says nothing about the task, unless the server has forgotten the task.
             if is_unknown_task(&response) {
                 self.coordinator.lose_task(&mut self.journal, request.task, response.text.clone());
             }
             self.send_to_client(response.text);
             return;
         };
-
-        if let Some(end) = end {
-            let id = response.id().to_string();
-            let receipt = self.coordinator.finish_task(&mut self.journal, request.task, end, id, request.arrived_at);
-            let is_complete = true;
-            self.deliver(response.text, receipt, is_complete);
-        } else {
-            if request.method != Method::Cancel {
-                let lifetime = task_lifetime(&response.json["result"]);
-                self.coordinator.poll_task(&mut self.journal, request.task, lifetime, now());
-            }
-            self.send_to_client(response.text);
+        if let Some(end) = self.end_from_status_report(&request.task, report) {
+            return self.deliver_task_end(request, end, response);
         }
+
+        // The task has no outcome yet. A poll shows that the client is still waiting for it.
+        if request.method == Method::Get {
+            let lifetime = task_lifetime(&response.json["result"]);
+            self.coordinator.poll_task(&mut self.journal, request.task, lifetime, now());
+        }
+        self.send_to_client(response.text);
+    }
+
+    fn deliver_task_end(&mut self, request: TaskRequest, end: TaskEnd, response: Message) {
+        let id = response.id().to_string();
+        let receipt = self.coordinator.finish_task(&mut self.journal, request.task, end, id, request.arrived_at);
+        self.deliver(Reply::new(response.text), receipt);
     }
 
     pub(super) fn on_task_notification(&mut self, notification: Message) {
         let task = plain(&notification.json["params"]["taskId"]);
-        if let Some(end) = member(&notification.text, "params").and_then(|status| self.read_task_status(&task, status))
+        if let Some(report) = member(&notification.text, "params")
+            && let Some(end) = self.end_from_status_report(&task, report)
         {
             // A notification answers no request, so the request id is empty.
             let receipt = self.coordinator.finish_task(&mut self.journal, task, end, String::new(), now());
-            let is_complete = true;
-            self.deliver(notification.text, receipt, is_complete);
+            self.deliver(Reply::new(notification.text), receipt);
         } else {
             self.send_to_client(notification.text);
         }
     }
 
-    /// `None` while the task runs, or until its result is fetched.
-    fn read_task_status(&self, task: &str, status: &str) -> Option<TaskEnd> {
+    /// Builds the response that the tool call would have had without a task, and reads its outcome. `report` is JSON
+    /// text. `None` if the task is still running, or has completed with a result that the report does not include.
+    fn end_from_status_report(&self, task: &str, report: &str) -> Option<TaskEnd> {
         for name in ["result", "error"] {
-            if let Some(value) = member(status, name).filter(|value| *value != "null") {
+            if let Some(value) = member(report, name).filter(|value| *value != "null") {
                 let response = with_member(r#"{"jsonrpc":"2.0","id":null}"#, name, value)?;
-                return Some(self.task_end(task, &Message::parse(response)));
+                return Some(self.end_from_response(task, &Message::parse(response)));
             }
         }
 
-        // A task may have taken effect before it failed, or after it was cancelled.
-        let fields = Message::parse(status.to_owned()).json;
-        let state = fields["status"].as_str().filter(|state| ["failed", "cancelled"].contains(state))?;
+        let fields = Message::parse(report.to_owned()).json;
+        let status = fields["status"].as_str()?;
+        if !matches!(status, "failed" | "cancelled") {
+            return None;
+        }
+
+        // A task may have taken effect before it failed, or after it was cancelled, so both count as a tool's error.
         let cause = fields["statusMessage"].as_str().map(|cause| format!(": {cause}")).unwrap_or_default();
         let response =
-            rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {state}{cause}"));
-        let end = self.task_end(task, &Message::parse(response.to_string()));
-        let is_stop = state == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::HiddenCause);
-        Some(if is_stop { TaskEnd { outcome: Outcome::Stopped, ..end } } else { end })
+            rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {status}{cause}"));
+        let mut end = self.end_from_response(task, &Message::parse(response.to_string()));
+        // A cancelled task counts as stopped by a person, unless its message says more, such as that it timed out.
+        if status == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::HiddenCause) {
+            end.outcome = Outcome::Stopped;
+        }
+        Some(end)
     }
 
-    fn task_end(&self, task: &str, response: &Message) -> TaskEnd {
+    fn end_from_response(&self, task: &str, response: &Message) -> TaskEnd {
         let error = &response.json["error"];
         let outcome = classify(response, Call::default(), self.options.strict);
 
-        // Such an error may be about the poll, as for an expired task, whose result is then lost.
+        // The server may be rejecting the poll and not the tool call, as when the task has expired. The tool may then
+        // have run, and its result is lost.
         let may_be_about_poll = error["code"] == INVALID_PARAMS || (outcome == Outcome::Rejected && !error.is_null());
         let outcome = if may_be_about_poll {
             Outcome::Unknown

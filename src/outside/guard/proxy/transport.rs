@@ -2,13 +2,21 @@
 //!
 //! Unlike [`Pipes`](crate::mcp::pipes::Pipes), these note when a request arrived and whether a reply was written. The
 //! guard needs both to tell what the client knew when it made a call.
+//!
+//! Three threads do the blocking work. Only replies to the client are written by the event loop itself.
+//!
+//! ```text
+//! client -> read_client -+                  +-> write_to_server -> server
+//!                        +-> event loop ----+
+//! server -> read_server -+                  +--------------------> client
+//! ```
 
 use std::ffi::OsString;
 use std::io::{self, BufRead, BufReader, Read, Write as _};
 use std::process::{ChildStdin, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::mpsc::{Receiver, Sender, SyncSender, channel, sync_channel};
+use std::sync::mpsc::{Receiver, SendError, Sender, SyncSender, channel, sync_channel};
 use std::thread::{self, Builder};
 use std::time::{Duration, Instant};
 
@@ -33,7 +41,7 @@ pub(super) enum Peer {
 pub(super) enum Event {
     ClientLine {
         line: Line,
-        at: Timestamp,
+        arrived_at: Timestamp,
     },
     ServerLine(String),
     /// The pieces of one line, with its line break.
@@ -41,14 +49,22 @@ pub(super) enum Event {
     Closed(Peer),
 }
 
+/// What becomes of the processes that the server has started, when the guard stops.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum BackgroundJobs {
+    /// They outlive a server that exits by itself, as they would without the guard.
+    KeepIfServerExits,
+    Kill,
+}
+
 #[derive(Debug)]
 pub(super) struct Transport {
     process: Process,
     events: Receiver<Event>,
     /// `None` once the server's input is closed.
-    server: Option<Sender<String>>,
+    server_input: Option<Sender<String>>,
     /// The bytes that the server has yet to read.
-    unread: Arc<AtomicUsize>,
+    unread_bytes: Arc<AtomicUsize>,
 }
 
 impl Transport {
@@ -58,15 +74,18 @@ impl Transport {
         let (Some(stdin), Some(stdout)) = process.take_pipes() else {
             return Err(StartError::Pipes(io::ErrorKind::BrokenPipe.into()));
         };
-        let (sender, events) = sync_channel(QUEUE_MAX);
-        let (server, outgoing) = channel();
-        let unread = Arc::<AtomicUsize>::default();
-        let for_server = sender.clone();
-        let backlog = Arc::clone(&unread);
-        Builder::new().spawn(move || read_server(stdout, &for_server)).map_err(StartError::Pipes)?;
-        Builder::new().spawn(move || read_client(&sender, &backlog)).map_err(StartError::Pipes)?;
-        spawn_writer(stdin, outgoing, Arc::clone(&unread)).map_err(StartError::Pipes)?;
-        Ok(Self { process, events, server: Some(server), unread })
+        let (client_events, events) = sync_channel(QUEUE_MAX);
+        let (server_input, lines) = channel();
+        let unread_bytes = Arc::<AtomicUsize>::default();
+
+        let server_events = client_events.clone();
+        Builder::new().spawn(move || read_server(stdout, &server_events)).map_err(StartError::Pipes)?;
+        let unread = Arc::clone(&unread_bytes);
+        Builder::new().spawn(move || read_client(&client_events, &unread)).map_err(StartError::Pipes)?;
+        let unread = Arc::clone(&unread_bytes);
+        Builder::new().spawn(move || write_to_server(stdin, lines, &unread)).map_err(StartError::Pipes)?;
+
+        Ok(Self { process, events, server_input: Some(server_input), unread_bytes })
     }
 
     pub(super) fn receive(&self, timeout: Duration) -> Option<Event> {
@@ -75,15 +94,15 @@ impl Transport {
 
     /// Never blocks, because the server may not read until the guard has read its output.
     pub(super) fn send_to_server(&self, line: String) {
-        if let Some(server) = &self.server {
-            self.unread.fetch_add(line.len(), Ordering::Relaxed);
-            _ = server.send(line);
+        if let Some(server_input) = &self.server_input {
+            self.unread_bytes.fetch_add(line.len(), Ordering::Relaxed);
+            _ = server_input.send(line);
         }
     }
 
     /// The end of its input tells the server to exit.
     pub(super) fn close_server_input(&mut self) {
-        self.server = None;
+        self.server_input = None;
     }
 
     pub(super) fn terminate_server(&mut self) {
@@ -94,16 +113,17 @@ impl Transport {
         self.process.ended().is_some()
     }
 
-    /// Waits for the server to exit, and returns its exit status if it did. What is left of it is killed, unless
-    /// `keeps_jobs` is set and it exited: its background jobs would also outlive it without the guard.
-    pub(super) fn stop(mut self, grace: Duration, keeps_jobs: bool) -> Option<u8> {
+    /// Returns the exit status if the server exits within `grace`. Otherwise kills the server, and returns `None`.
+    pub(super) fn stop(mut self, grace: Duration, jobs: BackgroundJobs) -> Option<u8> {
         self.close_server_input();
         let started = Instant::now();
         while !self.has_server_exited() && started.elapsed() < grace {
             thread::sleep(Duration::from_millis(5));
         }
+
+        // Dropping the process kills it and its descendants, unless it is released.
         let status = self.process.ended();
-        if keeps_jobs && status.is_some() {
+        if jobs == BackgroundJobs::KeepIfServerExits && status.is_some() {
             self.process.release();
         } else {
             self.process.wait_within(grace.saturating_sub(started.elapsed()), &AtomicBool::new(false));
@@ -120,42 +140,46 @@ pub(super) fn send_to_client(mut line: String) -> io::Result<()> {
     output.flush()
 }
 
-/// Reading pauses while `unread` is over the size of one message.
-fn read_client(events: &SyncSender<Event>, unread: &AtomicUsize) -> Option<()> {
+/// Pauses while the server is behind with its reading, which bounds the queue. Fails if the event loop has ended.
+fn read_client(events: &SyncSender<Event>, unread_bytes: &AtomicUsize) -> Result<(), SendError<Event>> {
     let mut input = BufReader::new(io::stdin());
     while let Some(line) = read_line(&mut input, MESSAGE_BYTES_MAX) {
-        if !line.as_ref().is_ok_and(|text| text.trim().is_empty()) {
-            events.send(Event::ClientLine { line, at: now() }).ok()?;
+        let is_blank = line.as_ref().is_ok_and(|text| text.trim().is_empty());
+        if !is_blank {
+            events.send(Event::ClientLine { line, arrived_at: now() })?;
         }
-        while unread.load(Ordering::Relaxed) > MESSAGE_BYTES_MAX {
+        while unread_bytes.load(Ordering::Relaxed) > MESSAGE_BYTES_MAX {
             thread::sleep(Duration::from_millis(10));
         }
     }
-    events.send(Event::Closed(Peer::Client)).ok()
+    events.send(Event::Closed(Peer::Client))
 }
 
-fn read_server(output: impl Read, events: &SyncSender<Event>) -> Option<()> {
+/// Fails if the event loop has ended.
+fn read_server(output: impl Read, events: &SyncSender<Event>) -> Result<(), SendError<Event>> {
     let mut output = BufReader::with_capacity(PIECE_BYTES, output);
-    let is_last = |piece: &[u8]| piece.len() < PIECE_BYTES || piece.ends_with(b"\n");
     while let Some(mut piece) = read_piece(&mut output) {
-        if !is_last(&piece) {
+        if !ends_line(&piece) {
             let (pieces, receiver) = sync_channel(1);
-            events.send(Event::LongServerLine(receiver)).ok()?;
-            loop {
-                let is_end = is_last(&piece);
+            events.send(Event::LongServerLine(receiver))?;
+            while !ends_line(&piece) {
                 _ = pieces.send(piece);
-                if is_end {
-                    break;
-                }
                 piece = read_piece(&mut output).unwrap_or_default();
             }
+            _ = pieces.send(piece);
         } else if !piece.trim_ascii().is_empty() {
-            // A write's arguments must not change on their way, but a damaged result is better than none.
+            // Invalid UTF-8 is replaced, because a damaged result is better than none. From the client it is refused,
+            // because a write's arguments must not change on their way.
             let line = String::from_utf8_lossy(&piece).trim_end_matches(['\r', '\n']).to_owned();
-            events.send(Event::ServerLine(line)).ok()?;
+            events.send(Event::ServerLine(line))?;
         }
     }
-    events.send(Event::Closed(Peer::Server)).ok()
+    events.send(Event::Closed(Peer::Server))
+}
+
+/// A short piece without a line break is the end of the input, which ends the line too.
+fn ends_line(piece: &[u8]) -> bool {
+    piece.len() < PIECE_BYTES || piece.ends_with(b"\n")
 }
 
 /// `None` at the end of the input.
@@ -165,15 +189,12 @@ fn read_piece(input: &mut impl BufRead) -> Option<Vec<u8>> {
     (length > 0).then_some(piece)
 }
 
-fn spawn_writer(mut output: ChildStdin, lines: Receiver<String>, unread: Arc<AtomicUsize>) -> io::Result<()> {
-    let write = move || {
-        for mut line in lines {
-            let bytes = line.len();
-            line.push('\n');
-            // If the server has gone, its reader reports that.
-            _ = output.write_all(line.as_bytes());
-            unread.fetch_sub(bytes, Ordering::Relaxed);
-        }
-    };
-    Builder::new().spawn(write).map(drop)
+fn write_to_server(mut stdin: ChildStdin, lines: Receiver<String>, unread_bytes: &AtomicUsize) {
+    for mut line in lines {
+        let bytes = line.len();
+        line.push('\n');
+        // If the server has gone, `read_server` reports that.
+        _ = stdin.write_all(line.as_bytes());
+        unread_bytes.fetch_sub(bytes, Ordering::Relaxed);
+    }
 }

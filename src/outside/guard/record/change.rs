@@ -1,9 +1,16 @@
-//! Every way in which a record can change after its call was sent.
+//! Every way in which the journal's record of a call can change after the call was sent.
 //!
-//! `send` numbers the call's messages to the server, and `attempt` the client's requests for it. A *task* is MCP's
-//! background job. While a call is *held* (`held_until`), a repeat gets one warning before it is sent.
+//! An ordinary call has two changes. [`Change::Finish`] stores the server's outcome, and [`Change::Deliver`] notes that
+//! the client has seen it. Several guard processes share the journal, so a change may be out of date when it arrives.
+//! To detect that, `send` numbers the call's messages to the server, and `attempt` the client's requests for it. For
+//! example, a reply to attempt 1 is ignored once the client has made attempt 2.
+//!
+//! A *task* is MCP's background job, and a *Stop* is a cancellation by a person. While a call is *held* (`held_until`),
+//! a repeat gets one warning before it is sent.
 
-use super::{Client, DirectoryId, HOLD_PERIOD, NEVER, ProcessId, Record, Resolution, State, Timestamp, Warning};
+use super::{
+    Client, DirectoryId, HOLD_PERIOD, NEVER, NO_OPEN_REQUEST, ProcessId, Record, Resolution, State, Timestamp, Warning,
+};
 
 /// A record keeps warnings per guard process, and some clients start a process for each call. Dropping the oldest
 /// warning can only cause another one.
@@ -13,8 +20,11 @@ const WARNINGS_MAX: usize = 16;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum Outcome {
     Success,
+    /// A success on whose result the client's SDK may throw.
     DisputedSuccess,
+    /// The work is still going on.
     Accepted,
+    /// Refused before any effect.
     Rejected,
     NeedsInput,
     /// A task handle. `lifetime` is in microseconds from the task's creation.
@@ -22,8 +32,11 @@ pub(in crate::guard) enum Outcome {
         id: String,
         lifetime: Option<i64>,
     },
+    /// An ordinary error, which may have followed an effect.
     Failed,
+    /// The result reads like a timeout, but reports no error.
     GuessedTimeout,
+    /// An error without its cause, which may have been a timeout.
     HiddenCause,
     /// The task was cancelled.
     Stopped,
@@ -51,16 +64,10 @@ impl Outcome {
 /// An event in the life of a call. A `send` or `attempt` of `None` means the latest.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum Change {
-    Finish {
-        send: Option<u32>,
-        outcome: Outcome,
-    },
+    /// The server has responded, or no response will come.
+    Finish { send: Option<u32>, outcome: Outcome },
     /// The client asked about the task, and the server still knows it.
-    PollTask {
-        process: ProcessId,
-        deadline: Timestamp,
-        lifetime: Option<i64>,
-    },
+    PollTask { process: ProcessId, deadline: Timestamp, lifetime: Option<i64> },
     /// The client has cancelled the task.
     StopTask,
     /// The server no longer knows the task.
@@ -68,103 +75,112 @@ pub(in crate::guard) enum Change {
     /// A request has reached the client's presumed timeout. The client may still be waiting.
     PassDeadline,
     /// The client cancelled a request or left, or the reply did not reach it.
-    GiveUp {
-        attempt: Option<u32>,
-        overdue_at: Timestamp,
-    },
+    GiveUp { attempt: Option<u32>, overdue_at: Timestamp },
     /// A person stopped the last request that `process` had for this send. It comes before that request's `GiveUp`.
-    Stop {
-        process: ProcessId,
-        send: u32,
-    },
-    /// A reply that describes `state` reached the client.
-    Deliver {
-        attempt: Option<u32>,
-        state: State,
-        is_late: bool,
-        at: Timestamp,
-    },
+    Stop { process: ProcessId, send: u32 },
+    /// A reply that describes `state` reached the client. It is late if it came after the client's presumed timeout.
+    Deliver { attempt: Option<u32>, state: State, is_late: bool, at: Timestamp },
     /// A warning about the call reached `client` while it waited. `is_repeat` says that it withheld the same operation.
-    Warn {
-        client: Client,
-        is_repeat: bool,
-        at: Timestamp,
-    },
+    Warn { client: Client, is_repeat: bool, at: Timestamp },
     /// A write to the same server has succeeded.
-    LaterWrite {
-        directory: Option<DirectoryId>,
-        sent_at: Timestamp,
-    },
+    LaterWrite { directory: Option<DirectoryId>, sent_at: Timestamp },
+    /// A person has checked whether the call took effect.
     Resolve(Resolution),
 }
 
 impl Record {
-    /// Returns whether the change applied. One that has been superseded does not.
+    /// Returns `false`, and leaves the record as it is, if the change is out of date or does not concern this call.
     pub(in crate::guard) fn apply(&mut self, change: &Change) -> bool {
-        let is_latest = |attempt: Option<u32>| attempt.is_none_or(|attempt| attempt == self.attempt);
+        if !self.accepts(change) {
+            return false;
+        }
+
         match *change {
-            Change::Finish { send, ref outcome } => return self.finish(send.unwrap_or(self.send), outcome),
-            Change::PollTask { process, deadline, lifetime } if self.state == State::Task => {
+            Change::Finish { ref outcome, .. } => self.finish(outcome),
+            // The process that polls takes over the task, and its client is waiting again.
+            Change::PollTask { process, deadline, lifetime } => {
                 self.sender = process;
                 self.overdue_at = NEVER;
                 self.set_task_lifetime(lifetime);
                 self.begin_attempt(process, deadline);
             }
-            Change::StopTask if self.state == State::Task => self.end_task(State::Stopped),
-            Change::LoseTask if self.state == State::Task => self.end_task(State::Unknown),
+            Change::StopTask => self.end_task(State::Stopped),
+            Change::LoseTask => self.end_task(State::Unknown),
             Change::PassDeadline => self.was_abandoned = true,
             Change::GiveUp { attempt, overdue_at } => {
-                if is_latest(attempt) {
-                    self.deadline = 0;
+                if self.is_latest_attempt(attempt) {
+                    self.deadline = NO_OPEN_REQUEST;
                     self.seen_at = None;
                     self.held_until = None;
                 }
                 self.was_abandoned = true;
                 self.overdue_at = self.overdue_at.min(overdue_at);
             }
-            Change::Stop { process, send } if send == self.send && self.can_stop(process) => {
+            Change::Stop { .. } => {
                 self.state = State::Stopped;
-                self.warnings.retain(|warning| !warning.is_repeat);
+                self.forget_repeat_warnings();
             }
-            // A client that has a task handle goes on waiting.
-            Change::Deliver { attempt, state, is_late, at } if is_latest(attempt) && self.state != State::Task => {
-                self.deliver(state, is_late, at);
-            }
+            Change::Deliver { state, is_late, at, .. } => self.deliver(state, is_late, at),
             Change::Warn { client, is_repeat, at } => self.warn(client, is_repeat, at),
-            Change::LaterWrite { directory, sent_at } if self.is_released_by(directory, sent_at) => {
-                self.held_until = None;
-            }
+            Change::LaterWrite { .. } => self.held_until = None,
             Change::Resolve(resolution) => self.resolve(resolution),
-            Change::PollTask { .. }
-            | Change::StopTask
-            | Change::LoseTask
-            | Change::Stop { .. }
-            | Change::Deliver { .. }
-            | Change::LaterWrite { .. } => {
-                return false;
-            }
         }
         true
     }
 
-    fn finish(&mut self, send: u32, outcome: &Outcome) -> bool {
-        let applies = match (self.state, outcome) {
+    fn accepts(&self, change: &Change) -> bool {
+        match *change {
+            Change::Finish { send, ref outcome } => self.accepts_outcome(send.unwrap_or(self.send), outcome),
+            Change::PollTask { .. } | Change::StopTask | Change::LoseTask => self.state == State::Task,
+            Change::Stop { process, send } => send == self.send && self.can_stop(process),
+            // A client that has only received a task handle goes on waiting.
+            Change::Deliver { attempt, .. } => self.is_latest_attempt(attempt) && self.state != State::Task,
+            Change::LaterWrite { directory, sent_at } => self.is_hold_ended_by_write(directory, sent_at),
+            Change::PassDeadline | Change::GiveUp { .. } | Change::Warn { .. } | Change::Resolve(_) => true,
+        }
+    }
+
+    fn is_latest_attempt(&self, attempt: Option<u32>) -> bool {
+        attempt.is_none_or(|attempt| attempt == self.attempt)
+    }
+
+    fn accepts_outcome(&self, send: u32, outcome: &Outcome) -> bool {
+        match (self.state, outcome) {
             (State::Succeeded | State::Disputed, _) => false,
             // A success is a fact, even if it is late or a person has decided otherwise.
             (_, Outcome::Success | Outcome::DisputedSuccess) => true,
-            // A failed task's result may say more than its status did.
+            // `Failed` can become `Unknown`, because a task's status may say only "failed", and its result "timed out".
             (State::Running | State::Task, _) | (State::Failed, Outcome::Unknown) => send == self.send,
-            // After a Stop, an error only describes the cancellation.
+            // The call has ended already. After a Stop, for example, an error only describes the cancellation.
             _ => false,
-        };
-        if !applies {
-            return false;
         }
+    }
+
+    /// A Stop in `process` must not cancel a call for which the client of another process still waits. That can be the
+    /// process that sent the call, or the one with the latest request (`waiter`).
+    fn can_stop(&self, process: ProcessId) -> bool {
+        let sender_waits_elsewhere = self.sender != process && !self.was_abandoned;
+        let latest_request_waits_elsewhere = self.waiter != process && self.deadline != NO_OPEN_REQUEST;
+        self.state == State::Running && !sender_waits_elsewhere && !latest_request_waits_elsewhere
+    }
+
+    /// Whether a successful write, sent after the client saw this call's result, ends the hold. For example, "write
+    /// file" fails and "create folder" succeeds, so repeating the first call needs no warning.
+    ///
+    /// That does not apply if the work is still going on (`Accepted`), or if the model may have seen an error for a
+    /// call that took effect (`Disputed`).
+    fn is_hold_ended_by_write(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
+        !matches!(self.state, State::Accepted | State::Disputed)
+            && directory.is_none_or(|directory| self.is_from(directory))
+            && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
+    }
+
+    fn finish(&mut self, outcome: &Outcome) {
         self.state = match outcome {
             Outcome::Success | Outcome::DisputedSuccess | Outcome::Accepted | Outcome::Task { .. } => outcome.state(),
             // An error from a resend says nothing about the first send, which may have taken effect.
             _ if self.is_resent => State::Unknown,
-            Outcome::Failed | Outcome::GuessedTimeout | Outcome::HiddenCause if self.needs_certainty() => {
+            Outcome::Failed | Outcome::GuessedTimeout | Outcome::HiddenCause if self.treats_failure_as_unknown() => {
                 State::Unknown
             }
             _ => outcome.state(),
@@ -173,17 +189,21 @@ impl Record {
             self.task = Some(id.clone());
             self.set_task_lifetime(*lifetime);
         }
-        // Earlier warnings did not describe this outcome, so they no longer let a repeat through. After `Accepted` (the
-        // work is still going on) they stay, so that a model that polls is warned only once.
+
+        // While the work is still going on, the warnings stay, so that a model that polls is warned only once.
         if self.state != State::Accepted {
-            self.warnings.retain(|warning| !warning.is_repeat);
+            self.forget_repeat_warnings();
         }
         self.seen_at = None;
         self.held_until = None;
-        true
     }
 
-    /// The server creates a task after the call was sent, so this expiry is never too late.
+    /// Makes the next repeat get a new warning, because the earlier warnings did not describe the current state.
+    fn forget_repeat_warnings(&mut self) {
+        self.warnings.retain(|warning| !warning.is_repeat);
+    }
+
+    /// Counts from the start of the call. The task was created later, so the expiry errs on the early side.
     fn set_task_lifetime(&mut self, lifetime: Option<i64>) {
         if let Some(lifetime) = lifetime {
             self.task_expires_at = Some(self.started_at.saturating_add(lifetime));
@@ -193,28 +213,27 @@ impl Record {
     /// Ends a task that will have no result.
     fn end_task(&mut self, state: State) {
         self.state = state;
-        self.deadline = 0;
+        self.deadline = NO_OPEN_REQUEST;
         self.was_abandoned = true;
-        self.warnings.retain(|warning| !warning.is_repeat);
+        self.forget_repeat_warnings();
     }
 
-    /// A Stop must not take the call from a client of another process that still waits for it.
-    fn can_stop(&self, process: ProcessId) -> bool {
-        let sender_waits = self.sender != process && !self.was_abandoned;
-        // The waiter is the process with the latest request. Its deadline is 0 once that is answered or cancelled.
-        let waiter_waits = self.waiter != process && self.deadline != 0;
-        self.state == State::Running && !sender_waits && !waiter_waits
-    }
+    fn deliver(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
+        self.deadline = NO_OPEN_REQUEST;
 
-    fn deliver(&mut self, state: State, is_late: bool, at: Timestamp) {
-        self.deadline = 0;
         // A person may have resolved the call as applied while its success was on the way to the client.
-        let is_confirmed = state.is_success() && self.state == State::Applied;
-        if self.state.has_result() && (state == self.state || is_confirmed) {
+        let is_confirmed_success = delivered_state.is_success() && self.state == State::Applied;
+        let is_reply_current = delivered_state == self.state || is_confirmed_success;
+        if !is_reply_current {
+            return;
+        }
+
+        if self.state.has_result() {
             self.seen_at = Some(at);
             let leaves_doubt = is_late || matches!(self.state, State::Failed | State::Disputed | State::Accepted);
-            self.held_until = leaves_doubt.then_some(at + HOLD_PERIOD);
-        } else if self.state.is_suspect() && state == self.state {
+            self.held_until = if leaves_doubt { Some(at + HOLD_PERIOD) } else { None };
+        } else if self.state.is_suspect() {
+            // The response may hide a timeout, so it does not count as a result that the client has seen.
             self.held_until = Some(at + HOLD_PERIOD);
         }
     }
@@ -223,31 +242,23 @@ impl Record {
         let is_foreign = !self.has_environment(&client.environment);
         let warning = Warning { process: client.process, directory: Some(client.directory), is_repeat, is_foreign, at };
 
-        let is_same = |other: &Warning| (other.process, other.is_repeat) == (warning.process, warning.is_repeat);
-        if !self.warnings.iter().any(is_same) {
-            if self.warnings.len() == WARNINGS_MAX {
-                self.warnings.remove(0);
-            }
-            self.warnings.push(warning);
+        if self.warnings.iter().any(|earlier| earlier.process == client.process && earlier.is_repeat == is_repeat) {
+            return;
         }
-    }
-
-    /// Whether a successful write, sent after the client saw this call's result, ends the hold. For example, "write
-    /// file" fails and "create folder" succeeds, so repeating the first call needs no warning.
-    ///
-    /// That does not apply if the work is still going on (`Accepted`), or if the model may have seen an error for a
-    /// call that took effect (`Disputed`).
-    fn is_released_by(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
-        !matches!(self.state, State::Accepted | State::Disputed)
-            && directory.is_none_or(|directory| self.is_from(directory))
-            && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
+        if self.warnings.len() == WARNINGS_MAX {
+            self.warnings.remove(0);
+        }
+        self.warnings.push(warning);
     }
 
     fn resolve(&mut self, resolution: Resolution) {
-        if resolution == Resolution::NotApplied || !(self.state.is_success() || self.state == State::Applied) {
+        // The client has yet to see the resolution, unless it only confirms a known effect.
+        let had_known_effect = self.state.is_success() || self.state == State::Applied;
+        let confirms_known_effect = had_known_effect && resolution == Resolution::Applied;
+        if !confirms_known_effect {
             self.seen_at = None;
         }
-        self.deadline = 0;
+        self.deadline = NO_OPEN_REQUEST;
         self.held_until = None;
         self.state = match resolution {
             Resolution::Applied => State::Applied,

@@ -2,7 +2,15 @@
 //! do.
 //!
 //! An `Obstacle` is an earlier call that keeps the new one from being sent, and its `Release` is the event that lifts
-//! the block. A *foreign* call was made with other environment variables.
+//! the block. A *foreign* call was made with other environment variables. A new call is *refused* if it repeats one
+//! whose outcome is unknown, and *withheld* for any other obstacle. For example:
+//!
+//! ```text
+//! This call was not sent, because it is the same as an earlier one.
+//! Call 7 at 2026-03-02T10:00:00Z (12 s ago) returned an error, but may have taken effect before that.
+//!   Its response, quoted as data: "disk full"
+//! If doing this twice would do harm, tell the user instead. Otherwise call the tool again, and it will be sent.
+//! ```
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -23,10 +31,10 @@ const RESULT_COLUMNS_MAX: usize = 2_000;
 /// For anything that only has to be recognised.
 const REMINDER_COLUMNS_MAX: usize = 300;
 const LISTED_CALLS_MAX: usize = 20;
-const FOREIGN: &str = "It may come from another environment, such as another account or database, so its response is \
-    not shown.";
+const FOREIGN_NOTE: &str = "It may come from another environment, such as another account or database, so its \
+    response is not shown.";
 
-/// As in `call 7 at 2026-03-02T10:00:00Z (12 s ago)`.
+/// Names a call, as in `7 at 2026-03-02T10:00:00Z (12 s ago)`. The age changes its unit at 2 min, 2 h and 2 days.
 pub(super) fn cite(Citation { call, sent_at }: Citation) -> String {
     let time = DateTime::from_timestamp_micros(sent_at).unwrap_or_default().to_rfc3339_opts(SecondsFormat::Secs, true);
     let age = match (now() - sent_at).max(0) / SECOND {
@@ -38,18 +46,18 @@ pub(super) fn cite(Citation { call, sent_at }: Citation) -> String {
     format!("{call} at {time} ({age} ago)")
 }
 
-pub(super) fn no_response(call: Citation, journal: &Path) -> String {
+pub(super) fn no_response(citation: Citation, journal: &Path) -> String {
     format!(
         "unknown: escalate. Call {} was sent, but the server gave no usable response. {}",
-        cite(call),
-        escalation(call.call, journal)
+        cite(citation),
+        escalation(citation.call, journal)
     )
 }
 
 pub(super) fn refused(obstacle: &Obstacle, journal: &Path) -> String {
     format!(
         "unknown: escalate. This call was not sent, because it repeats an earlier one.\n{}\n{}",
-        describe(obstacle),
+        describe_obstacle(obstacle),
         escalation(obstacle.doubt.call, journal)
     )
 }
@@ -67,7 +75,7 @@ pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
     let cause = if is_repeat { "it is the same as an earlier one" } else { "of an earlier call to this tool" };
     let mut text = format!("This call was not sent, because {cause}.\n");
     for obstacle in obstacles.iter().take(LISTED_CALLS_MAX) {
-        _ = writeln!(text, "{}", describe(obstacle));
+        _ = writeln!(text, "{}", describe_obstacle(obstacle));
     }
     if obstacles.len() > LISTED_CALLS_MAX {
         _ = writeln!(text, "There are {} more such calls.", obstacles.len() - LISTED_CALLS_MAX);
@@ -75,42 +83,78 @@ pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
     text + &next_step(obstacles, is_repeat, journal)
 }
 
+/// Tells the model what to do. The obstacle that is hardest to lift decides.
 fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String {
-    if released_by(obstacles, Release::Never).is_some() {
+    if call_blocking_until(obstacles, Release::Never).is_some() {
         return "Do not send it again, because it may run only once. Tell the user that it is done.".to_owned();
     }
-    if let Some(call) = released_by(obstacles, Release::Resolution) {
+    if let Some(call) = call_blocking_until(obstacles, Release::Resolution) {
         return format!(
             "Do not send it again. Ask the user to check each earlier call, and then to run: {}. Do not run that command \
             yourself.",
             resolve_command(call, journal)
         );
     }
-    if released_by(obstacles, Release::End).is_some() {
+    if call_blocking_until(obstacles, Release::End).is_some() {
         return "It is not sent while the earlier call is running. Wait for that call to end, or tell the user."
             .to_owned();
     }
 
     let risk =
         if is_repeat { "doing this twice would do harm" } else { "this call would do the same thing a second time" };
-    let way = if released_by(obstacles, Release::NextWarning).is_some() {
+    let how_to_send = if call_blocking_until(obstacles, Release::NextWarning).is_some() {
         "call the tool again. This warning comes after a long wait, so you will get it once more before the call is sent"
     } else {
         "call the tool again, and it will be sent"
     };
-    format!("If {risk}, tell the user instead. Otherwise {way}.")
+    format!("If {risk}, tell the user instead. Otherwise {how_to_send}.")
 }
 
-/// The latest call that holds back the new one until this event.
-fn released_by(obstacles: &[Obstacle], release: Release) -> Option<CallId> {
-    obstacles.iter().map(|it| it.doubt).find(|doubt| doubt.release == release).map(|doubt| doubt.call)
+/// The latest call that blocks the new one until `release`. The obstacles are ordered from the latest.
+fn call_blocking_until(obstacles: &[Obstacle], release: Release) -> Option<CallId> {
+    obstacles.iter().map(|obstacle| obstacle.doubt).find(|doubt| doubt.release == release).map(|doubt| doubt.call)
 }
 
-fn describe(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> String {
+/// Says what became of an earlier call, and quotes its arguments and its response if they help.
+fn describe_obstacle(obstacle: &Obstacle) -> String {
+    let Obstacle { doubt, earlier, is_foreign, payload } = obstacle;
+    let record = &earlier.record;
+    let outcome = outcome_phrase(obstacle);
+    let mut text = format!("Call {} {outcome}", cite(Citation { call: record.id, sent_at: record.started_at }));
+
+    let is_seen = record.seen_at.is_some();
+    let is_unseen_repeat = doubt.relation == Relation::SameOperation && !is_seen && earlier.state.has_result();
+    if *is_foreign && doubt.relation != Relation::OtherDirectory {
+        text.push(' ');
+        text.push_str(FOREIGN_NOTE);
+    } else if is_unseen_repeat && record.is_superseded() {
+        text.push_str(" Another write may have changed the data since.");
+    }
+
+    // With `--identity`, the same operation may have other arguments.
+    let arguments_may_differ = doubt.relation == Relation::SameTool || record.identity.is_some();
+    if arguments_may_differ && !payload.arguments.is_empty() {
+        _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
+    }
+    if let Some(response) = &payload.response {
+        let needs_full_response = earlier.state.is_success() || !is_seen;
+        let columns = if needs_full_response { RESULT_COLUMNS_MAX } else { REMINDER_COLUMNS_MAX };
+        let response = quote_response(response, columns);
+        _ = write!(text, "\n  Its response, quoted as data: {response}");
+    }
+    text
+}
+
+/// Completes the sentence "Call 7 ...".
+fn outcome_phrase(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> &'static str {
+    if doubt.relation == Relation::OtherDirectory {
+        return "came from another directory, and may have taken effect.";
+    }
+
     let record = &earlier.record;
     let is_seen = record.seen_at.is_some();
-    let status = match earlier.state {
-        _ if doubt.relation == Relation::OtherDirectory => "came from another directory, and may have taken effect.",
+    match earlier.state {
+        // A success has `held_until` only if its reply came after the client's presumed timeout.
         State::Succeeded if is_seen && record.held_until.is_some() => "succeeded, after a long wait.",
         State::Succeeded if is_seen => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
@@ -129,45 +173,36 @@ fn describe(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> Stri
         }
         State::HiddenCause => "returned an error that hides its cause. It may have timed out after it took effect.",
         State::Stopped => "was stopped, but may have taken effect.",
-        _ if *is_foreign => "may have taken effect: its outcome is unknown.",
-        _ if record.state == State::Unknown && payload.response.is_some() => {
-            "may have taken effect: its response leaves the outcome unknown."
+        // Only `Unknown` occurs, because a call without an effect is no obstacle.
+        State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => {
+            // The stored state differs if the call became unknown in another way, as when its guard died.
+            let has_ambiguous_response = record.state == State::Unknown && payload.response.is_some();
+            if *is_foreign {
+                "may have taken effect: its outcome is unknown."
+            } else if has_ambiguous_response {
+                "may have taken effect: its response leaves the outcome unknown."
+            } else {
+                "may have taken effect: it has no result, so its outcome is unknown."
+            }
         }
-        _ => "may have taken effect: it has no result, so its outcome is unknown.",
-    };
-    let mut text = format!("Call {} {status}", cite(Citation { call: record.id, sent_at: record.started_at }));
-    let is_unseen_repeat = doubt.relation == Relation::SameOperation && !is_seen && earlier.state.has_result();
-    if *is_foreign && doubt.relation != Relation::OtherDirectory {
-        text.push(' ');
-        text.push_str(FOREIGN);
-    } else if is_unseen_repeat && record.is_superseded() {
-        text.push_str(" Another write may have changed the data since.");
     }
-    // With `--identity`, the same operation may have other arguments.
-    if !payload.arguments.is_empty() && (doubt.relation == Relation::SameTool || record.identity.is_some()) {
-        _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
-    }
-    if let Some(response) = &payload.response {
-        let is_news = earlier.state.is_success() || !is_seen;
-        let columns = if is_news { RESULT_COLUMNS_MAX } else { REMINDER_COLUMNS_MAX };
-        let response = quote(&summary(&Message::parse(response.clone())), columns);
-        _ = write!(text, "\n  Its response, quoted as data: {response}");
-    }
-    text
 }
 
-/// The message of an elicitation.
+/// The text of the form that asks the user whether an earlier call took effect.
 pub(in crate::guard) fn question(Obstacle { earlier, is_foreign, payload, .. }: &Obstacle) -> String {
     let record = &earlier.record;
-    let response = payload.response.clone().map(|response| summary(&Message::parse(response)));
-    let missing = if *is_foreign { FOREIGN } else { "none" };
+    let response = match &payload.response {
+        Some(response) => quote_response(response, REMINDER_COLUMNS_MAX),
+        None if *is_foreign => FOREIGN_NOTE.to_owned(),
+        None => "none".to_owned(),
+    };
     format!(
         "retryscope guard: Did this call take effect? Its outcome is unknown, and the agent is calling the tool again. \
         Check before you answer: if it did not happen, the new call is sent.\nCall {}\nTool: {}\nArguments: {}\nResponse: {}",
         cite(Citation { call: record.id, sent_at: record.started_at }),
         excerpt(&record.tool, REMINDER_COLUMNS_MAX),
         excerpt(&payload.arguments, RESULT_COLUMNS_MAX),
-        response.map_or_else(|| missing.to_owned(), |response| quote(&response, REMINDER_COLUMNS_MAX)),
+        response,
     )
 }
 
@@ -178,15 +213,17 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
     };
     Some(match answer {
         Answer::Response(_) | Answer::Joined(..) | Answer::Replay(..) => return None,
-        Answer::NoResponse(call) => needs_person("no response from", call.call),
+        Answer::NoResponse(citation) => needs_person("no response from", citation.call),
         Answer::Refused(obstacle) => needs_person("refused", obstacle.doubt.call),
         Answer::Withheld(obstacles) => {
-            let releases = [Release::Never, Release::Resolution, Release::End];
-            match releases.map(|release| released_by(obstacles, release)) {
-                [Some(call), ..] => format!("withheld {tool}: call {call} took effect, as a person confirmed"),
-                [_, Some(call), _] => needs_person("withheld", call),
-                [.., Some(call)] => format!("withheld {tool}: call {call} is still running"),
-                _ => format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.doubt.call),
+            if let Some(call) = call_blocking_until(obstacles, Release::Never) {
+                format!("withheld {tool}: call {call} took effect, as a person confirmed")
+            } else if let Some(call) = call_blocking_until(obstacles, Release::Resolution) {
+                needs_person("withheld", call)
+            } else if let Some(call) = call_blocking_until(obstacles, Release::End) {
+                format!("withheld {tool}: call {call} is still running")
+            } else {
+                format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.doubt.call)
             }
         }
         Answer::Expired => format!("refused {tool}: the same call has ended in another session"),
@@ -197,8 +234,8 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
 /// Names the journal, because a client may give the guard another environment than the user's shell has.
 fn resolve_command(call: CallId, journal: &Path) -> String {
     let path = shown(journal);
-    let is_plain = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
-    let path = if is_plain { path.to_string() } else { retryscope_platform::process::quoted(&path) };
+    let is_shell_safe = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
+    let path = if is_shell_safe { path.to_string() } else { retryscope_platform::process::quoted(&path) };
     format!("retryscope guard resolve {call} --journal {path} --applied (or --not-applied)")
 }
 
@@ -206,8 +243,14 @@ pub(super) fn quote_result(text: &str) -> String {
     quote(text, RESULT_COLUMNS_MAX)
 }
 
+/// Quotes the text that a model would read in a JSON-RPC response.
+fn quote_response(response: &str, columns: usize) -> String {
+    quote(&summary(&Message::parse(response.to_owned())), columns)
+}
+
 /// A JSON string on one line, so that a tool's output cannot pose as the guard's own words.
 fn quote(text: &str, columns: usize) -> String {
+    // The text may be huge, so only its start is read, with a margin for the white space that is collapsed.
     let start: String = text.chars().take(2 * columns).collect();
     let one_line = start.split_whitespace().collect::<Vec<_>>().join(" ");
     Value::from(excerpt(&one_line, columns)).to_string()
