@@ -7,7 +7,13 @@
 //! | delivery | One arrival of a call at the service. A fault can cause none, or several. |
 //! | task | One operation that the client intends. Its retries are further calls. |
 //! | armed fault | A fault that is added while the lab runs, and waits for the next call. |
+//! | lookup | A read request by which the client searches the mock's ledger. |
+//! | trace | The run's list of events, which the lab shows and can save to a file. |
 //! | upstream | The real service behind the proxy. Without one, a mock responds. |
+//!
+//! An endpoint passes a call to `Engine::submit`, and waits. The engine hands the call to [`Live`], the simulator that
+//! injects the faults. [`Engine::run_clock`] moves the simulator along with the wall clock, until it emits the
+//! response.
 
 mod aim;
 mod at_most_once;
@@ -59,7 +65,7 @@ use super::config::scale;
 pub use super::config::setup::{LossMode, Setup};
 use crate::http::ApiError;
 
-/// The maximum number of events kept for the screen and the record.
+/// The maximum number of events kept for the screen and for a saved trace.
 pub const EVENTS_KEPT: usize = 20_000;
 const _: () = assert!(EVENTS_KEPT + KEYS_MAX + CALLS_MAX < LINES_MAX, "a saved record must be readable");
 
@@ -89,6 +95,7 @@ pub type CallResult<T> = Result<Option<T>, Full>;
 /// Why a client gets an error that does not come from the service.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CallError {
+    /// The run is ending, or has reached one of its size limits.
     Full(Full),
     /// The service handled the request, and a gateway replaced its response with this status.
     Gateway(StatusCode),
@@ -162,8 +169,12 @@ impl Engine {
         let now = state.now();
         state.live.advance(now);
         let result = change(&mut state);
-        state.flush();
-        if state.live.next_wake().is_some_and(|at| state.alarm.is_none_or(|alarm| at < alarm)) {
+        state.deliver_outgoing();
+
+        // If the change has scheduled an event before `run_clock` would wake, wake it now.
+        if let Some(next_event) = state.live.next_wake()
+            && state.alarm.is_none_or(|alarm| next_event < alarm)
+        {
             self.0.rescheduled.notify_one();
         }
         result
@@ -181,7 +192,10 @@ impl Engine {
         let Ticket { run, call } =
             self.update(|state| state.add_call(call, hooks, respond)).map_err(CallError::Full)?;
         let _guard = DisconnectGuard { engine: self, run, on_drop: |state: &mut State| state.disconnect(call) };
-        response.await.ok().transpose()
+        match response.await {
+            Ok(result) => result.map(Some),
+            Err(_sender_dropped) => Ok(None),
+        }
     }
 
     /// Queries the ledger and waits for the result. Dropping the future records a client disconnect.
@@ -209,9 +223,8 @@ impl Engine {
     /// Records that the client gave up on a call. This undoes nothing.
     pub fn cancel(&self, Ticket { run, call }: Ticket) {
         self.update_run(run, |state| {
-            state.compare_wait_with_latency(call);
-            let succeeded = false;
-            state.end_call(call, succeeded);
+            state.record_if_abandoned_within_latency(call);
+            state.end_call_without_success(call);
             state.live.cancel(call);
         });
     }
@@ -240,7 +253,7 @@ impl Engine {
         });
     }
 
-    /// Injects the first entry of `fault` into the next call.
+    /// Injects a fault into the next call. Of a plan for several calls, only the first entry is used.
     pub fn arm(&self, fault: &Fault) {
         let mut state = self.lock();
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
@@ -253,7 +266,7 @@ impl Engine {
         self.lock().live.disarm();
     }
 
-    /// The control API's state, which outlives a reset.
+    /// The state of the control API, through which a test suite drives the lab. It is kept from run to run.
     pub(super) fn suite(&self) -> MutexGuard<'_, Suite> {
         self.0.suite.lock()
     }
@@ -278,7 +291,8 @@ impl Engine {
         self.lock().streaming == Streaming::Used
     }
 
-    /// Makes the mock answer MCP tool calls with JSON from now on, so that a reset comes before any response.
+    /// Makes the mock answer MCP tool calls with JSON from now on, so that a connection reset comes before any
+    /// part of the response.
     pub(crate) fn stop_streaming(&self) {
         self.lock().streaming = Streaming::Stopped;
     }
@@ -286,12 +300,15 @@ impl Engine {
     /// Records that the mock answers a tool call with an event stream. Returns false if it must use JSON instead.
     pub(crate) fn begin_stream(&self) -> bool {
         let mut state = self.lock();
-        // `broken-response` should break a JSON body, because the runs with a reset already test a broken stream.
+        // `broken-response` should break a JSON body, because a connection reset already tests a broken stream.
         if state.next_substitute() == Some(Substitute::BrokenResponse) {
             return false;
         }
-        state.streaming = Streaming::Used.max(state.streaming);
-        state.streaming == Streaming::Used
+        if state.streaming == Streaming::Stopped {
+            return false;
+        }
+        state.streaming = Streaming::Used;
+        true
     }
 
     /// Records that the lab has started the client's command for the current run.
@@ -361,7 +378,12 @@ impl Engine {
 
 /// Appends the new events of `source` to `trace`, or replaces `trace` if `source` is another run.
 pub(super) fn sync_trace(trace: &mut Trace, run: &mut u32, source_run: u32, source: &Trace) {
-    if std::mem::replace(run, source_run) == source_run { trace.catch_up(source) } else { *trace = source.clone() }
+    if *run == source_run {
+        trace.catch_up(source);
+    } else {
+        *run = source_run;
+        *trace = source.clone();
+    }
 }
 
 /// Tells the engine when a client stops waiting.
@@ -383,5 +405,7 @@ pub fn charge_id(text: &str) -> Option<ChargeId> {
     if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
     }
-    digits.parse::<u32>().ok()?.checked_sub(1).map(ChargeId::from_index)
+    // The first charge is `ch_1`.
+    let index = digits.parse::<u32>().ok()?.checked_sub(1)?;
+    Some(ChargeId::from_index(index))
 }

@@ -21,6 +21,7 @@ pub(crate) enum ErrorFormat {
 }
 
 impl ErrorFormat {
+    /// The format for a request to this path. Stripe's API is under `/v1/`.
     pub(crate) fn of(path: &str) -> Self {
         if path.starts_with("/v1/") { Self::Stripe } else { Self::Problem }
     }

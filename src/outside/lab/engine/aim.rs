@@ -1,11 +1,14 @@
-//! Aims a fault at the request that writes. A client's first POST is often a login or a query.
+//! Aims a fault at a request that writes. By default a fault hits the first POST, but that is often a login or a query.
 //!
-//! The fault skips the requests that wrote nothing in the fault-free run. Until the count shows that it has hit a
-//! write, it then moves on to the first request of each further kind.
+//! Requests are of one *kind* if they have the same route, such as `POST /login`, and the same field names. The *count*
+//! is the real service's number of effects, as `--count` reads it.
 //!
-//! Requests are of one *kind* if they have the same operation, such as `POST /login`, and the same field names. The
-//! *count* is the real service's number of effects, as `--count` reads it. For example, the fault hits `POST /login`,
-//! the retry succeeds, and the count is unchanged. The fault then hits the first `POST /orders` too.
+//! 1. If the client has already run without a fault, the fault skips the requests that wrote nothing in that run.
+//! 2. The fault hits the next request, which becomes its *target*.
+//! 3. If nothing shows that the target wrote, the next request of a new kind becomes the target.
+//!
+//! For example, the fault hits `POST /login`, the retry succeeds, and the count is unchanged. The fault then hits the
+//! first `POST /orders` too.
 
 use std::collections::HashSet;
 
@@ -18,10 +21,11 @@ use crate::evidence::{Fingerprint, Identity, Ledger, Prelude};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WriteEvidence {
     /// The mock payment API: every call is a write.
-    Known,
+    PaymentApiRoutes,
+    /// A write raises the count.
     Count,
-    /// Nothing but `--match`.
-    None,
+    /// Nothing does, unless the user names the writes with `--match`.
+    OnlyMatchOption,
 }
 
 #[derive(Debug, Default)]
@@ -29,9 +33,9 @@ pub(super) struct Aim {
     /// The requests that wrote nothing in the fault-free run.
     pub prelude: Prelude,
     /// The kinds of request since the fault was first injected.
-    kinds: HashSet<Fingerprint>,
+    seen_kinds: HashSet<Fingerprint>,
     target: Option<Target>,
-    /// Whether the user has armed a fault, and so aims for themselves.
+    /// Whether the user has added a fault for the next call while the lab runs. The lab then does not aim.
     pub is_manual: bool,
 }
 
@@ -47,17 +51,21 @@ struct Target {
 }
 
 impl Aim {
-    /// Decides whether the next call gets the fault.
+    /// Decides whether the next call gets the fault, and tells `live`, the simulator that injects it.
     pub(super) fn before_call(&mut self, call: &Identity, evidence: WriteEvidence, ledger: &Ledger, live: &mut Live) {
-        if self.is_manual || evidence == WriteEvidence::Known {
+        if self.is_manual || evidence == WriteEvidence::PaymentApiRoutes {
             return;
         }
 
         let kind = call.kind();
         let is_target = match self.target {
-            None => !self.prelude.take(kind),
+            None => {
+                let is_skipped = self.prelude.take(kind);
+                !is_skipped
+            }
             Some(target) => {
-                !self.kinds.contains(&kind) && !self.prelude.is_read(kind) && target.may_be_read(evidence, ledger)
+                let is_new_kind = !self.seen_kinds.contains(&kind);
+                is_new_kind && !self.prelude.is_read(kind) && target.may_have_only_read(evidence, ledger)
             }
         };
 
@@ -74,7 +82,7 @@ impl Aim {
             self.target = Some(Target { call: live.calls(), is_declared_write, has_recovered: false });
         }
         if self.target.is_some() {
-            self.kinds.insert(kind);
+            self.seen_kinds.insert(kind);
         }
     }
 
@@ -87,9 +95,13 @@ impl Aim {
 
 impl Target {
     /// Whether the client is past this request, and nothing shows that it wrote.
-    fn may_be_read(self, evidence: WriteEvidence, ledger: &Ledger) -> bool {
+    fn may_have_only_read(self, evidence: WriteEvidence, ledger: &Ledger) -> bool {
         if evidence == WriteEvidence::Count {
-            !ledger.has_proven_write() && (self.has_recovered || ledger.is_empty_success(self.call))
+            if ledger.has_proven_write() {
+                return false;
+            }
+            // In an empty success, the service reported success and the count did not change.
+            self.has_recovered || ledger.is_empty_success(self.call)
         } else {
             self.has_recovered && !self.is_declared_write
         }

@@ -1,4 +1,7 @@
 //! `--at-most-once`: a task may stay undone, but none may take effect twice, and the client's report must be true.
+//!
+//! The option is for services without idempotency keys. After a timeout, a client that reports "unknown" passes with
+//! one effect or with none. A client that reports "failed" although its request took effect does not pass.
 
 use retryscope_core::trace::{Report, Verdict};
 
@@ -16,7 +19,7 @@ pub(crate) enum Violation {
     NoReport,
     CompletedWithoutEffect,
     FailedWithEffect,
-    /// The client may have given up a task, so two effects may belong to one task.
+    /// No `--key` tells the tasks apart, so two effects may be two tasks, or one task and its reworded retry.
     UnnamedTasks,
     /// The client may have given up before its write, for example at a login.
     WriteNotIdentified,
@@ -43,10 +46,12 @@ impl State {
     /// `None` if the run satisfies `--at-most-once`, or already fails because its verdict is a duplicate or unknown.
     pub(super) fn violation(&self, assessment: &Assessment, options: &Options) -> Option<Violation> {
         let ledger = &self.evidence.as_ref()?.ledger;
-        let is_missing = match assessment.verdict? {
-            Verdict::Duplicate => return None,
-            verdict => verdict == Verdict::Missing,
-        };
+        let verdict = assessment.verdict?;
+        if verdict == Verdict::Duplicate {
+            return None;
+        }
+
+        // The number of effects must be reliable.
         if assessment.effects == Source::Inferred {
             return Some(Violation::Uncounted);
         }
@@ -54,31 +59,43 @@ impl State {
         if self.current.undeclared_kinds.len() > 1 {
             return Some(Violation::SeveralKinds);
         }
+
+        // The report must agree with the effects.
         let Some((_, report)) = self.live.report_so_far() else { return Some(Violation::NoReport) };
-        match report {
-            Report::Completed if is_missing => Some(Violation::CompletedWithoutEffect),
-            Report::Failed | Report::FailedBecause(_) if !self.live.charges().is_empty() => {
-                Some(Violation::FailedWithEffect)
-            }
-            _ if !ledger.rules_out_duplicates() => Some(Violation::UnnamedTasks),
-            Report::Completed => None,
-            _ if !self.has_faulted_write(assessment, ledger, options) => Some(Violation::WriteNotIdentified),
-            _ => None,
+        if report == Report::Completed && verdict == Verdict::Missing {
+            return Some(Violation::CompletedWithoutEffect);
         }
+        if matches!(report, Report::Failed | Report::FailedBecause(_)) && !self.live.charges().is_empty() {
+            return Some(Violation::FailedWithEffect);
+        }
+
+        if !ledger.rules_out_duplicates() {
+            return Some(Violation::UnnamedTasks);
+        }
+        // A client that gives up at a login has no effect and a true report, but its write was not tested.
+        if report != Report::Completed && !self.has_fault_hit_write(assessment, ledger, options) {
+            return Some(Violation::WriteNotIdentified);
+        }
+        None
     }
 
-    /// A client that gives up at a login has no effect and a true report, but its write was not tested.
-    fn has_faulted_write(&self, assessment: &Assessment, ledger: &Ledger, options: &Options) -> bool {
-        // A real service proves the write by its count. A mock knows its own routes, or needs `--match`.
-        let is_proven = if self.upstream.is_some() {
+    fn has_fault_hit_write(&self, assessment: &Assessment, ledger: &Ledger, options: &Options) -> bool {
+        let is_known_write = if self.upstream.is_some() {
+            // A real service proves a write by its count.
             assessment.has_tested_effect
+        } else if self.is_any_path {
+            // The mock of `--any-path` knows only the writes that `--match` names.
+            !options.any_path_writes.is_empty()
         } else {
-            !self.is_any_path || !options.any_path_writes.is_empty()
+            // Every call to the mock payment API is a write.
+            true
         };
-        let wrote_without_fault = |call: u32| {
-            let kind = ledger.kind_of_call(call as usize - 1);
-            self.current.baseline.as_ref().is_some_and(|baseline| baseline.write_kinds.contains(&kind))
-        };
-        self.live.faulted_calls().any(|call| is_proven || wrote_without_fault(call))
+        self.live.faulted_calls().any(|call| is_known_write || self.wrote_in_fault_free_run(call, ledger))
+    }
+
+    /// Whether a request of the same kind as `call`, which counts from 1, had an effect in the run without a fault.
+    fn wrote_in_fault_free_run(&self, call: u32, ledger: &Ledger) -> bool {
+        let kind = ledger.kind_of_call(call as usize - 1);
+        self.current.baseline.as_ref().is_some_and(|baseline| baseline.write_kinds.contains(&kind))
     }
 }

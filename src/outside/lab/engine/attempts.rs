@@ -5,31 +5,27 @@
 //!
 //! A retry is *complete* if it has everything that the first attempt had. If it lacks something, such as a field, that
 //! is only a *suspicion* at first, because the request may turn out to be another task.
+//!
+//! For example, request 1 sends `{"to": "ann", "text": "hi"}` and gets a 503, so it awaits a retry. Request 2 sends
+//! only `{"to": "ann"}`, which raises a suspicion. If request 3 repeats request 1 in full and succeeds, request 1 is
+//! *resolved*, and no later request is compared with it.
 
+mod handle;
 mod suspicions;
 
 use std::collections::HashSet;
-use std::io;
 
-use hyper::StatusCode;
-use hyper::body::Bytes;
 use hyper::header::{AUTHORIZATION, CONTENT_LENGTH, PROXY_AUTHORIZATION};
 use hyper::http::request::Parts;
 use retryscope_core::sim::live::Live;
 
+pub(crate) use self::handle::Attempt;
 use self::suspicions::{Suspicion, Suspicions};
-use super::Engine;
 use super::judgement::Judgement;
 use super::key::KeyPlace;
-use super::retry::{
-    Certainty, Comparison, DefectKind, PathChange, RetryBody, RetryDefect, SentRequest, TaskCount, TaskHints,
-};
-use super::state::State;
-use crate::evidence::Expectation;
-use crate::http::Reply;
-use crate::http::broken::is_broken;
+use super::retry::{Certainty, Comparison, DefectKind, PathChange, RetryBody, RetryDefect, SentRequest, TaskHints};
 
-/// The limits on the requests that are kept for comparison. The latest two are kept whatever their size.
+/// The limits on the requests that are kept for comparison.
 const KEPT_MAX: usize = 64;
 const KEPT_BYTES_MAX: usize = 64 * 1024 * 1024;
 
@@ -40,16 +36,16 @@ enum Ending {
     /// The client has a reason to send it again.
     Failed,
     /// The client has to send it again with credentials.
-    Challenged,
+    NeedsCredentials,
     /// A refusal, such as a declined card, that calls for a changed request, which may be shorter.
     Refused,
 }
 
 impl Ending {
-    const fn of(status: Option<u16>) -> Self {
+    const fn of_status(status: Option<u16>) -> Self {
         match status {
             Some(..=399) => Self::Succeeded,
-            Some(401 | 407) => Self::Challenged,
+            Some(401 | 407) => Self::NeedsCredentials,
             // `None` means that the client got no response, or a broken one.
             None | Some(403 | 408 | 409 | 423 | 425 | 429 | 500..) => Self::Failed,
             Some(_) => Self::Refused,
@@ -57,29 +53,35 @@ impl Ending {
     }
 }
 
+/// A request that is kept for comparison.
 struct Entry {
     id: u64,
     request: SentRequest,
     /// Whether it is a write that no complete retry has replaced with success.
-    is_open_write: bool,
+    is_unresolved_write: bool,
     /// `None` while its client waits.
     ending: Option<Ending>,
     /// The ids of the latest requests that have repeated it in full.
-    retries: Vec<u64>,
-    /// Whether it is known to be the retry of some request, and so is no other's.
-    is_paired: bool,
+    complete_retry_ids: Vec<u64>,
+    /// Whether it has the key of a failed request, or repeats one in full.
+    is_known_retry: bool,
     /// The call that it became, counted from 0.
     call: Option<usize>,
 }
 
 impl Entry {
+    fn has_credentials(&self) -> bool {
+        [AUTHORIZATION, PROXY_AUTHORIZATION].iter().any(|name| self.request.headers().contains_key(name))
+    }
+
     fn awaits_retry(&self) -> bool {
-        if !self.is_open_write {
+        if !self.is_unresolved_write {
             return false;
         }
         match self.ending {
             Some(Ending::Failed) => true,
-            Some(Ending::Challenged) => !self.request.has_blank_body(),
+            // An empty request that gets a 401 only fetches the authentication challenge.
+            Some(Ending::NeedsCredentials) => !self.request.has_blank_body(),
             Some(Ending::Succeeded | Ending::Refused) | None => false,
         }
     }
@@ -91,7 +93,7 @@ pub(super) struct Attempts {
     entries: Vec<Entry>,
     last_id: u64,
     /// The greatest difference in any complete retry.
-    difference: Option<RetryBody>,
+    greatest_difference: Option<RetryBody>,
     suspicions: Suspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
@@ -100,11 +102,12 @@ pub(super) struct Attempts {
 }
 
 impl Attempts {
-    /// `None` if no retry has been seen. `judgement` is the one that the count of effects gives.
+    /// How the retries differed from their first attempts. `None` if no retry has been seen. `judgement` has the
+    /// verdict by the number of effects alone.
     pub(super) fn retry_body(&self, judgement: &Judgement, live: &Live) -> Option<RetryBody> {
         match self.suspicions.reported(judgement, live) {
             Some(suspicion) => Some(RetryBody::Defective(suspicion.defect.clone())),
-            None => self.difference.clone(),
+            None => self.greatest_difference.clone(),
         }
     }
 
@@ -117,45 +120,45 @@ impl Attempts {
     /// write as soon as it has read the body. An MCP call has no request here.
     pub(super) fn assign_call(&mut self, call: usize) {
         let Some(entry) = self.entries.last_mut() else { return };
-        if entry.is_open_write && entry.ending.is_none() && entry.call.is_none() {
+        if entry.is_unresolved_write && entry.ending.is_none() && entry.call.is_none() {
             entry.call = Some(call);
             self.suspicions.assign_call(entry.id, call);
         }
     }
 
+    /// Adds a request whose body has arrived, and returns its ID.
     fn add(&mut self, request: SentRequest, is_write: bool, hints: &TaskHints<'_>) -> u64 {
         self.last_id += 1;
         let id = self.last_id;
-        let retries = Vec::new();
         self.entries.push(Entry {
             id,
             request,
-            is_open_write: is_write,
+            is_unresolved_write: is_write,
             ending: None,
-            retries,
-            is_paired: false,
+            complete_retry_ids: Vec::new(),
+            is_known_retry: false,
             call: None,
         });
 
         let latest = self.entries.len() - 1;
         let failed: Vec<usize> = (0..latest).filter(|index| self.entries[*index].awaits_retry()).collect();
-        self.compare(failed, latest, hints);
+        self.compare_with_failed(failed, latest, hints);
         self.prune();
         id
     }
 
-    /// A retry that stopped within its body. The service never saw it.
-    fn add_stopped(&mut self, request: &SentRequest, bytes: usize) {
+    /// Adds a request whose body stopped after `bytes` bytes. The service never saw it.
+    fn add_unfinished_body(&mut self, request: &SentRequest, bytes: usize) {
         let first = self.entries.iter().find(|entry| entry.awaits_retry() && entry.request.has_same_target(request));
         let Some(first) = first else { return };
-        let Some(defect) = first.request.stopped_retry(bytes) else { return };
+        let Some(defect) = first.request.unfinished_body_defect(bytes) else { return };
         self.last_id += 1;
         self.suspicions.add(Suspicion {
-            first: first.id,
-            retry: self.last_id,
+            first_id: first.id,
+            retry_id: self.last_id,
             retry_call: None,
             defect,
-            certainty: Certainty::Repairable,
+            certainty: Certainty::UnlessResentInFull,
             has_blank_body: bytes == 0,
             lacks_credentials: false,
         });
@@ -163,12 +166,18 @@ impl Attempts {
 
     /// A request of which only the method, URL and headers are known. It can show no more than that a retry went to
     /// another path.
-    fn add_unread(&mut self, head: &Parts, hints: &TaskHints<'_>) {
+    fn add_head_only(&mut self, head: &Parts, hints: &TaskHints<'_>) {
+        if self.path_change.is_some() {
+            return;
+        }
         // Another step of the task may have the same key, but rarely a body of the same length.
-        let has_same_length =
-            |entry: &&Entry| entry.request.headers().get(CONTENT_LENGTH) == head.headers.get(CONTENT_LENGTH);
-        let mut failed = self.entries.iter().filter(|entry| entry.awaits_retry()).filter(has_same_length).peekable();
-        if self.path_change.is_none() && failed.peek().is_some() {
+        let length = head.headers.get(CONTENT_LENGTH);
+        let mut failed = self
+            .entries
+            .iter()
+            .filter(|entry| entry.awaits_retry() && entry.request.headers().get(CONTENT_LENGTH) == length)
+            .peekable();
+        if failed.peek().is_some() {
             let request = SentRequest::new(head);
             self.path_change = failed.find_map(|first| first.request.path_change(&request, hints));
         }
@@ -181,21 +190,24 @@ impl Attempts {
             // After a timeout, the retry can arrive before the lab notices that the client has left.
             for later in index + 1..self.entries.len() {
                 if self.entries[index].awaits_retry() {
-                    self.compare(vec![index], later, hints);
+                    self.compare_with_failed(vec![index], later, hints);
                 }
             }
         }
+
+        // A successful retry resolves every write that it repeated in full.
         if ending == Ending::Succeeded {
-            for first in self.entries.iter_mut().filter(|entry| entry.retries.contains(&id)) {
-                first.is_open_write = false;
-                self.suspicions.repair(first.id);
+            for first in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
+                first.is_unresolved_write = false;
+                self.suspicions.record_complete_retry(first.id);
             }
         }
         self.prune();
     }
 
-    /// Compares a request with the failed ones that have its key, or else with all of them.
-    fn compare(&mut self, mut failed: Vec<usize>, later: usize, hints: &TaskHints<'_>) {
+    /// Compares a request with the failed ones that have its key, or else with all of them. `failed` and `later` are
+    /// indices into `entries`, as `first` is below.
+    fn compare_with_failed(&mut self, mut failed: Vec<usize>, later: usize, hints: &TaskHints<'_>) {
         let retry = &self.entries[later].request;
         let shares_key = |index: &usize| self.entries[*index].request.shares_key(retry, hints);
         let has_shared_key = failed.iter().any(shares_key);
@@ -205,14 +217,15 @@ impl Attempts {
         let compare = |first: usize| Some((first, self.entries[first].request.compare(retry, hints)?));
         let comparisons: Vec<(usize, Comparison)> = failed.into_iter().filter_map(compare).collect();
 
-        // A request that retries one write is not blamed for lacking the fields of another.
+        // Suppose that orders A and B have both failed, and this request repeats A in full. Then it is not blamed for
+        // lacking the fields of B, unless it has the key of B.
         let is_complete = comparisons.iter().any(|(_, comparison)| matches!(comparison, Comparison::Complete(_)));
-        let is_another_retry = !has_shared_key && (is_complete || self.entries[later].is_paired);
-        self.entries[later].is_paired |= has_shared_key || is_complete;
+        let retries_another_write = !has_shared_key && (is_complete || self.entries[later].is_known_retry);
+        self.entries[later].is_known_retry |= has_shared_key || is_complete;
         for (first, comparison) in comparisons {
             match comparison {
                 Comparison::Complete(difference) => self.add_complete_retry(first, later, difference, hints),
-                Comparison::Incomplete(..) if is_another_retry => {}
+                Comparison::Incomplete(..) if retries_another_write => {}
                 Comparison::Incomplete(defect, certainty) => self.suspect(first, later, defect, certainty),
             }
         }
@@ -226,38 +239,37 @@ impl Attempts {
             self.repeated_ids = self.entries[first].request.repeated_ids(&self.entries[later].request, hints);
         }
 
-        let Entry { id, ending, .. } = self.entries[later];
+        let Entry { id: retry_id, ending: retry_ending, .. } = self.entries[later];
         let first = &mut self.entries[first];
-        if first.retries.len() == KEPT_MAX {
-            first.retries.remove(0);
+        if first.complete_retry_ids.len() == KEPT_MAX {
+            first.complete_retry_ids.remove(0);
         }
-        first.retries.push(id);
-        if ending == Some(Ending::Succeeded) {
-            first.is_open_write = false;
+        first.complete_retry_ids.push(retry_id);
+        if retry_ending == Some(Ending::Succeeded) {
+            first.is_unresolved_write = false;
         }
-        self.suspicions.repair(first.id);
-        self.difference = self.difference.take().max(Some(difference));
+        self.suspicions.record_complete_retry(first.id);
+        if self.greatest_difference.as_ref().is_none_or(|greatest| difference > *greatest) {
+            self.greatest_difference = Some(difference);
+        }
     }
 
     fn suspect(&mut self, first: usize, later: usize, defect: RetryDefect, certainty: Certainty) {
         let [first, retry] = [first, later].map(|index| &self.entries[index]);
         // After a failed login, a client may log in with other fields.
-        let may_be_login = first.ending == Some(Ending::Challenged) && defect.kind() == DefectKind::Fields;
+        let may_be_login = first.ending == Some(Ending::NeedsCredentials) && defect.kind() == DefectKind::Fields;
         if may_be_login && certainty == Certainty::OtherTaskPossible {
             return;
         }
 
-        let has_credentials = |entry: &Entry| {
-            [AUTHORIZATION, PROXY_AUTHORIZATION].iter().any(|name| entry.request.headers().contains_key(name))
-        };
         self.suspicions.add(Suspicion {
-            first: first.id,
-            retry: retry.id,
+            first_id: first.id,
+            retry_id: retry.id,
             retry_call: retry.call,
             defect,
             certainty,
             has_blank_body: retry.request.has_blank_body(),
-            lacks_credentials: has_credentials(first) && !has_credentials(retry),
+            lacks_credentials: first.has_credentials() && !retry.has_credentials(),
         });
         if let Some(ending) = retry.ending {
             self.suspicions.end_retry(retry.id, ending);
@@ -273,104 +285,19 @@ impl Attempts {
             follows_waiting || entry.awaits_retry()
         });
 
-        let bytes = |entries: &[Entry]| entries.iter().map(|entry| entry.request.body.len()).sum::<usize>();
-        while self.entries.len() > KEPT_MAX || (self.entries.len() > 2 && bytes(&self.entries) > KEPT_BYTES_MAX) {
-            let needs_no_retry = |entry: &Entry| entry.ending.is_some() && !entry.awaits_retry();
-            self.entries.remove(self.entries.iter().position(needs_no_retry).unwrap_or(0));
-        }
-    }
-}
-
-/// One request, from its head to its response. Dropping it records that the client got no response.
-pub(crate) struct Attempt {
-    engine: Engine,
-    run: u32,
-    stage: Stage,
-    response: Option<StatusCode>,
-}
-
-enum Stage {
-    Receiving { request: Box<SentRequest>, bytes: usize },
-    Received { id: u64 },
-    Ignored,
-}
-
-impl Engine {
-    pub(crate) fn begin_attempt(&self, head: &Parts) -> Attempt {
-        let stage = Stage::Receiving { request: Box::new(SentRequest::new(head)), bytes: 0 };
-        Attempt { engine: self.clone(), run: self.run(), stage, response: None }
-    }
-
-    /// Records a request that the proxy streams through without reading its body.
-    pub(crate) fn record_unread_request(&self, head: &Parts) {
-        self.update_attempts(self.run(), |attempts, hints| attempts.add_unread(head, hints));
-    }
-
-    /// Does nothing if `run` is no longer the current run.
-    fn update_attempts<T>(&self, run: u32, change: impl FnOnce(&mut Attempts, &TaskHints<'_>) -> T) -> Option<T> {
-        let state = &mut *self.lock();
-        let tasks = state.task_count();
-        let hints = TaskHints { options: self.options(), contract: &state.setup.scenario.contract, tasks };
-        (state.run == run).then(|| change(&mut state.current.attempts, &hints))
-    }
-}
-
-impl Attempt {
-    /// Records how many bytes of the body have arrived.
-    pub(crate) const fn set_progress(&mut self, received: usize) {
-        if let Stage::Receiving { bytes, .. } = &mut self.stage {
-            *bytes = received;
+        while self.is_over_limit() {
+            // Drop the oldest request that needs no retry, or else the oldest of all.
+            let finished = self.entries.iter().position(|entry| entry.ending.is_some() && !entry.awaits_retry());
+            self.entries.remove(finished.unwrap_or(0));
         }
     }
 
-    /// Records the whole body. A request that is no write can be a retry, but not a first attempt.
-    pub(crate) fn set_body(&mut self, body: &Bytes, is_write: bool) {
-        let Stage::Receiving { mut request, .. } = std::mem::replace(&mut self.stage, Stage::Ignored) else { return };
-        request.body = body.clone();
-        if let Some(id) = self.update(|attempts, hints| attempts.add(*request, is_write, hints)) {
-            self.stage = Stage::Received { id };
+    fn is_over_limit(&self) -> bool {
+        // A comparison needs two requests, so two are kept whatever their size.
+        if self.entries.len() <= 2 {
+            return false;
         }
-    }
-
-    /// Leaves the request out of all comparisons.
-    pub(crate) fn ignore(&mut self) {
-        self.stage = Stage::Ignored;
-    }
-
-    /// Records the reply, and passes it on. A broken one gives the client a reason to retry, whatever its status.
-    pub(crate) fn end(mut self, reply: io::Result<Reply>) -> io::Result<Reply> {
-        self.response = reply.as_ref().ok().filter(|reply| !is_broken(reply)).map(Reply::status);
-        reply
-    }
-
-    fn update<T>(&self, change: impl FnOnce(&mut Attempts, &TaskHints<'_>) -> T) -> Option<T> {
-        self.engine.update_attempts(self.run, change)
-    }
-}
-
-impl Drop for Attempt {
-    fn drop(&mut self) {
-        let response = self.response.map(|status| status.as_u16());
-        match &self.stage {
-            // The body stopped early: the client left, or the lab could not read the rest. With any other response,
-            // such as 413, the lab has refused the body because of its own limits.
-            Stage::Receiving { request, bytes } if matches!(response, None | Some(400 | 408)) => {
-                self.update(|attempts, _| attempts.add_stopped(request, *bytes));
-            }
-            Stage::Received { id } => {
-                self.update(|attempts, hints| attempts.end(*id, Ending::of(response), hints));
-            }
-            Stage::Receiving { .. } | Stage::Ignored => {}
-        }
-    }
-}
-
-impl State {
-    fn task_count(&self) -> TaskCount {
-        match self.evidence.as_ref().and_then(|evidence| evidence.ledger.expectation()) {
-            Some(Expectation::Stated(1) | Expectation::FaultFree(1)) => TaskCount::One,
-            Some(Expectation::Stated(2..) | Expectation::FaultFree(2..)) => TaskCount::Several,
-            _ => TaskCount::Unknown,
-        }
+        let body_sizes = self.entries.iter().map(|entry| entry.request.body.len());
+        self.entries.len() > KEPT_MAX || body_sizes.sum::<usize>() > KEPT_BYTES_MAX
     }
 }

@@ -1,4 +1,16 @@
-//! A write request in the form that the engine takes, whichever protocol carried it.
+//! A *call* is a write request in the form that the engine takes, whether HTTP or MCP carried it.
+//!
+//! | Term | Meaning | Example |
+//! |---|---|---|
+//! | route | The method and URL, or the name of an MCP tool | `POST /orders?notify=1` |
+//! | payload | The body or the tool's arguments, as JSON | `{"order_id": 42}` |
+//! | `key_name` | The header or field that the user names with `--key` | `order_id` |
+//! | task name | The value of that field, which all attempts at one task share | `42` |
+//! | procedure | What the request asks for, in a protocol that has only one route | `SendMessage` at AWS |
+//!
+//! The *trace* is the run's list of events, which the lab shows and can save to a file.
+
+mod body;
 
 use std::time::SystemTime;
 
@@ -6,66 +18,65 @@ use hyper::body::Bytes;
 use hyper::header::{COOKIE, HeaderMap};
 use hyper::http::request::Parts;
 use retryscope_core::model::json;
-use retryscope_core::model::key::fingerprint;
 use retryscope_core::model::task::Args;
 use serde_json::{Map, Value};
 
+use self::body::{digest, read_payload};
 use super::key::{CandidateIds, FoundKey, KeyPlace, KeyRule, KeySources, VendorRule};
 use super::puts::UrlWrite;
-use crate::evidence::{self, Fingerprint, Identity, fields, payload, secrets};
+use crate::evidence::{self, Fingerprint, Identity, fields, secrets};
 use crate::http::client::header_pairs;
 use crate::http::key::{take_key, truncate_key};
-use crate::http::multipart::Multipart;
-use crate::http::{ApiError, encoding, form};
+use crate::http::{ApiError, form};
 
 /// Larger payloads appear in the trace as a size and a fingerprint.
 const SHOWN_BYTES_MAX: usize = 4 * 1024;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
-    /// The idempotency key.
+    /// What the trace shows as the key: the idempotency key, or else the task name.
     pub key: Option<String>,
     /// The arguments, as the trace shows them.
     pub args: Args,
     /// The features by which the request is assigned to a task, such as its route, payload and caller.
     pub identity: Identity,
-    /// Whether no idempotency key counts, so that `key` holds at most a task's name, such as `42` for `--key order_id`.
+    /// Whether the request has no idempotency key where the service reads it, so that `key` can only be a task name.
     pub is_key_a_name: bool,
-    /// Whether that value is a credential, as with `--key Authorization`.
+    /// Whether that task name is a credential, as with `--key Authorization`.
     pub is_key_secret: bool,
-    /// The idempotency key and where it was, even if the service does not read it there. `None` for the mock payment
-    /// API, which records this itself.
+    /// The idempotency key as the client sent it, even in a place that the service ignores. `None` for the mock payment
+    /// API, which calls `Engine::record_key` instead.
     pub found_key: Option<FoundKey>,
-    /// The operation, in a protocol that puts all operations on one route.
+    /// A hash of the procedure. A request for another procedure is never a retry.
     pub action: Option<Fingerprint>,
     /// The values of the headers that hold a credential. The trace shows no headers, but the arguments may repeat one.
     pub credentials: Vec<String>,
-    /// `None` unless the mock of `--any-path` carries the call out.
+    /// What the request does to its URL. Only the mock of `--any-path` sets this, to recognise a repeated PUT.
     pub write: Option<UrlWrite>,
 }
 
 impl Call {
-    /// A call to a real service. `route` is a method and path or a tool name; the trace shows the payload as `label`.
+    /// A call to a real service whose payload is already JSON, such as an MCP tool call.
     pub(crate) fn upstream(
         route: &str,
-        label: &str,
+        payload_label: &str,
         payload: Value,
         headers: &HeaderMap,
         key_name: Option<&str>,
     ) -> Self {
-        Self::new(route, label, payload, headers, key_name, &KeyRule::for_service(key_name))
+        Self::new(route, payload_label, payload, headers, key_name, &KeyRule::for_service(key_name))
     }
 
     /// An HTTP request to a real service, or to the mock of `--any-path`.
     pub(crate) fn http(head: &Parts, body: &Bytes, key_name: Option<&str>, rule: &KeyRule) -> Self {
         let route = format!("{} {}", head.method, head.uri.path_and_query().map_or("/", |path| path.as_str()));
-        let payload = read_payload(&decoded(&head.headers, body), &head.headers, key_name);
+        let payload = read_payload(body, &head.headers, key_name);
         Self::new(&route, "body", payload, &head.headers, key_name, rule)
     }
 
     fn new(
         route: &str,
-        label: &str,
+        payload_label: &str,
         payload: Value,
         headers: &HeaderMap,
         key_name: Option<&str>,
@@ -75,27 +86,28 @@ impl Call {
         let sources = KeySources { headers, payload: &payload, query: &query };
         let found_key = rule.find(sources);
         let task_name = key_name.and_then(|name| sources.task_name(name));
-        let action = action(headers, &payload, &query);
+        let aws_or_soap_action = aws_or_soap_action(headers, &payload, &query);
+        let procedure = aws_or_soap_action.or_else(|| json_rpc_or_graphql_procedure(&payload));
 
         // A key that the service does not read, as in the wrong header, prevents no duplicate. But it still shows which
         // requests belong together.
         let sent_key = found_key.as_ref().map(|key| key.value.as_str());
         let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
-        let identity = Identity::sent_at(&without_attempt_parameters(route, sent_key.is_some()), &payload, now_unix_s)
-            .with_action(action)
+        let identity = Identity::sent_at(&normalized_route(route, sent_key), &payload, now_unix_s)
+            .with_action(aws_or_soap_action)
             .with_caller(evidence::caller(header_pairs(headers)))
             .with_key(sent_key)
             .with_name(task_name.as_deref());
 
-        let counted_key = found_key.as_ref().and_then(FoundKey::counted_value);
+        let idempotency_key = found_key.as_ref().and_then(FoundKey::counted_value);
         Self {
-            key: counted_key.or(task_name.as_deref()).map(truncate_key),
-            is_key_a_name: counted_key.is_none(),
-            is_key_secret: counted_key.is_none() && key_name.is_some_and(secrets::is_secret),
+            key: idempotency_key.or(task_name.as_deref()).map(truncate_key),
+            is_key_a_name: idempotency_key.is_none(),
+            is_key_secret: idempotency_key.is_none() && key_name.is_some_and(secrets::is_secret),
             identity,
-            action: action.or_else(|| rpc_operation(&payload)).map(Fingerprint::of),
+            action: procedure.map(Fingerprint::of),
             credentials: credentials(headers, sent_key),
-            args: trace_args(route, headers, label, without_key(payload, found_key.as_ref())),
+            args: trace_args(route, headers, payload_label, without_key(payload, found_key.as_ref())),
             found_key,
             write: None,
         }
@@ -104,42 +116,47 @@ impl Call {
 
 /// Removes the key from a payload, because the trace shows it separately.
 fn without_key(mut payload: Value, key: Option<&FoundKey>) -> Value {
-    let field = match key.map(|key| &key.place) {
+    // For a key in `metadata.token`, the field to remove is `token`.
+    let key_field = match key.map(|key| &key.place) {
         Some(KeyPlace::Field(path)) => path.rsplit('.').next(),
         _ => None,
     };
-    take_key(&mut payload, &|name| fields::is_key(name) || field == Some(name));
+    take_key(&mut payload, &|name| fields::is_key(name) || key_field == Some(name));
     payload
 }
 
-/// The arguments that the trace shows: the route as `tool`, and the payload as `label`.
-fn trace_args(route: &str, headers: &HeaderMap, label: &str, payload: Value) -> Args {
-    let tool = header_action(headers).map_or_else(|| route.to_owned(), |action| format!("{route} {action}"));
+/// The arguments that the trace shows. With the label `body`, they are `{"tool": "POST /orders", "body": {…}}`.
+fn trace_args(route: &str, headers: &HeaderMap, payload_label: &str, payload: Value) -> Args {
+    let tool = match action_in_header(headers) {
+        Some(action) => format!("{route} {action}"),
+        None => route.to_owned(),
+    };
     let mut args = Map::from_iter([("tool".to_owned(), tool.into())]);
     if !payload.is_null() {
-        args.insert(label.to_owned(), displayable(payload));
+        args.insert(payload_label.to_owned(), payload_for_trace(payload));
     }
     Args::new(args).expect("only `customer` and `amountCents` are validated")
 }
 
 /// The IDs in a request that a vendor might deduplicate by.
 pub(super) fn candidate_ids(head: &Parts, body: &Bytes) -> CandidateIds {
-    let payload = read_payload(&decoded(&head.headers, body), &head.headers, None);
+    let payload = read_payload(body, &head.headers, None);
     CandidateIds::of(KeySources { headers: &head.headers, payload: &payload, query: &read_query(head.uri.query()) })
 }
 
 /// Refuses a request whose key the vendor would refuse.
 pub(crate) fn validate_key(head: &Parts, body: &Bytes, vendor: &'static VendorRule) -> Result<(), ApiError> {
-    let payload = read_payload(&decoded(&head.headers, body), &head.headers, None);
+    let payload = read_payload(body, &head.headers, None);
     vendor.validate(KeySources { headers: &head.headers, payload: &payload, query: &read_query(head.uri.query()) })
 }
 
-/// A query that cannot be read has no parameters.
+/// The parameters of a query as a JSON object. `Null` if there is no query, or it cannot be read.
 pub(crate) fn read_query(query: Option<&str>) -> Value {
     query.and_then(|query| form::read(query).ok()).map_or(Value::Null, Value::Object)
 }
 
-/// Cookies are left out, because many of them hold the ids of carts and orders.
+/// The values of secret headers, apart from the idempotency key. Cookies are left out too, because many of them hold
+/// the IDs of carts and orders.
 fn credentials(headers: &HeaderMap, key: Option<&str>) -> Vec<String> {
     let is_credential =
         |(name, value): &(&str, &str)| *name != COOKIE && key != Some(value) && secrets::is_secret(name);
@@ -147,35 +164,39 @@ fn credentials(headers: &HeaderMap, key: Option<&str>) -> Vec<String> {
 }
 
 /// The method of a JSON-RPC request, or the document of a GraphQL request.
-fn rpc_operation(payload: &Value) -> Option<&str> {
-    let method = payload.get("jsonrpc").and(payload["method"].as_str());
+fn json_rpc_or_graphql_procedure(payload: &Value) -> Option<&str> {
+    if payload.get("jsonrpc").is_some()
+        && let Some(method) = payload["method"].as_str()
+    {
+        return Some(method);
+    }
     // A GraphQL document has braces, unlike a search term in a field of the same name.
-    method.or_else(|| payload["query"].as_str().filter(|document| document.contains('{')))
+    payload["query"].as_str().filter(|document| document.contains('{'))
 }
 
-/// A body without its compression, if that can be removed.
-fn decoded(headers: &HeaderMap, body: &Bytes) -> Bytes {
-    encoding::decode(headers, body).unwrap_or_else(|| body.clone())
+/// The procedure of an AWS or SOAP request, which those protocols call its action.
+fn aws_or_soap_action<'a>(headers: &'a HeaderMap, payload: &'a Value, query: &'a Value) -> Option<&'a str> {
+    action_in_header(headers).or_else(|| action_in_fields(payload)).or_else(|| action_in_fields(query))
 }
 
-/// The operation of a request in AWS's JSON or query protocol, or in SOAP, which put all operations on one route.
-fn action<'a>(headers: &'a HeaderMap, payload: &'a Value, query: &'a Value) -> Option<&'a str> {
-    // AWS's query protocol sends `Version` with `Action`. Alone, `Action` may be an ordinary field.
-    let in_fields = |fields: &'a Value| fields.get("Version").and(fields["Action"].as_str());
-    header_action(headers).or_else(|| in_fields(payload)).or_else(|| in_fields(query))
+/// AWS's query protocol sends `Version` with `Action`. Alone, `Action` may be an ordinary field.
+fn action_in_fields(fields: &Value) -> Option<&str> {
+    if fields.get("Version").is_some() { fields["Action"].as_str() } else { None }
 }
 
-fn header_action(headers: &HeaderMap) -> Option<&str> {
+fn action_in_header(headers: &HeaderMap) -> Option<&str> {
     ["x-amz-target", "soapaction"].into_iter().find_map(|name| headers.get(name)?.to_str().ok())
 }
 
-/// Drops idempotency keys from a query and sorts the rest, as for the fields of a body.
-fn without_attempt_parameters(route: &str, has_key: bool) -> String {
+/// The route in a form that all attempts at a task share: with a sorted query, and without the parameters that belong
+/// to one attempt. `POST /pay?to=ann&idempotency_key=k1&nonce=7&n=2` becomes `POST /pay?n=2&to=ann`.
+fn normalized_route(route: &str, sent_key: Option<&str>) -> String {
     let Some((path, query)) = route.split_once('?') else { return route.to_owned() };
     let is_argument = |pair: &&str| {
         let name = pair.split('=').next().unwrap_or_default();
-        // Only a key shows that two requests with other signatures or timestamps are the same.
-        let is_per_attempt = has_key && ["signature", "timestamp", "nonce"].contains(&name.to_lowercase().as_str());
+        // Without a key, a new timestamp may be all that tells two tasks apart, so it stays.
+        let is_per_attempt =
+            sent_key.is_some() && ["signature", "timestamp", "nonce"].contains(&name.to_lowercase().as_str());
         !fields::is_key(name) && !is_per_attempt
     };
     let mut pairs: Vec<&str> = query.split('&').filter(is_argument).collect();
@@ -183,77 +204,15 @@ fn without_attempt_parameters(route: &str, has_key: bool) -> String {
     format!("{path}?{}", pairs.join("&"))
 }
 
-/// Reads JSON, a form or the `key_name` element of XML. Anything else is reduced to a fingerprint.
-fn read_payload(body: &[u8], headers: &HeaderMap, key_name: Option<&str>) -> Value {
-    if body.is_empty() {
-        return Value::Null;
-    }
-    if let Some(multipart) = Multipart::read(headers, body) {
-        return read_multipart(&multipart).unwrap_or_else(|| digest(body));
-    }
-    if let Some(json) = payload::parse(body) {
-        return json;
-    }
-
-    let Ok(text) = std::str::from_utf8(body) else { return digest(body) };
-    let is_xml = text.trim_start().starts_with('<');
-    if !is_xml {
-        return read_form(text).unwrap_or_else(|| digest(body));
-    }
-    if let Some(name) = key_name
-        && let Some(key) = xml_element(text, name)
-    {
-        return serde_json::json!({ name: key, "xml": digest(body) });
-    }
-    digest(body)
-}
-
-fn read_form(text: &str) -> Option<Value> {
-    // Base64 may end with `==`, which is no value.
-    let mut form = form::read(text).ok().filter(|form| form.values().any(|value| *value != "" && *value != "="))?;
-    // The reader keeps only the last value of a repeated name, which would make different orders look the same.
-    let pairs: Vec<(&str, &str)> = text.split('&').filter_map(|pair| pair.split_once('=')).collect();
-    for (name, field) in &mut form {
-        let values: Vec<&str> = pairs.iter().filter(|(other, _)| other == name).map(|(_, value)| *value).collect();
-        if values.len() > 1 {
-            *field = values.into();
-        }
-    }
-    Some(form.into())
-}
-
-/// The parts of a multipart body by name. The boundary is random, so it must not affect identity.
-fn read_multipart(multipart: &Multipart<'_>) -> Option<Value> {
-    let mut fields = Map::new();
-    for (index, part) in multipart.parts.iter().enumerate() {
-        let name = part.name.as_deref().filter(|name| !fields.contains_key(*name));
-        let value = match std::str::from_utf8(part.content) {
-            Ok(text) if !part.is_file() => text.trim_end_matches("\r\n").into(),
-            _ => digest(&[part.file_name.as_deref().unwrap_or_default().as_bytes(), part.content].concat()),
-        };
-        fields.insert(name.map_or_else(|| index.to_string(), str::to_owned), value);
-    }
-    (!fields.is_empty()).then(|| fields.into())
-}
-
-/// The text of the first element with this local name.
-fn xml_element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
-    xml.split('<').filter_map(|element| element.split_once('>')).find_map(|(tag, text)| {
-        let local_name = tag.split_whitespace().next()?.rsplit(':').next()?;
-        local_name.eq_ignore_ascii_case(name).then(|| text.trim())
-    })
-}
-
-fn digest(bytes: &[u8]) -> Value {
-    format!("{} bytes, {}", bytes.len(), fingerprint(bytes)).into()
-}
-
-/// A payload that a record can hold. Records are read strictly, so one with a 64-bit integer is stored as a string.
-fn displayable(payload: Value) -> Value {
+/// The payload itself if a saved trace can hold it, and otherwise a string that stands for it.
+fn payload_for_trace(payload: Value) -> Value {
     let text = payload.to_string();
     if text.len() > SHOWN_BYTES_MAX {
         return digest(text.as_bytes());
     }
-    // A record nests the payload two levels deep.
-    if json::from_str::<Value>(&format!("[[{text}]]")).is_ok() { payload } else { text.into() }
+
+    // The parser for saved traces rejects some valid JSON, such as a 64-bit integer or very deep nesting. The brackets
+    // stand for the two levels that surround the payload in the file.
+    let can_be_read_back = json::from_str::<Value>(&format!("[[{text}]]")).is_ok();
+    if can_be_read_back { payload } else { text.into() }
 }

@@ -1,4 +1,4 @@
-//! Released names of the engine's API.
+//! The engine's deprecated API, which is kept for code that was written against earlier releases.
 
 #![expect(deprecated, reason = "the old entry points call each other")]
 
@@ -42,6 +42,7 @@ pub(super) mod aliases {
     pub type Found = LookupResponse;
 }
 
+/// Sets up a run for [`Engine::work_elsewhere`], in which `live` judges the real service without an evidence ledger.
 pub(super) fn with_heuristics(live: Live, is_counted: bool) -> Live {
     live.served_elsewhere(is_counted)
 }

@@ -1,4 +1,9 @@
 //! Warnings and errors that belong to a run rather than to one response.
+//!
+//! This module also counts two sorts of request that the lab does not test:
+//!
+//! - An *invalid* request is one that the lab refuses itself, for example because its body is too large.
+//! - An *unmatched* request is one that `--match` does not select as a write. It passes through without a fault.
 
 use std::time::Duration;
 
@@ -14,12 +19,14 @@ use crate::evidence::Doubt;
 use crate::evidence::secrets::mask_text;
 use crate::http::ApiError;
 
+const REASON_WIDTH_MAX: usize = 200;
+
 #[derive(Default)]
 pub(super) struct Diagnostics {
     invalid: InvalidRequests,
     /// The number of requests that did not match `--match`.
     unmatched: u32,
-    /// How many of those had a method that writes, although the user has not passed `--match`.
+    /// How many of those were a PUT, PATCH or DELETE that was left out only because the user gave no `--match`.
     unmatched_writes: u32,
     error: Option<String>,
     /// Why the client's command could not start. It is also the run's `error`.
@@ -43,7 +50,8 @@ pub struct InvalidRequests {
 impl InvalidRequests {
     pub(crate) fn add(&mut self, requests: u32, why: &str) {
         if requests > 0 {
-            *self = Self { requests: self.requests.saturating_add(requests), why: fit(&Text::new(why), 200, "...") };
+            self.requests = self.requests.saturating_add(requests);
+            self.why = fit(&Text::new(why), REASON_WIDTH_MAX, "...");
         }
     }
 
@@ -108,11 +116,11 @@ impl Engine {
     /// The run's latest error, or else a current problem with the upstream.
     pub fn error(&self) -> Option<String> {
         let Diagnostics { error, connection_error, count_error, .. } = &self.lock().current.diagnostics;
-        [error, count_error, connection_error].into_iter().find_map(Clone::clone)
+        error.as_ref().or(count_error.as_ref()).or(connection_error.as_ref()).cloned()
     }
 
-    /// Lists a request that the lab could not read. In front of a real service, the run can then pass only by
-    /// `--expect`.
+    /// Counts a request that the lab could not read. If it was meant for a real service, it may have been a write, so
+    /// the run can then pass only if `--expect` states the number of effects.
     pub(crate) fn note_refused(&self, why: &str) {
         let mut state = self.lock();
         state.current.diagnostics.invalid.add(1, &mask_text(why));
@@ -123,7 +131,7 @@ impl Engine {
         }
     }
 
-    /// Lists a write that exceeds one of the lab's limits.
+    /// Counts a write that exceeds one of the lab's limits, and tells the ledger that a task may be missing.
     pub(crate) fn drop_write(&self, why: &str) {
         let mut state = self.lock();
         state.current.diagnostics.invalid.add(1, &mask_text(why));
@@ -191,7 +199,7 @@ impl State {
     }
 
     /// Turns the problems that have not cleared into errors.
-    pub(super) fn keep_pending_errors(&mut self) {
+    pub(super) fn record_uncleared_errors(&mut self) {
         if let Some(error) = self.current.diagnostics.connection_error.take() {
             self.record_error(error);
         }
@@ -207,12 +215,14 @@ impl State {
     /// A scenario file that states no latency has the simulator's default, which its author may not expect.
     pub(super) fn latency_warning(&self) -> Option<String> {
         let latency = self.setup.scenario.network.latency;
+        if latency.as_ms() == 0 {
+            return None;
+        }
         let consequence = match self.current.abandoned_within_latency {
             Some(_) => ", and the client stopped waiting within that round trip",
             None => "",
         };
-        (latency.as_ms() > 0)
-            .then(|| format!("The scenario's network.latency adds {} each way{consequence}.", latency.human()))
+        Some(format!("The scenario's network.latency adds {} each way{consequence}.", latency.human()))
     }
 
     pub(super) fn unmatched_writes_warning(&self) -> Option<String> {
@@ -226,12 +236,16 @@ impl State {
 
     pub(super) fn unmatched_warning(&self) -> Option<String> {
         let unmatched = self.current.diagnostics.unmatched;
-        let reason = match (self.has_default_match, self.is_any_path) {
-            (true, true) => "none was a POST or a PATCH",
-            (true, false) => "none was a POST",
-            (false, _) => "none matched --match",
+        if unmatched == 0 || self.live.calls() > 0 {
+            return None;
+        }
+        let reason = if !self.has_default_match {
+            "none matched --match"
+        } else if self.is_any_path {
+            "none was a POST or a PATCH"
+        } else {
+            "none was a POST"
         };
-        (unmatched > 0 && self.live.calls() == 0)
-            .then(|| format!("Nothing was tested: {} passed through, and {reason}.", counted(unmatched, "request")))
+        Some(format!("Nothing was tested: {} passed through, and {reason}.", counted(unmatched, "request")))
     }
 }

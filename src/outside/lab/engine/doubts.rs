@@ -7,39 +7,30 @@ use crate::evidence::Doubt;
 use crate::lab::config::options::Options;
 
 pub(super) fn doubt_warning(doubt: Doubt, options: &Options) -> String {
-    reworded(doubt, options).map_or_else(|| doubt.to_string(), str::to_owned)
-}
-
-fn reworded(doubt: Doubt, options: &Options) -> Option<&'static str> {
-    let (is_passed, text) = match doubt {
-        Doubt::Unsettled => (
-            options.settle.is_some(),
+    let warning = match doubt {
+        Doubt::Unsettled if options.settle.is_some() => {
             "The service accepted a request, but its effect has not been counted. Raise --settle to the longest time \
-             that its worker needs.",
-        ),
-        Doubt::CountIncomplete => (
-            options.settle.is_some(),
-            "The responses report more writes than were counted. Check that --count covers every row; if the service \
-             writes in the background, raise --settle.",
-        ),
-        Doubt::UncountedWrite => (
-            options.states_match,
-            "A write that never changed the count may have been lost or repeated. Widen the count to cover it, or narrow \
-             --match to exclude it.",
-        ),
-        Doubt::IdenticalTasks => (
-            options.key.is_some(),
-            "The total is as expected, but one task may have taken effect twice while another is missing. Change --key \
-             to a field that tells the tasks apart, or run one task at a time.",
-        ),
-        Doubt::Attribution => {
-            (options.expect.is_some(), "A counted effect may belong to either of two tasks. Run one task at a time.")
+             that its worker needs."
         }
-        Doubt::Refused => (
-            options.expect.is_some(),
-            "The lab refused a write itself, so a task may be missing. Send a request that it can take.",
-        ),
-        _ => return None,
+        Doubt::CountIncomplete if options.settle.is_some() => {
+            "The responses report more writes than were counted. Check that --count covers every row; if the service \
+             writes in the background, raise --settle."
+        }
+        Doubt::UncountedWrite if options.states_match => {
+            "A write that never changed the count may have been lost or repeated. Widen the count to cover it, or narrow \
+             --match to exclude it."
+        }
+        Doubt::IdenticalTasks if options.key.is_some() => {
+            "The total is as expected, but one task may have taken effect twice while another is missing. Change --key \
+             to a field that tells the tasks apart, or run one task at a time."
+        }
+        Doubt::Attribution if options.expect.is_some() => {
+            "A counted effect may belong to either of two tasks. Run one task at a time."
+        }
+        Doubt::Refused if options.expect.is_some() => {
+            "The lab refused a write itself, so a task may be missing. Send a request that it can take."
+        }
+        _ => return doubt.to_string(),
     };
-    is_passed.then_some(text)
+    warning.to_owned()
 }

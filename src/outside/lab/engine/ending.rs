@@ -60,49 +60,56 @@ impl Engine {
             None => drop(done),
         }
 
-        let limit = || {
-            let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.lag);
-            settle_limit(self.options().settle.unwrap_or(LONG_QUIET).max(lag * 2)) + LAND_TIMEOUT
-        };
-        if !self.wait_until(limit, || finished.try_recv() != Err(TryRecvError::Empty)) {
+        let has_finished =
+            self.wait_until(|| self.final_count_timeout(), || finished.try_recv() != Err(TryRecvError::Empty));
+        if !has_finished {
             self.update_run(run, |state| state.record_fatal_error("the final count did not finish".to_owned()));
         }
     }
 
-    /// Lands and counts what is in flight. Returns the time up to which remaining events may be fast-forwarded.
+    /// A count is final once it has stayed unchanged for a *quiet period*. That period grows with the lag, which is the
+    /// longest time that an effect has taken to appear in the count. So this timeout can grow during the wait.
+    fn final_count_timeout(&self) -> Duration {
+        let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.lag);
+        let quiet_period_max = self.options().settle.unwrap_or(LONG_QUIET).max(lag * 2);
+        settle_limit(quiet_period_max) + LAND_TIMEOUT
+    }
+
+    /// Lands and counts what is in flight. Returns the time up to which remaining events may be fast-forwarded, or
+    /// `None` as soon as `run` is no longer the current run.
     fn drain(&self, run: u32) -> Option<Time> {
         let horizon = self.update_run(run, |state| state.live.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
         loop {
             if is_real_time {
-                while self.update_run(run, |state| state.awaits_request(horizon))? {
+                while self.update_run(run, |state| state.poll_delayed_request(horizon))? {
                     std::thread::sleep(POLL_INTERVAL);
                 }
             } else {
                 self.update_run(run, |state| state.fast_forward(horizon))?;
             }
+
+            let has_responded = self.await_responses(run);
+            if !has_responded {
+                break;
+            }
             // A fault can imitate a queue that delivers a request again when its lease expires. That may happen during
             // the wait for responses, so check for due requests once more.
-            if !self.await_responses(run) || !self.update_run(run, |state| state.awaits_request(horizon))? {
+            let is_request_due = self.update_run(run, |state| state.poll_delayed_request(horizon))?;
+            if !is_request_due {
                 break;
             }
         }
 
         self.count_upstream();
         self.update_run(run, |state| {
-            state.keep_pending_errors();
-            if !is_real_time {
-                return horizon.max(state.live.now());
+            state.record_uncleared_errors();
+            if is_real_time {
+                state.mark_unknown_if_undelivered(horizon);
+                state.live.now()
+            } else {
+                horizon.max(state.live.now())
             }
-            if let Some(due) = state.live.last_request_due() {
-                let remedy = if due > horizon { "Raise the scenario's horizon" } else { "Let the lab wait" };
-                let verb = if (state.setup.time_scale - 1.0).abs() < f64::EPSILON { "pass" } else { "lower" };
-                state.live.warn(&format!(
-                    "A delayed request was never delivered, so its effect is unknown. {remedy}, or {verb} --time-scale."
-                ));
-                state.live.mark_unknown();
-            }
-            state.live.now()
         })
     }
 
@@ -137,10 +144,22 @@ impl Engine {
 
 impl State {
     /// Whether a request is due within the horizon and worth waiting for. Updates the countdown.
-    fn awaits_request(&mut self, horizon: Time) -> bool {
+    fn poll_delayed_request(&mut self, horizon: Time) -> bool {
         let may_wait = !self.is_interrupted && self.live.next_wake().is_some_and(|next| next <= horizon);
         self.current.awaited_arrival = if may_wait { self.live.last_request_due() } else { None };
         self.current.awaited_arrival.is_some()
+    }
+
+    /// A delayed request that never reached the upstream might have caused a duplicate.
+    fn mark_unknown_if_undelivered(&mut self, horizon: Time) {
+        let Some(due) = self.live.last_request_due() else { return };
+        let remedy = if due > horizon { "Raise the scenario's horizon" } else { "Let the lab wait" };
+        let has_default_time_scale = (self.setup.time_scale - 1.0).abs() < f64::EPSILON;
+        let verb = if has_default_time_scale { "pass" } else { "lower" };
+        self.live.warn(&format!(
+            "A delayed request was never delivered, so its effect is unknown. {remedy}, or {verb} --time-scale."
+        ));
+        self.live.mark_unknown();
     }
 
     /// Skips the clock ahead to deliver delayed requests now. The mock runs on this clock, so it behaves as after the
@@ -148,11 +167,12 @@ impl State {
     fn fast_forward(&mut self, horizon: Time) {
         let now = self.live.now();
         if let Some(due) = self.live.last_request_due().filter(|due| *due <= horizon) {
-            self.live.warn(&if self.upstream.is_some() {
+            let warning = if self.upstream.is_some() {
                 format!("A request logged at {due} was really delivered at {now}, so the full delay was not tested.")
             } else {
                 "The mock's clock skipped ahead to deliver a delayed request.".to_owned()
-            });
+            };
+            self.live.warn(&warning);
         }
         self.live.land(horizon);
     }

@@ -1,23 +1,28 @@
-//! Judges a run, and writes the judgement into its trace so that a record gives the same verdict.
+//! Judges a run, in these steps:
 //!
-//! The ledger gives an [`Assessment`]: the verdict by the number of effects. A [`Judgement`] adds what only the lab
-//! knows, such as whether the fault hit a write, and the warnings for the user.
+//! 1. `Evidence::judge` asks the ledger for its [`Assessment`], the verdict by the number of effects, and starts a
+//!    [`Judgement`] from it.
+//! 2. `State::with_lab_facts` adds what only the lab knows, such as whether the fault hit a write.
+//! 3. If the run is ending, `State::conclude` also writes the result into the *trace*, the run's list of events, so
+//!    that a saved trace does not contradict the report.
+//!
+//! A *call* is one write request. `Live`, the simulator, numbers calls from 1, and the ledger from 0.
+
+mod warnings;
 
 use std::collections::HashSet;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use retryscope_core::model::contract::Retention;
-use retryscope_core::model::fault::ServiceOutcome;
-use retryscope_core::model::number::counted;
 use retryscope_core::model::text::{capital, fit};
-use retryscope_core::model::{SimDuration, Text, Time};
-use retryscope_core::sim::live::{FaultSchedule, Live};
+use retryscope_core::model::{Text, Time};
+use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{Refusal, Report, Verdict};
 
+pub(in crate::lab) use self::warnings::{NEVER_RETRIED, TRY_RESET};
+use self::warnings::{REPEAT_EXPECTED, hidden_duplicate_warning, ledger_warnings, untested_warning};
 use super::at_most_once::Violation;
 use super::attempts::Attempts;
-use super::doubts::doubt_warning;
 use super::key::{KeyPlace, KeyPlaces};
 use super::reach::{Baseline, Shortfall};
 use super::repeats::{RepeatedEffect, Repeats};
@@ -27,17 +32,10 @@ use super::{Engine, Setup};
 use crate::evidence::{Assessment, Expectation, Ledger};
 use crate::lab::config::options::Options;
 
-/// How many tasks a warning names.
-const TASKS_SHOWN: usize = 5;
+/// How much of a call's arguments a warning shows.
+const ARGUMENTS_WIDTH_MAX: usize = 60;
 
-const DUPLICATE_NOT_SHOWN: &str = "The events do not show which task took effect twice.";
-const REPEAT_EXPECTED: &str = "The events mark an identical request as a duplicate, but --expect allows for it.";
-const SEVERAL_KINDS: &str = "Without a count, every kind of request is taken for a write, and gets the fault once.";
-pub(in crate::lab) const TRY_RESET: &str = "The client did not resend after a timeout. Many clients resend only after a \
-    connection reset, which --lost reset tests.";
-pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The lab's URL starts with http://, so retries \
-    that are configured only for https:// do not apply here. Check that the client has none.";
-
+/// The ledger of one run, and the judgement that it led to.
 #[derive(Default)]
 pub(super) struct Evidence {
     pub ledger: Ledger,
@@ -51,61 +49,70 @@ pub(super) struct Evidence {
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(crate) struct Judgement {
+    // The result.
     pub assessment: Assessment,
+    pub expectation: Option<Expectation>,
     pub warnings: Vec<String>,
+    /// The effects that explain a duplicate, if they are known.
+    pub repeated_effect: Option<RepeatedEffect>,
+    /// Why `--at-most-once` fails the run. Always `None` without that option.
+    pub violation: Option<Violation>,
+
+    // What the run has tested.
     /// A description of each task that no fault touched. Empty if no fault was configured.
     pub untested: Vec<String>,
     /// A description of each task whose route never changed the count.
     pub uncounted: Vec<String>,
-    /// The effects that explain a duplicate, if they are known.
-    pub repeated_effect: Option<RepeatedEffect>,
-    pub expectation: Option<Expectation>,
-    pub is_mcp: bool,
     /// Why the run tested less than its fault promises, for example because the fault only hit a login.
     pub shortfall: Option<Shortfall>,
-    /// Why `--at-most-once` fails the run. Always `None` without that option.
-    pub violation: Option<Violation>,
-    /// Whether any request passed through because it did not match `--match`.
-    pub has_unmatched_request: bool,
-    /// How long the lab's counting held up a request whose client then gave up.
-    pub count_delay: Option<Duration>,
-    /// Whether requests of several kinds, such as `POST /login` and `POST /orders`, were all taken for writes.
-    pub has_several_kinds: bool,
-    pub has_resent_task: bool,
-    /// Whether the client has received a success for every task.
-    pub is_fully_acknowledged: bool,
-    /// Whether the client's last request was answered with an error.
-    pub has_ended_with_error: bool,
-    /// Whether the client gave up on its last request before the scenario's latency allowed any response.
-    pub has_ended_within_latency: bool,
-    /// Whether a task neither succeeded for the client nor took effect.
-    pub has_abandoned_task: bool,
-    /// Whether the client sent the key of a completed operation with its next one.
-    pub has_stuck_key: bool,
-    /// Whether the mock counted a PUT twice only because its URL has a query.
-    pub has_repeated_put_with_query: bool,
-    /// Whether a retry went to another path.
-    pub has_path_change: bool,
-    /// Whether the client gave up at the first error, which the lab had injected.
-    pub has_stopped_at_injected_error: bool,
-    /// Whether any request repeated a task or followed a failure.
-    pub may_have_retry: bool,
-    /// Whether the client left out a write that it had sent in an earlier run.
-    pub has_skipped_write: bool,
-    /// Whether the client did not report completed, and no run shows that it does so without a fault.
-    pub lacks_fault_free_run: bool,
     /// If this run had no fault, what it shows about the client, such as which requests write.
     pub baseline: Baseline,
+    /// Whether the client reported something other than "completed", and has not been run without a fault.
+    pub lacks_fault_free_run: bool,
+    /// Whether any request passed through because it did not match `--match`.
+    pub has_unmatched_request: bool,
+    /// Whether requests of several kinds, such as `POST /login` and `POST /orders`, were all taken for writes.
+    pub has_several_kinds: bool,
+    /// How long the lab's counting held up a request whose client then gave up.
+    pub count_delay: Option<Duration>,
+    /// The count, if it seems to be stuck at the size of a page, as when `--count` reads a list that shows 100 rows at
+    /// most.
+    pub full_page: Option<u64>,
+
+    // What the client sent.
+    pub is_mcp: bool,
+    pub has_resent_task: bool,
+    /// Whether any request repeated a task or followed a failure.
+    pub may_have_retry: bool,
+    /// `None` if no retry over HTTP was seen.
+    pub retry_body: Option<RetryBody>,
+    /// Whether a retry went to another path.
+    pub has_path_change: bool,
+    /// Whether the client left out a write that it had sent in an earlier run.
+    pub has_skipped_write: bool,
+    /// Whether the mock counted a PUT twice only because its URL has a query.
+    pub has_repeated_put_with_query: bool,
+
+    // The client's keys.
     pub key_places: KeyPlaces,
     /// Where a retry without an idempotency key repeated an ID. It is only a guess that one of these is a key.
     pub repeated_ids: Vec<KeyPlace>,
     /// The latest refusal of a key by the mock's contract.
     pub key_refusal: Option<Refusal>,
-    /// `None` if no retry over HTTP was seen.
-    pub retry_body: Option<RetryBody>,
-    /// The count, if it seems to be stuck at the size of a page, as when `--count` reads a list that shows 100 rows at
-    /// most.
-    pub full_page: Option<u64>,
+    /// Whether the client sent the key of a completed operation with its next one.
+    pub has_stuck_key: bool,
+
+    // How the client ended.
+    /// Whether the client has received a success for every task.
+    pub is_fully_acknowledged: bool,
+    /// Whether a task neither succeeded for the client nor took effect.
+    pub has_abandoned_task: bool,
+    /// Whether the client's last request was answered with an error.
+    pub has_ended_with_error: bool,
+    /// Whether the client gave up on its last request before the scenario's latency allowed any response.
+    pub has_ended_within_latency: bool,
+    /// Whether the client gave up at the first error, which the lab had injected.
+    pub has_stopped_at_injected_error: bool,
 }
 
 impl Judgement {
@@ -114,12 +121,38 @@ impl Judgement {
     }
 
     /// Whether a retry was so unlike its first attempt that the ledger missed it, or took it for another operation.
-    const fn has_stray_retry(&self) -> bool {
+    const fn has_unrecognised_retry(&self) -> bool {
         self.has_defective_retry() || self.has_path_change
     }
 
     fn is_untested(&self) -> bool {
         self.shortfall.is_some_and(Shortfall::is_untested)
+    }
+
+    fn write_to_trace(&self, attempts: &Attempts, live: &mut Live) {
+        let has_defect = matches!(attempts.retry_body(self, live), Some(RetryBody::Defective(_)));
+
+        for warning in &self.warnings {
+            live.warn(warning);
+        }
+        let Assessment { verdict, doubts, missing, .. } = &self.assessment;
+        live.mark_missing(*missing);
+
+        // Explain any disagreement between the verdict and the events.
+        let is_duplicate = *verdict == Some(Verdict::Duplicate);
+        let events_show_duplicate = live.charged_each().iter().any(|charges| *charges > 1);
+        if is_duplicate && !events_show_duplicate {
+            live.warn(&hidden_duplicate_warning(self.repeated_effect.as_ref()));
+        } else if events_show_duplicate && *verdict == Some(Verdict::ExactlyOnce) {
+            live.warn(REPEAT_EXPECTED);
+        }
+
+        // If the events do not show why the run failed, the trace must not read as a pass.
+        let hides_duplicate = is_duplicate && (!events_show_duplicate || live.dropped_events() > 0);
+        let hides_defect = has_defect && *verdict == Some(Verdict::ExactlyOnce);
+        if !doubts.is_empty() || hides_duplicate || hides_defect {
+            live.mark_unknown();
+        }
     }
 
     fn drop_untested_warning(&mut self, setup: &Setup, options: &Options) {
@@ -157,7 +190,7 @@ impl Engine {
     /// Sets the current run's expectation, unless the user has stated one.
     pub(in crate::lab) fn expect_by_default(&self, expectation: Expectation) {
         if self.options().expect.is_none() {
-            self.lock().expect(Some(expectation));
+            self.lock().set_expectation(Some(expectation));
         }
     }
 }
@@ -176,30 +209,11 @@ impl State {
         let Some(evidence) = &mut self.evidence else { return self.live.finish(horizon) };
         self.live.finish_with(horizon, |live| {
             let judgement = evidence.judge(live, &self.current.attempts, &self.setup, options);
-            let has_defect =
-                matches!(self.current.attempts.retry_body(&judgement, live), Some(RetryBody::Defective(_)));
-
-            for warning in &judgement.warnings {
-                live.warn(warning);
-            }
-            let Assessment { verdict, doubts, missing, .. } = &judgement.assessment;
-            live.mark_missing(*missing);
-            let is_duplicate = *verdict == Some(Verdict::Duplicate);
-            let shows_duplicate = live.charged_each().iter().any(|charges| *charges > 1);
-            if is_duplicate && !shows_duplicate {
-                live.warn(&hidden_duplicate_warning(judgement.repeated_effect.as_ref()));
-            } else if shows_duplicate && *verdict == Some(Verdict::ExactlyOnce) {
-                live.warn(REPEAT_EXPECTED);
-            }
-
-            // A trace that lacks the duplicate must not read as a pass.
-            let hides_duplicate = is_duplicate && (!shows_duplicate || live.dropped_events() > 0);
-            let hides_defect = has_defect && *verdict == Some(Verdict::ExactlyOnce);
-            if !doubts.is_empty() || hides_duplicate || hides_defect {
-                live.mark_unknown();
-            }
+            judgement.write_to_trace(&self.current.attempts, live);
             evidence.conclusion = Some(judgement);
         });
+
+        // `warn` skips the warnings that the trace already has.
         if let Some(judgement) = evidence.conclusion.clone() {
             for warning in self.with_lab_facts(judgement, options).warnings {
                 self.live.warn(&warning);
@@ -215,14 +229,14 @@ impl State {
         judgement.has_path_change = self.current.attempts.path_change.is_some();
         judgement.has_skipped_write = self.has_skipped_write();
         judgement.has_unmatched_request = self.has_unmatched_request();
-        judgement.has_several_kinds = !judgement.has_stray_retry() && self.current.undeclared_kinds.len() > 1;
+        judgement.has_several_kinds = !judgement.has_unrecognised_retry() && self.current.undeclared_kinds.len() > 1;
 
         // How the client ended.
         let is_last = |call: u32| call as usize == self.live.calls();
         judgement.has_ended_with_error = self.current.last_error_call.is_some_and(is_last);
         judgement.has_ended_within_latency = self.current.abandoned_within_latency.is_some_and(is_last);
         judgement.has_stopped_at_injected_error =
-            !judgement.is_mcp && !judgement.has_stray_retry() && self.stopped_at_injected_error();
+            !judgement.is_mcp && !judgement.has_unrecognised_retry() && self.stopped_at_injected_error();
         judgement.count_delay = self.current.diagnostics.count_delay;
 
         // What the run has tested.
@@ -243,53 +257,25 @@ impl State {
             };
         }
 
+        // The ledger may take a retry on another path for a task of its own, which no fault touched.
         if judgement.has_path_change {
             judgement.drop_untested_warning(&self.setup, options);
         }
         let warnings = self.lab_warnings(&judgement, options);
         judgement.warnings.extend(warnings);
-        self.with_requests(judgement, options)
-    }
-
-    fn lab_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
-        let mut warnings = Vec::new();
-        warnings.extend(self.unmatched_writes_warning());
-        warnings.extend(self.latency_warning());
-        if let Some(shortfall) = judgement.shortfall {
-            warnings.push(format!("{}.", capital(&shortfall.reason())));
-        }
-        if let Some(violation) = judgement.violation {
-            warnings.push(format!("Failed --at-most-once: {}.", violation.reason()));
-        }
-        if let Some(delay) = judgement.count_delay {
-            let delay = SimDuration::ms(u64::try_from(delay.as_millis()).unwrap_or(u64::MAX)).human();
-            warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
-        }
-
-        let has_retried = judgement.has_resent_task || judgement.has_stray_retry();
-        // A client that ignores a timeout may still resend after a reset, which this run has not tested.
-        if self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none() {
-            warnings.push(TRY_RESET.to_owned());
-        }
-        let has_given_up = self.gave_up_at_once() && !judgement.has_stray_retry();
-        if has_given_up && !judgement.is_untested() && !judgement.is_mcp {
-            warnings.push(NEVER_RETRIED.to_owned());
-        }
-        if judgement.has_several_kinds {
-            warnings.push(several_kinds_warning(options));
-        }
-        warnings
+        self.with_key_and_retry_facts(judgement, options)
     }
 
     /// Adds where the keys were, and what a retry has lost.
-    fn with_requests(&self, mut judgement: Judgement, options: &Options) -> Judgement {
+    fn with_key_and_retry_facts(&self, mut judgement: Judgement, options: &Options) -> Judgement {
         judgement.key_places = self.current.key_places.clone();
         judgement.repeated_ids.clone_from(&self.current.attempts.repeated_ids);
         judgement.key_refusal = self.current.key_refusal;
         judgement.warnings.extend(judgement.key_places.misplacement(judgement.is_mcp));
         judgement.warnings.extend(self.unused_key_option_warning(options));
         if options.any_path.is_some() && self.live.replays() > 0 {
-            let places = judgement.key_places.describe(false).join(" and ");
+            let is_mcp = false;
+            let places = judgement.key_places.describe(is_mcp).join(" and ");
             judgement.warnings.push(format!(
                 "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
             ));
@@ -306,14 +292,6 @@ impl State {
             }
         }
         judgement
-    }
-
-    /// `--key` has an effect if it names a task, or the place of an idempotency key that counted.
-    fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
-        let name = options.key.as_ref()?;
-        let is_used = self.evidence.as_ref()?.ledger.has_named_task() || self.current.key_places.has_place_named(name);
-        (self.live.calls() > 0 && !is_used)
-            .then(|| format!("No request had a header or field named {name:?}, so --key had no effect."))
     }
 }
 
@@ -350,25 +328,30 @@ impl Evidence {
         let repeats = Repeats::find(&self.ledger, &assessment, live);
         let mut judgement = Judgement {
             assessment,
+            repeated_effect: repeats.example,
+            expectation,
+            has_resent_task: self.ledger.has_resent_task(),
+            is_fully_acknowledged: self.ledger.is_fully_acknowledged(),
+            may_have_retry: self.ledger.may_have_retry(),
+            has_abandoned_task: self.ledger.has_abandoned_task(),
+            has_stuck_key: self.ledger.has_stuck_key(),
+            full_page: self.ledger.full_page(),
+
+            // These are filled in below.
             warnings: Vec::new(),
             untested: Vec::new(),
             uncounted: Vec::new(),
-            repeated_effect: repeats.example,
-            expectation,
+
+            // `State::with_lab_facts` fills in the rest.
             is_mcp: false,
             shortfall: None,
             violation: None,
             has_unmatched_request: false,
             count_delay: None,
             has_several_kinds: false,
-            has_resent_task: self.ledger.has_resent_task(),
-            is_fully_acknowledged: self.ledger.is_fully_acknowledged(),
             has_ended_with_error: false,
             has_ended_within_latency: false,
             repeated_ids: Vec::new(),
-            may_have_retry: self.ledger.may_have_retry(),
-            has_abandoned_task: self.ledger.has_abandoned_task(),
-            has_stuck_key: self.ledger.has_stuck_key(),
             has_repeated_put_with_query: false,
             has_path_change: false,
             has_stopped_at_injected_error: false,
@@ -378,7 +361,6 @@ impl Evidence {
             key_places: KeyPlaces::default(),
             key_refusal: None,
             retry_body: None,
-            full_page: self.ledger.full_page(),
         };
 
         // List each request at most once. A retry is no task, so it is not listed as untested. A task that is both
@@ -397,17 +379,7 @@ impl Evidence {
     }
 }
 
-fn ledger_warnings(judgement: &Judgement, live: &Live, setup: &Setup, options: &Options) -> Vec<String> {
-    let Judgement { assessment, untested, uncounted, .. } = judgement;
-    let mut warnings: Vec<String> = assessment.doubts.iter().map(|doubt| doubt_warning(*doubt, options)).collect();
-    warnings.extend(list(uncounted).map(|requests| format!("Not counted: {requests}.")));
-    warnings.extend(assessment.remarks.iter().map(ToString::to_string));
-    warnings.extend(untested_warning(untested, setup, options));
-    warnings.extend(time_scale_warning(live, setup));
-    warnings.extend(imitation_warning(live));
-    warnings
-}
-
+/// Only a mock has a contract that the lab knows.
 fn is_mock(live: &Live) -> bool {
     live.trace().knows_contract()
 }
@@ -416,59 +388,7 @@ fn is_mock(live: &Live) -> bool {
 fn describe_calls(live: &Live, indices: &[usize]) -> Vec<String> {
     let describe = |call: usize| {
         let arguments = live.trace().scenario().task.effect().shown(live.call_args(call)).join(" ");
-        format!("request {call} ({})", fit(&Text::new(&arguments), 60, "..."))
+        format!("request {call} ({})", fit(&Text::new(&arguments), ARGUMENTS_WIDTH_MAX, "..."))
     };
     indices.iter().map(|index| describe(index + 1)).collect()
-}
-
-/// The first few descriptions, if there are any.
-fn list(descriptions: &[String]) -> Option<String> {
-    let shown = descriptions.chunks(TASKS_SHOWN).next()?.join(", ");
-    Some(if descriptions.len() > TASKS_SHOWN { shown + " and more (--format json lists all)" } else { shown })
-}
-
-fn hidden_duplicate_warning(repeat: Option<&RepeatedEffect>) -> String {
-    let Some(RepeatedEffect { first, second, .. }) = repeat else { return DUPLICATE_NOT_SHOWN.to_owned() };
-    format!("Request {} is probably a retry of request {}, and both took effect.", second.call, first.call)
-}
-
-fn several_kinds_warning(options: &Options) -> String {
-    let remedy = if options.states_match { "narrow --match to the write" } else { "select the write with --match" };
-    format!("{SEVERAL_KINDS} If one is a login or a query, {remedy}.")
-}
-
-fn untested_warning(untested: &[String], setup: &Setup, options: &Options) -> Option<String> {
-    let shown = list(untested)?;
-    let tasks = counted(untested.len(), "task");
-    let remedy = match (setup.when == FaultSchedule::AsPlanned, options.states_match) {
-        (true, false) => "Use --every, --match or a scenario",
-        (true, true) => "Use --every or a scenario",
-        (false, _) => "Inject the fault more often, or use a scenario,",
-    };
-    Some(format!("No fault touched {tasks}: {shown}. {remedy} to reach each task."))
-}
-
-/// Keys expire in real time, so a shortened delay can hide an expired key.
-fn time_scale_warning(live: &Live, setup: &Setup) -> Option<String> {
-    let delay = live.longest_request_delay();
-    let may_expire = !is_mock(live) || matches!(setup.scenario.contract.retention, Retention::For(_));
-    (setup.time_scale < 1.0 && may_expire && delay > setup.scenario.network.latency).then(|| {
-        format!(
-            "--time-scale shortened the delay to {}. Key expiry after a longer delay was not tested.",
-            delay.human()
-        )
-    })
-}
-
-fn imitation_warning(live: &Live) -> Option<String> {
-    if is_mock(live) {
-        return None;
-    }
-    let plan = &live.trace().scenario().fault.plan;
-    let is_imitated =
-        |call| !plan.outages.is_empty() || plan.call(call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
-    live.faulted_calls().any(is_imitated).then(|| {
-        "The lab only imitated this failure. The service did not fail or crash, so its recovery was not tested."
-            .to_owned()
-    })
 }

@@ -1,12 +1,14 @@
-//! Finds a request's idempotency key.
+//! Finds a request's idempotency key, for the mocks, the proxy and the comparison of retries.
 //!
-//! By default a key counts in any usual header, field or query parameter. A real service reads it from one place. If a
-//! vendor's contract or `--key` names that place, a key anywhere else is *misplaced*, and does not count.
+//! A *place* is a header, a field of the body or a query parameter. A *usual* place has a well-known name for a key,
+//! such as `Idempotency-Key`. A key *counts* if the lab assumes that the service reads it.
 //!
-//! [`KeyRule::find`] is the only function that looks for a key. The mocks, the proxy and the comparison of retries all
-//! use it.
+//! By default, a key counts in any usual place. But if a vendor's contract or `--key` names the place, a key anywhere
+//! else is *misplaced*, and does not count. For example, if the vendor reads the `Idempotency-Key` header, a key in the
+//! body is misplaced.
 //!
-//! For example, if the vendor reads the `Idempotency-Key` header, a key in the body is misplaced.
+//! `--key` has two uses. It can name the place of the key, as in `--key X-Request-Id`, or a field that only tells tasks
+//! apart, as in `--key order_id`.
 
 mod candidates;
 mod places;
@@ -33,7 +35,7 @@ const IDENTIFIER_WORDS: &str = "id number no name";
 /// The places in which a key counts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyRule {
-    /// The usual one comes first. If there is none, every usual place counts.
+    /// If this is empty, every usual place counts. Otherwise the first is the one to recommend for a misplaced key.
     places: Vec<KeyPlace>,
     matching: Matching,
 }
@@ -67,40 +69,46 @@ impl KeyRule {
             return Cow::Borrowed(vendor.rule());
         }
         Cow::Owned(match options.key.as_deref() {
-            Some(name) if options.any_path.is_some() => Self::for_any_path(name, options.states_keyed_contract),
+            Some(name) if options.any_path.is_some() => Self::for_any_path(name, options),
             name => Self::for_service(name),
         })
     }
 
     /// In front of a real service, `--key` names the key's place only if it has the name of an idempotency key.
     pub(crate) fn for_service(key_name: Option<&str>) -> Self {
-        let name = key_name.filter(|name| fields::is_key(name));
-        name.map_or_else(Self::default, |name| Self::named(name, Matching::AnyDepth))
-    }
-
-    /// The rule for the mock of `--any-path`. With `--key order`, every retry repeats that field, so deduplicating by
-    /// it would pass a client that sends no idempotency key. The mock does so only with `--contract keyed`.
-    fn for_any_path(name: &str, states_keyed_contract: bool) -> Self {
-        match (names_only_task(name), states_keyed_contract) {
-            (false, _) => Self::named(name, Matching::Path),
-            (true, true) => Self::named(name, Matching::LastResort),
-            (true, false) => Self::default(),
+        match key_name {
+            Some(name) if fields::is_key(name) => Self::named(name, Matching::AnyDepth),
+            _ => Self::default(),
         }
     }
 
-    fn named(name: &str, matching: Matching) -> Self {
-        // `X-Request-Id` looks like a header, but `meta.request-id` is a path to a field.
-        let is_header = name.contains('-') && !name.contains(['.', '[', '/']);
-        // An SDK may put a usual header's own name into the body, where no service reads it.
-        let kinds: &[fn(String) -> KeyPlace] = match (is_header, fields::is_key(name)) {
-            (true, true) => &[KeyPlace::Header],
-            (true, false) => &[KeyPlace::Header, KeyPlace::Query, KeyPlace::Field],
-            (false, _) => &[KeyPlace::Field, KeyPlace::Query, KeyPlace::Header],
-        };
-        Self { places: kinds.iter().map(|kind| kind(name.to_owned())).collect(), matching }
+    /// The rule for the mock of `--any-path`, which stands in for any API, if the user has passed `--key name`.
+    fn for_any_path(name: &str, options: &Options) -> Self {
+        if !names_only_task(name) {
+            return Self::named(name, Matching::Path);
+        }
+        // Every retry repeats a field such as `order_id`, so deduplicating by it would pass a client that sends no
+        // idempotency key. The mock does so only if the user has asked for it with `--contract keyed`.
+        if options.states_keyed_contract { Self::named(name, Matching::LastResort) } else { Self::default() }
     }
 
-    /// The key that counts, or else any other.
+    fn named(name: &str, matching: Matching) -> Self {
+        use KeyPlace::{Field, Header, Query};
+
+        // `X-Request-Id` looks like a header, but `meta.request-id` is a path to a field.
+        let looks_like_header = name.contains('-') && !name.contains(['.', '[', '/']);
+        let places = if !looks_like_header {
+            vec![Field(name.into()), Query(name.into()), Header(name.into())]
+        } else if fields::is_key(name) {
+            // An SDK may put `Idempotency-Key` into the body, where no service reads it.
+            vec![Header(name.into())]
+        } else {
+            vec![Header(name.into()), Query(name.into()), Field(name.into())]
+        };
+        Self { places, matching }
+    }
+
+    /// The key that counts, or else a misplaced one.
     pub(crate) fn find(&self, request: KeySources<'_>) -> Option<FoundKey> {
         let read_named_places = |matching| self.places.iter().find_map(|place| request.read(place, matching));
         if self.matching == Matching::LastResort {
@@ -127,6 +135,7 @@ impl FoundKey {
 /// Whether the value of `--key` names a business record or a credential, and no place for an idempotency key.
 fn names_only_task(name: &str) -> bool {
     let words = words::split(name);
+    // The noun of `customer_order_id` is `order`. In `name` alone, it is `name` itself.
     let noun = words.iter().rfind(|word| !words::lists(IDENTIFIER_WORDS, word)).or(words.last());
     fields::identifies_caller(name) || noun.is_some_and(|noun| words::lists(TASK_NOUNS, noun))
 }

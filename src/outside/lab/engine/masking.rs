@@ -1,7 +1,11 @@
-//! Keeps the client's secrets out of the trace, from which every screen, record and report is made.
+//! Keeps the client's secrets out of the trace, which is the list of events behind every screen, saved file and report.
 //!
-//! A call is masked as it enters the run. That changes no verdict: tasks are identified from the original request, and
-//! the mock, which compares the masked arguments under a key, sees equal masks exactly for equal secrets.
+//! A write request (a *call*) is masked as it enters the run. For example, the value of a `password` field is replaced
+//! with a placeholder. That changes no verdict:
+//!
+//! - Tasks are identified from the original request.
+//! - The mock checks that a repeated key comes with the same arguments. It sees only the masks, but two masks are equal
+//!   exactly if their secrets are.
 
 use std::collections::HashMap;
 
@@ -32,15 +36,17 @@ impl Secrets {
         let mut args = call.args.to_value();
         // Attempts with one key must be masked alike, even if a value becomes known as a secret between two of them.
         // Otherwise the mock would take an identical retry for a changed request.
-        let subject = call.key.as_ref().map(Fingerprint::of);
-        let has_secret = self.masker.mask_next(subject, |pass| {
+        let key_fingerprint = call.key.as_ref().map(Fingerprint::of);
+        let has_secret = self.masker.mask_next(key_fingerprint, |visitor| {
             match &mut call.key {
-                Some(key) if call.is_key_secret => pass.secret(key),
-                Some(key) => pass.key(key),
+                // With `--key Authorization`, the whole key is a secret. In any other key, only known secrets are.
+                Some(key) if call.is_key_secret => visitor.secret(key),
+                Some(key) => visitor.key(key),
                 None => {}
             }
-            pass.value(&mut args);
-            call.credentials.iter().for_each(|credential| pass.hidden_credential(credential));
+            visitor.value(&mut args);
+            // The trace has no headers, but the arguments may repeat a credential from one.
+            call.credentials.iter().for_each(|credential| visitor.hidden_credential(credential));
         });
         if has_secret {
             call.key = call.key.as_deref().map(truncate_key);
@@ -54,7 +60,8 @@ impl Secrets {
             return Ok(());
         }
         let mut args = call.args.to_value();
-        if !self.masker.mask(|pass| pass.value(&mut args)) {
+        let has_secret = self.masker.mask(|visitor| visitor.value(&mut args));
+        if !has_secret {
             return Ok(());
         }
 
@@ -86,7 +93,9 @@ impl Secrets {
 fn with_ledger_fields(masked: Value, original: &Args) -> Args {
     let Value::Object(mut fields) = masked else { unreachable!("masking keeps an object") };
     for name in LEDGER_FIELDS {
-        fields.extend(original.map().get(name).map(|value| (name.to_owned(), value.clone())));
+        if let Some(value) = original.map().get(name) {
+            fields.insert(name.to_owned(), value.clone());
+        }
     }
     Args::new(fields).expect("the validated fields are unchanged")
 }

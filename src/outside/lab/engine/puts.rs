@@ -21,6 +21,7 @@ const OVERWRITE_ASSUMED: &str = "The mock took a PUT that repeated another's URL
 /// What a request does to its URL.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum UrlWrite {
+    /// Changes the resource at the URL. Its `content` is set only for a PUT, which replaces the whole resource.
     Resource(ResourceWrite),
     /// Has the fingerprint of the URL and the body.
     PutWithQuery(Fingerprint),
@@ -33,8 +34,9 @@ impl UrlWrite {
             return Self::Resource(ResourceWrite { resource, content: None });
         }
 
-        // A compressed body may hold the time of its compression. Two pieces of one file may have the same bytes.
+        // Compare decompressed bodies, because a compressed one may hold the time of its compression.
         let decoded = encoding::decode(&head.headers, body);
+        // Two pieces of one file may have the same bytes, so the range is part of the content.
         let content = Fingerprint::of((decoded.as_ref().unwrap_or(body), head.headers.get(CONTENT_RANGE)));
         match head.uri.query() {
             None | Some("") => Self::Resource(ResourceWrite { resource, content: Some(content.bits()) }),

@@ -1,5 +1,14 @@
-//! Whether a run tested anything: the client must work without a fault, the fault must hit a write, and a delay must be
-//! longer than the client's timeout.
+//! Decides whether a run tested anything. A *shortfall* is a reason why it tested less than its fault promises.
+//!
+//! One effect proves little unless all of these hold:
+//!
+//! - The client works without a fault. The *baseline* is an earlier run that shows whether it does.
+//! - The fault hit a write, and not just a login that came before it.
+//! - A delay was longer than the client's timeout. A client that waits 120 s *outlasts* a delay of 90 s, and never
+//!   retries.
+//!
+//! A *call* is a request that the lab takes for a write. `Live`, the simulator, numbers calls from 1, and the ledger
+//! from 0. The mock of `--any-path` stands in for any API, so it cannot tell a login from a write.
 
 use std::collections::HashSet;
 
@@ -34,7 +43,7 @@ pub(crate) enum Shortfall {
     WriteNotIdentified,
     /// No request met the fault.
     NotInjected,
-    /// The fault hit this request first, and no write that took effect.
+    /// The fault hit no write that took effect. `request` is the number of the first call that it did hit.
     MissedWrite { request: u32 },
     /// The delay of this length ended before the client gave up, so it never retried.
     DelayOutlasted(SimDuration),
@@ -75,10 +84,15 @@ impl State {
     /// A client that fails by itself may never have reached its write, and a login may have been counted instead.
     fn client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
         let has_sent_request = self.live.calls() > 0 || (self.is_any_path && self.has_unmatched_request());
-        // A run that could pass needs this reason to fail, and under `--any-path` the mock's response may be the cause.
-        // Any other run fails by its verdict, which says more.
-        let needs_reason = assessment.verdict == Some(Verdict::ExactlyOnce) || self.is_any_path || options.at_most_once;
-        if !self.has_client_failed() || !has_sent_request || !needs_reason {
+        if !self.has_client_failed() || !has_sent_request {
+            return None;
+        }
+
+        // If the verdict already fails the run, it says more than a shortfall would. The exception is `--any-path`,
+        // because the mock's made-up response may be what made the client fail.
+        let is_exactly_once = assessment.verdict == Some(Verdict::ExactlyOnce);
+        let could_pass = is_exactly_once || options.at_most_once;
+        if !could_pass && !self.is_any_path {
             return None;
         }
 
@@ -89,18 +103,19 @@ impl State {
             return baseline.has_client_failed.then_some(Shortfall::FailsWithoutFault);
         }
 
+        // There is no baseline. The remaining rules are for the mock that cannot tell a login from a write.
         if !self.is_any_path {
             return None;
         }
         if self.evidence.as_ref()?.ledger.is_fully_acknowledged() {
             return Some(Shortfall::FailsAfterSuccess);
         }
-        let would_pass = assessment.verdict == Some(Verdict::ExactlyOnce);
         // Unless the user has named the write, the one effect that the mock counted may be a login.
-        (would_pass && options.any_path_writes.is_empty()).then_some(Shortfall::WriteNotIdentified)
+        let is_write_named = !options.any_path_writes.is_empty();
+        if is_exactly_once && !is_write_named { Some(Shortfall::WriteNotIdentified) } else { None }
     }
 
-    /// What this run shows about the client, if it has no fault.
+    /// What this run shows about the client. A run with a fault gives an empty baseline.
     pub(super) fn as_baseline(&self) -> Baseline {
         match &self.evidence {
             Some(evidence) if self.is_fault_free() => Baseline {
@@ -119,8 +134,9 @@ impl State {
     fn fault_shortfall(&self, assessment: &Assessment) -> Option<Shortfall> {
         let live = &self.live;
         let plan = &self.setup.scenario.fault.plan;
-        let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= live.lookups());
-        let Some(request) = live.faulted_calls().next() else {
+        let Some(first_faulted_call) = live.faulted_calls().next() else {
+            // A fault can also be planned for a lookup, such as the second one that the client sends.
+            let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= live.lookups());
             let is_missed = live.calls() > 0 && !plan.is_empty() && !has_hit_lookup;
             return is_missed.then_some(Shortfall::NotInjected);
         };
@@ -130,9 +146,9 @@ impl State {
         // For example, the fault hit a login, whose retry succeeded, and the client then failed without any effect. Any
         // other failure is the fault's doing, and has a verdict of its own.
         let stopped_before_write = has_hit_only_reads && assessment.effective == 0 && self.has_client_failed();
-        let would_pass = assessment.verdict == Some(Verdict::ExactlyOnce);
-        if stopped_before_write || (would_pass && !assessment.has_tested_effect) {
-            return Some(Shortfall::MissedWrite { request });
+        let would_pass_untested = assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_tested_effect;
+        if stopped_before_write || would_pass_untested {
+            return Some(Shortfall::MissedWrite { request: first_faulted_call });
         }
 
         // The fault provoked nothing if every call that it hit was only delayed, and was never resent.
@@ -141,7 +157,8 @@ impl State {
             if ledger.was_resent(call as usize - 1) {
                 return None;
             }
-            longest_delay = longest_delay.max(self.outlasted_delay(call)?);
+            let delay = self.outlasted_delay(call)?;
+            longest_delay = longest_delay.max(delay);
         }
         Some(Shortfall::DelayOutlasted(longest_delay))
     }
@@ -157,8 +174,8 @@ impl State {
         }
         let has_completed = live.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
         let is_request_delayed = live.trace().scenario().fault.plan.call(call).is_some_and(delays_request);
-        (is_request_delayed && has_completed && self.current.has_reported_after_arrivals)
-            .then(|| live.longest_request_delay())
+        let has_completed_after_arrival = has_completed && self.current.has_reported_after_arrivals;
+        if is_request_delayed && has_completed_after_arrival { Some(live.longest_request_delay()) } else { None }
     }
 
     /// Whether the client left out a write that it had sent in an earlier run, as if it remembered the result.
@@ -174,7 +191,8 @@ impl State {
         let (Some(baseline), Some(evidence)) = (&self.current.baseline, &self.evidence) else { return false };
         let kinds: HashSet<Fingerprint> = (0..calls).map(|call| evidence.ledger.kind_of_call(call)).collect();
         // After a request that failed, the client has another reason to stop.
-        evidence.ledger.is_fully_acknowledged() && !self.has_client_failed() && !baseline.write_kinds.is_subset(&kinds)
+        let has_only_successes = evidence.ledger.is_fully_acknowledged() && !self.has_client_failed();
+        has_only_successes && !baseline.write_kinds.is_subset(&kinds)
     }
 
     /// Whether a fault made a request fail, and the client sent nothing after it.
@@ -186,9 +204,9 @@ impl State {
 
     /// Whether the client's last request got an error that the lab had injected, and the client then gave up.
     pub(super) fn stopped_at_injected_error(&self) -> bool {
-        let is_injected = |call: u32| self.live.faulted_calls().any(|faulted| faulted == call);
-        let is_last = |call: u32| call as usize == self.live.calls();
-        self.current.last_error_call.is_some_and(|call| is_last(call) && is_injected(call)) && self.gave_up_at_once()
+        let Some(call) = self.current.last_error_call else { return false };
+        let is_last_call = call as usize == self.live.calls();
+        is_last_call && self.live.faulted_calls().any(|faulted| faulted == call) && self.gave_up_at_once()
     }
 
     /// Whether a response was lost, and the client ended the run by giving up on it.

@@ -1,7 +1,11 @@
-//! Decides which requests of a failed run were repeats, so that its cause and its list of tasks agree with its events.
+//! Finds the write requests (*calls*) of a failed run that repeated an earlier one. The report explains the duplicate
+//! by one of them, and does not list them as tasks of their own.
 //!
-//! A *changed retry* differs so much from its first attempt that it was taken for a new task. If `--expect 1` meets two
-//! tasks with one effect each, such a pair explains the duplicate.
+//! There are two sources:
+//!
+//! - The run's events show two effects for one task.
+//! - The ledger suspects a *changed retry*, which differs so much from its first attempt that it was taken for a new
+//!   task. For example, the user passed `--expect 1`, but two tasks had one effect each.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,45 +36,50 @@ pub(super) struct Repeats {
 
 impl Repeats {
     pub(super) fn find(ledger: &Ledger, assessment: &Assessment, live: &Live) -> Self {
-        let retries = ledger.changed_retries();
+        let changed_retries = ledger.changed_retries();
         match assessment.verdict {
+            // More tasks took effect than the client has, so some of them must be changed retries.
             Some(Verdict::Duplicate) if ledger.has_surplus_task() => {
-                let effective: Vec<_> = retries.filter(|retry| retry.have_both_taken_effect).collect();
+                let effective: Vec<_> = changed_retries.filter(|retry| retry.have_both_taken_effect).collect();
                 Self::of_duplicate(&effective, ledger, live)
             }
             Some(Verdict::Duplicate) => Self::of_duplicate(&[], ledger, live),
-            // The doubt already says that such a request may be a retry or a new task.
+            // The verdict is unknown, and a warning already says that such a request may be a retry or a new task.
             None if assessment.doubts.contains(&Doubt::PossibleRetry) => {
-                Self { calls: retries.map(|retry| retry.retry_call).collect(), example: None }
+                Self { calls: changed_retries.map(|retry| retry.retry_call).collect(), example: None }
             }
             None | Some(Verdict::ExactlyOnce | Verdict::Missing) => Self::default(),
         }
     }
 
-    fn of_duplicate(retries: &[ChangedRetry], ledger: &Ledger, live: &Live) -> Self {
-        let shown = shown_in_events(live);
-        let mut calls: BTreeSet<usize> = retries.iter().map(|retry| retry.retry_call).collect();
-        calls.extend(shown.iter().map(|[_, second]| call_index(second)));
+    fn of_duplicate(changed_retries: &[ChangedRetry], ledger: &Ledger, live: &Live) -> Self {
+        let in_events = repeats_in_events(live);
+        let mut calls: BTreeSet<usize> = changed_retries.iter().map(|retry| retry.retry_call).collect();
+        calls.extend(in_events.iter().map(|[_, second]| call_index(second)));
 
-        // The events attach a surplus effect to the latest task, which need not be the one that it repeats.
-        let pair = retries.first().and_then(|retry| effects_of(*retry, live)).or(shown.first().copied());
-        let example = pair.map(|pair @ [first, second]| RepeatedEffect {
-            first: *first,
-            second: *second,
-            names: ledger.compare_names(pair.map(call_index)),
-            has_same_caller: ledger.have_same_caller(pair.map(call_index)),
+        // Prefer a changed retry as the example. The events attach a surplus effect to the latest task, which need not
+        // be the task that it repeats.
+        let pair = changed_retries.first().and_then(|retry| effects_of(*retry, live)).or(in_events.first().copied());
+        let example = pair.map(|[first, second]| {
+            let both_calls = [call_index(first), call_index(second)];
+            RepeatedEffect {
+                first: *first,
+                second: *second,
+                names: ledger.compare_names(both_calls),
+                has_same_caller: ledger.have_same_caller(both_calls),
+            }
         });
         Self { calls, example }
     }
 }
 
 /// Pairs a task's first effect with each further one. The effects of one delivery, as in a batch, are no repeats.
-fn shown_in_events(live: &Live) -> Vec<[&Entry; 2]> {
+fn repeats_in_events(live: &Live) -> Vec<[&Entry; 2]> {
     let mut first_by_task = BTreeMap::new();
     let mut pairs = Vec::new();
     for entry in live.charges() {
         let first = *first_by_task.entry(entry.task.index()).or_insert(entry);
-        let is_other_delivery = first.call != entry.call || was_copied(live, entry.call);
+        let is_other_delivery = first.call != entry.call || was_redelivered(live, entry.call);
         if first.charge != entry.charge && is_other_delivery {
             pairs.push([first, entry]);
         }
@@ -78,17 +87,18 @@ fn shown_in_events(live: &Live) -> Vec<[&Entry; 2]> {
     pairs
 }
 
-fn was_copied(live: &Live, call: u32) -> bool {
+fn was_redelivered(live: &Live, call: u32) -> bool {
     let fault = live.trace().scenario().fault.plan.call(call);
     fault.is_some_and(|fault| matches!(fault.request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. }))
 }
 
 fn effects_of(retry: ChangedRetry, live: &Live) -> Option<[&Entry; 2]> {
-    let calls = [retry.first_call, retry.retry_call];
-    let [first, second] = calls.map(|call| live.charges().iter().find(|entry| call_index(entry) == call));
-    Some([first?, second?])
+    let first = live.charges().iter().find(|entry| call_index(entry) == retry.first_call)?;
+    let second = live.charges().iter().find(|entry| call_index(entry) == retry.retry_call)?;
+    Some([first, second])
 }
 
+/// An effect numbers its call from 1, and the ledger from 0.
 const fn call_index(entry: &Entry) -> usize {
     entry.call as usize - 1
 }

@@ -1,17 +1,18 @@
-//! The engine's mutable state, and the delivery of responses to waiting clients.
+//! The engine's mutable state, and how a call enters it. `responses` passes the results back to the clients.
 //!
 //! A *call* is one write request. `Live`, the simulator that injects the faults, numbers calls from 1. The `Ledger`,
 //! which decides the verdict, numbers them from 0, hence each `call - 1`.
+
+mod responses;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
-use hyper::StatusCode;
-use retryscope_core::internal::live::{declare_next_write, fail_at_gateway, lost_response};
+use retryscope_core::internal::live::declare_next_write;
 use retryscope_core::model::{AgentId, SimDuration, Time};
-use retryscope_core::sim::live::{Charge, Full, Live, Outgoing};
+use retryscope_core::sim::live::{Charge, Full, Live};
 use retryscope_core::trace::{ChargeId, MessageId, Refusal, Report, Response};
 use tokio::sync::oneshot;
 
@@ -23,17 +24,15 @@ use super::judgement::Evidence;
 use super::key::KeyPlaces;
 use super::masking::Secrets;
 use super::puts::UrlWrite;
-use super::reach::{Baseline, is_delayed};
+use super::reach::Baseline;
 use super::upstream::{Forwarded, LONG_QUIET, UpstreamLink};
-use super::{CallError, CallHooks, ChargeResponse, Dispatch, EVENTS_KEPT, LookupResponse, LossMode, Setup, Ticket};
+use super::{CallError, CallHooks, ChargeResponse, Dispatch, EVENTS_KEPT, LookupResponse, Setup, Ticket};
 use crate::evidence::{Counting, Expectation, Fingerprint, Ledger};
 use crate::http::broken::Breaker;
 use crate::lab::config::faults::{Substitute, substitute, with_overlapping_copies};
 use crate::lab::config::options::Options;
 
-const BROKEN_RESPONSE: &str =
-    "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";
-
+/// The settings and counters that last from run to run, and the current run in `live`, `evidence` and `current`.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct State {
     pub setup: Arc<Setup>,
@@ -45,9 +44,11 @@ pub(super) struct State {
     pub manual_time: Option<Time>,
     /// When the clock task wakes next.
     pub alarm: Option<Time>,
+    /// The number of the current run.
     pub run: u32,
+    /// How many request IDs have been given out, in all runs.
     pub requests: u64,
-    /// `None` for the mock service.
+    /// The real service behind the proxy. `None` if a mock responds.
     pub upstream: Option<UpstreamLink>,
     /// Whether the user has asked the program to exit.
     pub is_interrupted: bool,
@@ -64,11 +65,12 @@ pub(super) struct State {
     pub streaming: Streaming,
 }
 
-/// Whether the mock answers MCP tool calls with event streams. It only ever moves on to a later variant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// Whether the mock answers MCP tool calls with event streams.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Streaming {
     Unused,
     Used,
+    /// The mock uses JSON from now on.
     Stopped,
 }
 
@@ -78,7 +80,8 @@ pub(super) enum Streaming {
 pub(super) struct RunState {
     started: Option<Instant>,
     pub started_unix_s: u64,
-    calls: BTreeMap<u32, Waiter>,
+    /// The clients that wait for a response, by call.
+    waiters: BTreeMap<u32, Waiter>,
     pub lookups: BTreeMap<MessageId, oneshot::Sender<LookupResponse>>,
     /// The forwarding hooks of calls that may still be delivered.
     pub forwarders: BTreeMap<u32, Box<dyn Fn(Dispatch) + Send>>,
@@ -88,7 +91,7 @@ pub(super) struct RunState {
     pub aim: Aim,
     /// What the same client did without a fault, if that is known.
     pub baseline: Option<Baseline>,
-    /// The kinds of request that `--match` has not named as writes.
+    /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.
     pub undeclared_kinds: HashSet<Fingerprint>,
     /// The calls whose client stopped waiting before a response.
     pub abandoned: BTreeSet<u32>,
@@ -129,7 +132,7 @@ struct Waiter {
     /// request's own reply.
     breaker: Option<Breaker>,
     /// A response that the client gets only in part. The trace has a broken connection in its place.
-    partial_answer: Option<Response>,
+    partial_response: Option<Response>,
 }
 
 type Responder = oneshot::Sender<Result<ChargeResponse, CallError>>;
@@ -165,13 +168,13 @@ impl State {
         self.run += 1;
         self.has_earlier_write |= self.live.calls() > 0;
         self.current = RunState::default();
-        // The upstream is the real service behind the proxy.
         if let Some(link) = &mut self.upstream {
             // `lag` is the longest time that an effect took to appear in the count. It is only an upper bound, so one
             // long pause must not slow down every later run.
             link.lag = link.lag.min(LONG_QUIET);
         }
         self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
+
         let live =
             Live::new(with_overlapping_copies(&self.setup.scenario), self.setup.when, EVENTS_KEPT).armed_as(&self.live);
         self.live = match &self.upstream {
@@ -184,10 +187,12 @@ impl State {
 
     /// Expects `effects`, or else the number from the command line.
     pub(super) fn expect_stated(&mut self, effects: Option<NonZeroU32>) {
-        self.expect(effects.or(self.stated_effects).map(|effects| Expectation::Stated(effects.get() as usize)));
+        self.set_expectation(
+            effects.or(self.stated_effects).map(|effects| Expectation::Stated(effects.get() as usize)),
+        );
     }
 
-    pub(super) fn expect(&mut self, expectation: Option<Expectation>) {
+    pub(super) fn set_expectation(&mut self, expectation: Option<Expectation>) {
         if let Some(ledger) = self.ledger() {
             ledger.expect(expectation);
         }
@@ -227,8 +232,8 @@ impl State {
         match &self.upstream {
             Some(link) if link.counting == Counting::Total => WriteEvidence::Count,
             // A mock with fixed routes knows which requests write. One that takes any path does not.
-            None if !self.is_any_path => WriteEvidence::Known,
-            _ => WriteEvidence::None,
+            None if !self.is_any_path => WriteEvidence::PaymentApiRoutes,
+            _ => WriteEvidence::OnlyMatchOption,
         }
     }
 
@@ -242,6 +247,7 @@ impl State {
         if self.live.is_armed() { self.armed_substitute } else { substitute(&self.setup.scenario.fault) }
     }
 
+    /// Accepts a write request. Its result is later sent through `respond`.
     pub(super) fn add_call(&mut self, mut call: Call, hooks: CallHooks, respond: Responder) -> Result<Ticket, Full> {
         let mut waiter = Waiter {
             respond,
@@ -249,13 +255,13 @@ impl State {
             sent_at: self.live.now(),
             substitute: self.next_substitute(),
             breaker: Breaker::current(),
-            partial_answer: None,
+            partial_response: None,
         };
 
         if self.current.is_closed {
             return Err(Full);
         }
-        let masking = self.mask(&mut call);
+        let masking = self.mask_secrets(&mut call);
         let key = call.key.as_deref();
         if masking.is_err() || !self.live.accepts(key) {
             if let Some(ledger) = self.ledger() {
@@ -268,8 +274,10 @@ impl State {
         if let Some(found) = call.found_key {
             self.current.key_places.add(found);
         }
+
+        // Decide whether the call gets the fault, and to which task it belongs.
         let write_evidence = self.write_evidence();
-        if write_evidence == WriteEvidence::None && !call.identity.is_declared_write() {
+        if write_evidence == WriteEvidence::OnlyMatchOption && !call.identity.is_declared_write() {
             self.current.undeclared_kinds.insert(call.identity.kind());
         }
         if let Some(evidence) = &mut self.evidence {
@@ -281,27 +289,29 @@ impl State {
             self.live.limit_tasks(self.task_limit());
         }
 
-        let write = call.write;
-        if let Some(UrlWrite::Resource(write)) = write {
+        // Send the call into the simulator.
+        if let Some(UrlWrite::Resource(write)) = call.write {
             declare_next_write(&mut self.live, write);
         }
-        let call = self.live.request(AgentId::default(), key, call.args, waiter.hooks.in_hand.is_some())?;
-        self.current.attempts.assign_call(call as usize - 1);
-        if let Some(UrlWrite::PutWithQuery(request)) = write {
-            self.current.puts_with_query.insert(call, request);
+        let wants_progress = waiter.hooks.in_hand.is_some();
+        let number = self.live.request(AgentId::default(), key, call.args, wants_progress)?;
+        self.current.attempts.assign_call(number as usize - 1);
+        if let Some(UrlWrite::PutWithQuery(request)) = call.write {
+            self.current.puts_with_query.insert(number, request);
         }
 
-        let ticket = Ticket { run: self.run, call };
+        // Keep the client and its hooks until the simulator emits something for them.
+        let ticket = Ticket { run: self.run, call: number };
         _ = waiter.hooks.ticket.set(ticket);
         if let Some(forward) = waiter.hooks.work.take() {
-            self.current.forwarders.insert(call, forward);
+            self.current.forwarders.insert(number, forward);
         }
-        self.current.calls.insert(call, waiter);
+        self.current.waiters.insert(number, waiter);
         Ok(ticket)
     }
 
-    fn mask(&mut self, call: &mut Call) -> Result<(), Full> {
-        if self.write_evidence() == WriteEvidence::Known {
+    fn mask_secrets(&mut self, call: &mut Call) -> Result<(), Full> {
+        if self.write_evidence() == WriteEvidence::PaymentApiRoutes {
             return self.current.secrets.mask_payment(call);
         }
         self.current.secrets.mask_call(call);
@@ -314,15 +324,19 @@ impl State {
     }
 
     /// Records how a call ended for its client. Only the first ending counts.
-    pub(super) fn end_call(&mut self, call: u32, succeeded: bool) {
+    fn end_call(&mut self, call: u32, succeeded: bool) {
         if let Some(evidence) = &mut self.evidence {
             evidence.ledger.end_call(call as usize - 1, succeeded);
         }
     }
 
-    /// Call this when a client stops waiting for a response.
-    pub(super) fn compare_wait_with_latency(&mut self, call: u32) {
-        let Some(waiter) = self.current.calls.get(&call) else { return };
+    pub(super) fn end_call_without_success(&mut self, call: u32) {
+        self.end_call(call, false);
+    }
+
+    /// Call this when a client stops waiting. If it waited for less than a round trip, no response could have arrived.
+    pub(super) fn record_if_abandoned_within_latency(&mut self, call: u32) {
+        let Some(waiter) = self.current.waiters.get(&call) else { return };
         let round_trip_ms = 2 * self.setup.scenario.network.latency.as_ms();
         if self.live.now().since(waiter.sent_at).as_ms() < round_trip_ms {
             self.current.abandoned_within_latency = Some(call);
@@ -330,134 +344,11 @@ impl State {
     }
 
     pub(super) fn disconnect(&mut self, call: u32) {
-        self.compare_wait_with_latency(call);
-        if self.current.calls.remove(&call).is_some() {
+        self.record_if_abandoned_within_latency(call);
+        if self.current.waiters.remove(&call).is_some() {
             self.current.abandoned.insert(call);
         }
-        let succeeded = false;
-        self.end_call(call, succeeded);
+        self.end_call_without_success(call);
         self.live.hang_up(call);
-    }
-
-    /// Acts on everything that the run has emitted. Dropping a client's sender resets its connection.
-    pub(super) fn flush(&mut self) {
-        while let Some(outgoing) = self.live.take_outgoing() {
-            match outgoing {
-                Outgoing::Answer { call, answer, .. } => self.respond(call, answer),
-                Outgoing::Found { lookup, found, .. } => {
-                    if let Some(respond) = self.current.lookups.remove(&lookup) {
-                        let charges = |ids: Vec<_>| ids.into_iter().filter_map(|id| self.charge(id)).collect();
-                        _ = respond.send(found.map(|found| (found.count, charges(found.first))));
-                    }
-                }
-                Outgoing::InHand { call } => {
-                    if let Some(on_arrival) = self.hooks(call).and_then(|hooks| hooks.in_hand.take()) {
-                        on_arrival();
-                    }
-                }
-                Outgoing::Lost { call } => self.lose_response(call),
-                // With `--lost hold`, the connection stays open until the client times out.
-                Outgoing::LookupLost { .. } if self.setup.lost == LossMode::Hold => {}
-                Outgoing::LookupLost { lookup } => {
-                    self.live.reset_lookup_connection(lookup);
-                    self.current.lookups.remove(&lookup);
-                }
-                Outgoing::Work { call, request } => {
-                    if let Some(forward) = self.current.forwarders.get(&call) {
-                        forward(Dispatch { run: self.run, call, request });
-                    }
-                }
-                Outgoing::Over { call } => _ = self.current.forwarders.remove(&call),
-            }
-        }
-    }
-
-    fn hooks(&mut self, call: u32) -> Option<&mut CallHooks> {
-        self.current.calls.get_mut(&call).map(|waiter| &mut waiter.hooks)
-    }
-
-    /// Shows a client that it will get no response, in the way that the fault or else `--lost` asks for.
-    fn lose_response(&mut self, call: u32) {
-        let substitute = self.current.calls.get(&call).and_then(|waiter| waiter.substitute);
-        if let Some(waiter) = self.current.calls.get_mut(&call) {
-            waiter.partial_answer = None;
-        }
-
-        match substitute {
-            Some(Substitute::GatewayError(status)) => self.fail_at_gateway(call, status),
-            Some(Substitute::BrokenResponse) => self.break_response(call),
-            None if self.setup.lost == LossMode::Hold => {}
-            None => self.end_connection(call),
-        }
-    }
-
-    fn end_connection(&mut self, call: u32) {
-        match self.hooks(call).and_then(|hooks| hooks.cut.take()) {
-            Some(cut) => cut(),
-            None => self.live.reset_connection(call),
-        }
-    }
-
-    fn fail_at_gateway(&mut self, call: u32, status: StatusCode) {
-        fail_at_gateway(&mut self.live, call);
-        if let Some(waiter) = self.current.calls.remove(&call) {
-            self.current.last_error_call = Some(call);
-            _ = waiter.respond.send(Err(CallError::Gateway(status)));
-        }
-    }
-
-    /// Without a breaker, the response belongs in an event stream that has begun, so ending the connection breaks it.
-    fn break_response(&mut self, call: u32) {
-        if let Some(waiter) = self.current.calls.get_mut(&call)
-            && let Some(breaker) = &waiter.breaker
-        {
-            breaker.trip();
-            waiter.partial_answer = lost_response(&self.live, call);
-        }
-        self.end_connection(call);
-    }
-
-    /// Lets a client have the part of its response that the upstream sent.
-    pub(super) fn pass_on_broken_response(&mut self, call: u32) {
-        if let Some(waiter) = self.current.calls.get_mut(&call) {
-            waiter.partial_answer = Some(Response::Broken { refused: false });
-        }
-        self.live.warn(BROKEN_RESPONSE);
-    }
-
-    fn respond(&mut self, call: u32, answer: Response) {
-        if let (Response::Refused(_), Some(ledger)) = (answer, self.ledger()) {
-            ledger.reject_call(call as usize - 1);
-        }
-        // A response after the client has finished acknowledges nothing, even if the connection is still open.
-        self.end_call(call, matches!(answer, Response::Success { .. }) && !self.current.is_closed);
-
-        let Some(waiter) = self.current.calls.remove(&call) else { return };
-        match answer {
-            Response::Success { .. } => self.current.aim.record_success(),
-            Response::Refused(
-                refusal @ (Refusal::KeyMissing | Refusal::KeyReused | Refusal::KeyNotTaken | Refusal::AlreadyUsed),
-            ) => self.current.key_refusal = Some(refusal),
-            _ => {}
-        }
-        if !self.current.is_closed && is_delayed(&self.live, call) {
-            self.current.outlasted_delays.insert(call, self.live.now().since(waiter.sent_at));
-        }
-
-        let answer = match (answer, waiter.partial_answer) {
-            (Response::Broken { .. }, Some(partial)) => partial,
-            // Nothing of the response is left to send. Dropping the waiter resets its connection.
-            (Response::Broken { .. }, None) => return,
-            (whole, _) => whole,
-        };
-        let charge = match answer {
-            Response::Broken { .. } => None,
-            Response::Success { charge, .. } => charge.and_then(|charge| self.charge(charge)),
-            _ => {
-                self.current.last_error_call = Some(call);
-                None
-            }
-        };
-        _ = waiter.respond.send(Ok((answer, charge)));
     }
 }

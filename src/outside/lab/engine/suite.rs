@@ -1,4 +1,7 @@
 //! What the engine remembers about a test suite from one run to the next.
+//!
+//! A suite drives one lab through its *control API*. Each test resets the lab, which starts a new run, sends its
+//! requests, and then reads the run's result.
 
 mod overlap;
 
@@ -17,10 +20,11 @@ pub(in crate::lab) struct Suite {
     pub read_at: Option<Position>,
     /// Whether any earlier run had a request or was read.
     pub has_tested: bool,
-    /// The first failure among the runs that were reset unread.
+    /// The first failure among the runs whose result no test has read.
     pub unread_failure: Option<String>,
     /// The number of effects that the current test intends, if it has said so.
     pub expect: Option<NonZeroU32>,
+    /// Detects tests that use the lab at the same time.
     pub overlap: Overlap,
     /// Whether the test command exited with status 0, once it has exited.
     pub command_succeeded: Option<bool>,

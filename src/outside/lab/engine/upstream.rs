@@ -1,7 +1,8 @@
 //! Passes a real service's responses and counts to the evidence ledger, and its conclusions to the trace.
 //!
 //! The *upstream* is that service, and a *count* is its total number of effects, as `--count` reads it. A *call* is one
-//! write request of the client. A *delivery* is one forwarding of it, and a fault can cause none or several.
+//! write request of the client. A *delivery* is one forwarding of it, and a fault can cause none or several. The trace
+//! numbers calls from 1, and the ledger from 0.
 
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
@@ -34,7 +35,7 @@ pub struct Dispatch {
 /// A delivery that has started.
 pub(super) struct Forwarded {
     dispatch: Dispatch,
-    responded: Option<Instant>,
+    responded_at: Option<Instant>,
 }
 
 /// Asks for a final count. The receiver sends on it when the count is recorded.
@@ -70,47 +71,40 @@ impl Engine {
 
     pub(crate) fn start_delivery(&self, dispatch: Dispatch) -> Option<DeliveryId> {
         self.update_run(dispatch.run, |state| {
-            state.current.deliveries.push(Forwarded { dispatch, responded: None });
+            state.current.deliveries.push(Forwarded { dispatch, responded_at: None });
             Some(state.ledger()?.start_delivery(dispatch.call as usize - 1))
         })?
     }
 
-    /// Records a response and the count after it. Calls `forward` unless a fault replaces the response.
+    /// Records a response and the count after it. Calls `send_to_client` unless a fault replaces the response.
     pub(crate) fn finish_delivery(
         &self,
         dispatch: Dispatch,
         delivery: DeliveryId,
         response: Response,
         total: Option<u64>,
-        forward: impl FnOnce(),
+        send_to_client: impl FnOnce(),
     ) {
         self.update_run(dispatch.run, |state| {
-            state.current.deliveries[delivery].responded = Some(Instant::now());
+            state.current.deliveries[delivery].responded_at = Some(Instant::now());
             let Some(ledger) = state.ledger() else { return };
             let effects = ledger.finish_delivery(delivery, response, total);
 
-            let has_effect = effects.iter().any(|effect| effect.delivery == delivery && !effect.is_earlier);
-            let outcome = match response.outcome {
-                Outcome::Rejected => UpstreamOutcome::Refused(refusal(&response)),
-                Outcome::Ambiguous if response.status == Some(503) => UpstreamOutcome::Refused(Refusal::Unavailable),
-                Outcome::Ambiguous => UpstreamOutcome::Failed,
-                _ if has_effect => UpstreamOutcome::Done,
-                _ if ledger.is_replay(delivery) => UpstreamOutcome::Replayed,
-                _ => UpstreamOutcome::Unclear,
-            };
+            let outcome = outcome_in_trace(&response, delivery, &effects, ledger);
             if response.outcome == Outcome::Interim {
-                state.end_call(dispatch.call, false);
+                // The service needs more input first, so this call has not completed its task.
+                state.end_call_without_success(dispatch.call);
             }
 
-            state.commit(&effects);
-            let is_forwarded = if response.is_broken {
+            state.add_effects_to_trace(&effects);
+            let reaches_client = if response.is_broken {
                 state.pass_on_broken_response(dispatch.call);
                 break_off_upstream(&mut state.live, dispatch.request)
             } else {
                 state.live.respond_upstream(dispatch.request, outcome)
             };
-            if is_forwarded {
-                forward();
+            if reaches_client {
+                send_to_client();
             }
         });
     }
@@ -119,23 +113,24 @@ impl Engine {
     pub(crate) fn record_resumed(&self, Ticket { run, call }: Ticket, response: Response) {
         self.update_run(run, |state| {
             let effects = state.ledger().map(|ledger| ledger.resume_call(call as usize - 1, response));
-            state.commit(&effects.unwrap_or_default());
+            state.add_effects_to_trace(&effects.unwrap_or_default());
         });
     }
 
     pub(crate) fn record_count(&self, run: u32, total: u64) {
         self.update_run(run, |state| {
             let effects = state.ledger().map(|ledger| ledger.record_count(total)).unwrap_or_default();
-            let responses = effects.iter().filter_map(|effect| state.current.deliveries[effect.delivery].responded);
-            if let (Some(earliest), Some(link)) = (responses.min(), &mut state.upstream) {
+            let response_times =
+                effects.iter().filter_map(|effect| state.current.deliveries[effect.delivery].responded_at);
+            if let (Some(earliest), Some(link)) = (response_times.min(), &mut state.upstream) {
                 link.lag = link.lag.max(earliest.elapsed());
             }
-            state.commit(&effects);
+            state.add_effects_to_trace(&effects);
         });
     }
 
-    /// Records that counting made up much of a delivery's time. That matters if no fault explains why its client gave
-    /// up.
+    /// Records that the lab's own counting held up a response for `delay`. If no fault hit the call, and its client
+    /// still gave up or resent it, the lab has interfered with the test.
     pub(crate) fn record_slow_count(&self, Dispatch { run, call, .. }: Dispatch, delay: Duration) {
         self.update_run(run, |state| {
             let is_abandoned = state.current.abandoned.contains(&call);
@@ -169,13 +164,39 @@ impl Engine {
 }
 
 impl State {
-    fn commit(&mut self, effects: &[Effect]) {
+    fn add_effects_to_trace(&mut self, effects: &[Effect]) {
         for effect in effects {
             let Dispatch { call, request, .. } = self.current.deliveries[effect.delivery].dispatch;
+            // A further item of a bulk request must not be shown as a duplicate.
             if effect.is_item {
                 self.live.commit_upstream_item(request, call);
             } else {
                 self.live.commit_upstream(request, call, effect.is_earlier);
+            }
+        }
+    }
+}
+
+/// How the trace shows a response. `new_effects` are the effects that the ledger found when the response arrived.
+fn outcome_in_trace(
+    response: &Response,
+    delivery: DeliveryId,
+    new_effects: &[Effect],
+    ledger: &Ledger,
+) -> UpstreamOutcome {
+    match response.outcome {
+        Outcome::Rejected => UpstreamOutcome::Refused(refusal(response)),
+        Outcome::Ambiguous if response.status == Some(503) => UpstreamOutcome::Refused(Refusal::Unavailable),
+        Outcome::Ambiguous => UpstreamOutcome::Failed,
+        Outcome::Success | Outcome::Replay | Outcome::Accepted | Outcome::Interim | Outcome::Unreadable => {
+            // An effect with `is_earlier` happened unseen before this delivery, whose replay only revealed it.
+            let has_caused_effect = new_effects.iter().any(|effect| effect.delivery == delivery && !effect.is_earlier);
+            if has_caused_effect {
+                UpstreamOutcome::Done
+            } else if ledger.is_replay(delivery) {
+                UpstreamOutcome::Replayed
+            } else {
+                UpstreamOutcome::Unclear
             }
         }
     }

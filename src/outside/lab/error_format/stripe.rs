@@ -20,12 +20,18 @@ pub(in crate::lab) fn response(error: &ApiError, details: &Map<String, Value>) -
         Some(Refusal::RateLimited { .. }) => Some("rate_limit"),
         _ => None,
     };
+
     let mut object = details.clone();
-    for (name, value) in
-        [("type", Some(kind)), ("message", Some(&error.message)), ("code", code), ("param", error.param)]
-    {
-        object.extend(value.map(|value| (name.to_owned(), value.into())));
+    object.insert("type".to_owned(), kind.into());
+    object.insert("message".to_owned(), error.message.as_str().into());
+    if let Some(code) = code {
+        object.insert("code".to_owned(), code.into());
     }
+    if let Some(param) = error.param {
+        object.insert("param".to_owned(), param.into());
+    }
+
+    // Stripe answers 400 if a key is reused with other arguments.
     let status = if refusal == Some(Refusal::KeyReused) { StatusCode::BAD_REQUEST } else { error.status };
     let mut response = http::json(status, &json!({ "error": object }));
     if let Some(should_retry) = error.answer.and_then(should_retry) {

@@ -1,10 +1,13 @@
-//! A *suspicion* is a request that looks like a retry with something missing. Later events can still clear it.
+//! A *suspicion* is a request that looks like the retry of a failed request, but with something missing.
 //!
-//! A request without a body may only fetch an authentication challenge, and a request with fewer fields may be another
-//! task. Neither is known when that request arrives.
+//! It may be innocent. A request without a body may only fetch an authentication challenge, and a request with fewer
+//! fields may be another task. Only later events show that, so each suspicion has a [`Certainty`]:
 //!
-//! A `Certain` suspicion fails the run. So does a `Repairable` one, unless the failed request is later repeated in
-//! full. A weaker one is reported only if the run's effects do not fit with its being another task.
+//! | Certainty | The run fails |
+//! |---|---|
+//! | `Certain` | Always |
+//! | `UnlessResentInFull` | Unless a complete retry of the failed request follows |
+//! | `SimilarTaskPossible`, `OtherTaskPossible` | If none follows, and the run's effects support the suspicion |
 
 use std::collections::HashSet;
 
@@ -19,9 +22,9 @@ const SUSPICIONS_MAX: usize = 256;
 
 pub(super) struct Suspicion {
     /// The ids of the failed request and of the later one.
-    pub first: u64,
-    pub retry: u64,
-    /// The call that the later request became, counted from 0.
+    pub first_id: u64,
+    pub retry_id: u64,
+    /// The index of the later request among the run's *calls*, which are the writes that the engine has accepted.
     pub retry_call: Option<usize>,
     pub defect: RetryDefect,
     pub certainty: Certainty,
@@ -43,61 +46,76 @@ impl Suspicions {
         }
     }
 
-    /// Updates the suspicions about a retry that has ended. A challenge (401 or 407) clears or weakens them: a client
-    /// that needs one sends each request once without credentials, and often without its body.
-    pub(super) fn end_retry(&mut self, retry: u64, ending: Ending) {
-        let is_challenge = ending == Ending::Challenged;
-        self.0.retain(|suspicion| !(suspicion.retry == retry && is_challenge && suspicion.has_blank_body));
-        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry == retry) {
-            if ending == Ending::Refused && suspicion.certainty == Certainty::SimilarTaskPossible {
-                suspicion.certainty = Certainty::Repairable;
-            }
-            if is_challenge || (suspicion.lacks_credentials && ending != Ending::Succeeded) {
-                suspicion.certainty = suspicion.certainty.min(Certainty::Repairable);
-            }
+    /// Updates the suspicions about a retry, now that it has ended.
+    pub(super) fn end_retry(&mut self, retry_id: u64, ending: Ending) {
+        // Some clients send each request once without credentials, and often without its body, to fetch the challenge
+        // in a 401 or 407.
+        let is_challenge = ending == Ending::NeedsCredentials;
+        if is_challenge {
+            self.0.retain(|suspicion| suspicion.retry_id != retry_id || !suspicion.has_blank_body);
+        }
+
+        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_id == retry_id) {
+            let may_fetch_challenge = is_challenge || (suspicion.lacks_credentials && ending != Ending::Succeeded);
+            suspicion.certainty = match suspicion.certainty {
+                // Less certain: the real retry may still follow, with its credentials.
+                Certainty::Certain if may_fetch_challenge => Certainty::UnlessResentInFull,
+                // More certain: the service did not accept the request as a task of its own.
+                Certainty::SimilarTaskPossible if ending == Ending::Refused => Certainty::UnlessResentInFull,
+                unchanged => unchanged,
+            };
         }
     }
 
     /// Records that a failed request has been repeated in full.
-    pub(super) fn repair(&mut self, first: u64) {
-        self.0.retain(|suspicion| suspicion.first != first || suspicion.certainty == Certainty::Certain);
+    pub(super) fn record_complete_retry(&mut self, first_id: u64) {
+        self.0.retain(|suspicion| suspicion.first_id != first_id || suspicion.certainty == Certainty::Certain);
     }
 
-    pub(super) fn assign_call(&mut self, retry: u64, call: usize) {
-        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry == retry) {
+    pub(super) fn assign_call(&mut self, retry_id: u64, call: usize) {
+        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_id == retry_id) {
             suspicion.retry_call = Some(call);
         }
     }
 
     /// The calls that are known to be defective retries, and the one whose defect the report names.
     pub(super) fn defective_calls(&self, judgement: &Judgement, live: &Live) -> HashSet<usize> {
-        self.known().chain(self.reported(judgement, live)).filter_map(|suspicion| suspicion.retry_call).collect()
+        self.conclusive().chain(self.reported(judgement, live)).filter_map(|suspicion| suspicion.retry_call).collect()
     }
 
-    fn known(&self) -> impl Iterator<Item = &Suspicion> {
-        self.0.iter().filter(|suspicion| suspicion.certainty >= Certainty::Repairable)
+    /// The suspicions that fail the run whatever its effects are.
+    fn conclusive(&self) -> impl Iterator<Item = &Suspicion> {
+        self.0
+            .iter()
+            .filter(|suspicion| matches!(suspicion.certainty, Certainty::Certain | Certainty::UnlessResentInFull))
     }
 
-    /// The earliest suspicion that stands, given the judgement by the count alone.
+    /// The suspicion that the report names. `judgement` has the verdict by the number of effects alone.
     pub(super) fn reported(&self, judgement: &Judgement, live: &Live) -> Option<&Suspicion> {
-        let is_explained = |suspicion: &Suspicion| match judgement.assessment.verdict {
-            Some(Verdict::ExactlyOnce) => {
-                // If a task had no effect and the total is still right, this request's effect may stand in for it. That
-                // can happen without a fault, because the service may fail a request by itself.
-                let may_stand_in =
-                    suspicion.certainty == Certainty::SimilarTaskPossible && judgement.has_abandoned_task;
-                have_faulted_calls_taken_effect(live) && !may_stand_in
-            }
-            // Only a dropped key can be the cause of a duplicate.
-            Some(Verdict::Duplicate) => suspicion.defect.kind() != DefectKind::Key,
-            Some(Verdict::Missing) | None => true,
-        };
-        self.known().next().or_else(|| self.0.iter().find(|suspicion| !is_explained(suspicion)))
+        self.conclusive()
+            .next()
+            .or_else(|| self.0.iter().find(|suspicion| suspicion.is_supported_by_effects(judgement, live)))
     }
 }
 
-/// Whether a fault hit some calls, and each of them had an effect. If so, the count is right without any later request
-/// standing in for a failed one.
+impl Suspicion {
+    fn is_supported_by_effects(&self, judgement: &Judgement, live: &Live) -> bool {
+        match judgement.assessment.verdict {
+            // If a failed request had no effect and the total is still right, the suspected request may have taken its
+            // place. Either a fault made the request fail, or the service did so by itself and the task was abandoned.
+            Some(Verdict::ExactlyOnce) => {
+                let may_replace_abandoned_task =
+                    self.certainty == Certainty::SimilarTaskPossible && judgement.has_abandoned_task;
+                !have_faulted_calls_taken_effect(live) || may_replace_abandoned_task
+            }
+            // Only a dropped key can be the cause of a duplicate.
+            Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::Key,
+            Some(Verdict::Missing) | None => false,
+        }
+    }
+}
+
+/// Whether a fault hit at least one write request, and each request that it hit had an effect.
 fn have_faulted_calls_taken_effect(live: &Live) -> bool {
     let effective: HashSet<u32> = live.charges().iter().map(|entry| entry.call).collect();
     live.faulted_calls().next().is_some() && live.faulted_calls().all(|call| effective.contains(&call))

@@ -36,6 +36,7 @@ impl CandidateIds {
     pub(in crate::lab::engine) fn repeated_in(&self, retry: &Self) -> Vec<KeyPlace> {
         let repeated = self.0.iter().filter(|id| retry.0.contains(id));
         let mut places: Vec<KeyPlace> = repeated.map(|(place, _)| place.clone()).collect();
+        // `false` sorts first, so names such as `request_id` lead.
         places.sort_by_key(|place| !fields::may_identify_request(place.name()));
         places.truncate(PLACES_SHOWN_MAX);
         places
@@ -62,7 +63,7 @@ impl CandidateIds {
     }
 
     fn add(&mut self, place: fn(String) -> KeyPlace, name: &str, value: &str) {
-        if self.0.len() == CANDIDATES_MAX || !is_plain_name(name) || !may_be_key(name, value) {
+        if self.0.len() == CANDIDATES_MAX || !can_be_passed_to_key_option(name) || !may_be_key(name, value) {
             return;
         }
         let place = place(name.to_owned());
@@ -72,8 +73,8 @@ impl CandidateIds {
     }
 }
 
-/// Whether advice can show the name as the value of an option.
-fn is_plain_name(name: &str) -> bool {
+/// Whether the report can suggest `--key name`.
+fn can_be_passed_to_key_option(name: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&name.len())
         && !name.starts_with('-')
         && name.chars().all(|letter| letter.is_alphanumeric() || "-_.$".contains(letter))

@@ -1,4 +1,7 @@
-//! The places in which the keys of a run were found.
+//! Collects where a run's requests had their idempotency keys, for the report.
+//!
+//! A key *counts* if it is where the service reads it. Anywhere else it is *misplaced*, such as a key in the body for a
+//! vendor that reads only a header.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,7 @@
-//! Reads a value from one place in a request.
+//! Reads a key from a *place* in a request: a header, a field of the body or a query parameter.
+//!
+//! The report tells the user where the key was, so the place is returned with the value. A search for `token` at any
+//! depth of `{"meta": {"token": "k1"}}` gives the field `meta.token` and the value `k1`.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::json::plain;
@@ -31,22 +34,29 @@ impl KeySources<'_> {
                 let (_, value) = self.header(|other| other.eq_ignore_ascii_case(name))?;
                 Some((place.clone(), value.to_owned()))
             }
-            KeyPlace::Field(name) => read_field(self.payload, name, matching).map(|(at, it)| (KeyPlace::Field(at), it)),
-            KeyPlace::Query(name) => read_field(self.query, name, matching).map(|(at, it)| (KeyPlace::Query(at), it)),
+            KeyPlace::Field(name) => {
+                let (path, value) = read_field(self.payload, name, matching)?;
+                Some((KeyPlace::Field(path), value))
+            }
+            KeyPlace::Query(name) => {
+                let (path, value) = read_field(self.query, name, matching)?;
+                Some((KeyPlace::Query(path), value))
+            }
         }
     }
 
     /// The first value under any usual name of a key.
     pub(super) fn read_usual_places(self) -> Option<(KeyPlace, String)> {
         if let Some((name, value)) = self.header(fields::is_key) {
+            // Header names arrive in lower case. Show `idempotency-key` as `Idempotency-Key`.
             let words: Vec<String> = name.split('-').map(capital).collect();
             return Some((KeyPlace::Header(words.join("-")), value.to_owned()));
         }
-        let find_in = |fields: &Value, place: fn(String) -> KeyPlace| {
-            let key = payload::find_key(fields)?;
-            Some((place(path_to(fields, &fields::is_key, &key)?), key))
-        };
-        find_in(self.payload, KeyPlace::Field).or_else(|| find_in(self.query, KeyPlace::Query))
+        if let Some((path, value)) = read_usual_field(self.payload) {
+            return Some((KeyPlace::Field(path), value));
+        }
+        let (path, value) = read_usual_field(self.query)?;
+        Some((KeyPlace::Query(path), value))
     }
 
     /// The name and value of the first header that matches and is not empty.
@@ -61,32 +71,45 @@ pub(super) fn unquote(text: &str) -> &str {
     text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).unwrap_or(text)
 }
 
-/// The dotted path to a field, and its value.
-fn read_field(fields: &Value, name: &str, matching: Matching) -> Option<(String, String)> {
+/// The dotted path to the first field with a usual name for a key, and its value.
+fn read_usual_field(tree: &Value) -> Option<(String, String)> {
+    let key = payload::find_key(tree)?;
+    let path = path_to(tree, &fields::is_key, &key)?;
+    Some((path, key))
+}
+
+/// The dotted path to the field `name`, and its value.
+fn read_field(tree: &Value, name: &str, matching: Matching) -> Option<(String, String)> {
     // `metadata[key]`, `metadata.key` and `/metadata/key` have the same steps.
     let mut steps = name.split(['[', ']', '.', '/']).filter(|step| !step.is_empty());
 
-    let (path, value) = match matching {
+    match matching {
         Matching::Exact => {
-            let value = fields.get(name)?;
-            (name.to_owned(), value)
+            let value = non_empty_text(tree.get(name)?)?;
+            Some((name.to_owned(), value))
         }
         Matching::Path | Matching::LastResort => {
-            let value = child(fields, name).or_else(|| steps.clone().try_fold(fields, child))?;
-            (steps.collect::<Vec<_>>().join("."), value)
+            // A field may itself be called `metadata.key`, so try the whole name before its steps.
+            let field = child(tree, name).or_else(|| steps.clone().try_fold(tree, child))?;
+            let path = steps.collect::<Vec<_>>().join(".");
+            Some((path, non_empty_text(field)?))
         }
         Matching::AnyDepth => {
-            let value = payload::find_field(fields, name)?;
-            let last = steps.next_back()?;
-            let is_named = |field: &str| field.eq_ignore_ascii_case(name) || field.eq_ignore_ascii_case(last);
-            let path = path_to(fields, &is_named, &value).unwrap_or_else(|| name.to_owned());
-            return Some((path, value));
+            // `find_field` does not say where the value was, so a second search finds its path.
+            let value = payload::find_field(tree, name)?;
+            let last_step = steps.next_back()?;
+            let is_named = |field: &str| field.eq_ignore_ascii_case(name) || field.eq_ignore_ascii_case(last_step);
+            let path = path_to(tree, &is_named, &value).unwrap_or_else(|| name.to_owned());
+            Some((path, value))
         }
-    };
-    if value.is_null() || value == "" { None } else { Some((path, plain(value))) }
+    }
 }
 
-/// One step of a path. A path may leave out the index of a list, as the lab's own output does.
+fn non_empty_text(value: &Value) -> Option<String> {
+    if value.is_null() || value == "" { None } else { Some(plain(value)) }
+}
+
+/// Follows one step of a path. A path may leave out the index of a list: `items.id` is the first `id` in any item.
 fn child<'a>(value: &'a Value, step: &str) -> Option<&'a Value> {
     match (value, step.parse::<usize>()) {
         (Value::Object(members), _) => {

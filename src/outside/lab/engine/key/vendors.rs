@@ -86,16 +86,14 @@ impl VendorRule {
                 KeyPlace::Header(_) if request.headers.get_all(name).iter().count() > 1 => {
                     return Err(ApiError::param(name, format!("{name} must be sent only once")));
                 }
+                // A header that is not ASCII reads as empty, and so as invalid.
                 KeyPlace::Header(_) => request.headers.get(name).map(|value| value.to_str().map_or("", unquote)),
                 KeyPlace::Field(_) => text_of(&request.payload[name]),
                 KeyPlace::Query(_) => text_of(&request.query[name]),
             };
             let Some(key) = key else { continue };
 
-            let is_allowed = |byte: u8| {
-                byte.is_ascii_graphic() || matches!(byte, b' ' | b'\t') || (self.allows_unicode && !byte.is_ascii())
-            };
-            if !(1..=self.bytes_max).contains(&key.len()) || !key.bytes().all(is_allowed) {
+            if !self.accepts_key(key) {
                 let unit = if self.allows_unicode { "bytes of visible text" } else { "visible ASCII characters" };
                 let message = format!("{name} must be 1 to {} {unit}", self.bytes_max);
                 return Err(ApiError::param(name, message));
@@ -109,9 +107,20 @@ impl VendorRule {
         }
         Ok(())
     }
+
+    fn accepts_key(&self, key: &str) -> bool {
+        let is_allowed = |byte: u8| {
+            byte.is_ascii_graphic() || matches!(byte, b' ' | b'\t') || (self.allows_unicode && !byte.is_ascii())
+        };
+        (1..=self.bytes_max).contains(&key.len()) && key.bytes().all(is_allowed)
+    }
 }
 
 /// `None` if the field is absent. A value that is no text reads as empty, and so as invalid.
 fn text_of(field: &Value) -> Option<&str> {
-    (!field.is_null()).then(|| field.as_str().unwrap_or_default())
+    match field {
+        Value::Null => None,
+        Value::String(text) => Some(text),
+        _ => Some(""),
+    }
 }

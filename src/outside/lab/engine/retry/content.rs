@@ -1,4 +1,7 @@
 //! Reads a body or a query as a tree, so that one comparison serves every format.
+//!
+//! JSON keeps its shape. A query, a form, XML and a multipart body may repeat a name, so each becomes an object of
+//! lists: `to=ann&to=bob&n=1` reads as `{"n": ["1"], "to": ["ann", "bob"]}`.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +14,7 @@ use crate::http::multipart::Multipart;
 
 /// A longer name shows that a body with `=` in it is no form.
 const NAME_BYTES_MAX: usize = 200;
-/// What is left of a value that a client has lost, in the languages that print such a value.
+/// What a client sends in place of a value that it has lost, such as `undefined` in JavaScript and `None` in Python.
 const BLANK_TEXTS: [&str; 6] = ["", "{}", "[]", "null", "undefined", "None"];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -47,7 +50,10 @@ impl Node {
 
     /// `None` unless the text is a JSON object, list or string.
     pub(super) fn of_json(text: &[u8]) -> Option<Self> {
-        Some(Self::from(payload::parse(text)?)).filter(|node| !matches!(node, Self::Null | Self::Scalar(_)))
+        match Self::from(payload::parse(text)?) {
+            Self::Null | Self::Scalar(_) => None,
+            node => Some(node),
+        }
     }
 
     fn of_json_lines(text: &str) -> Option<Self> {
@@ -79,19 +85,26 @@ impl Node {
     fn of_xml(text: &str) -> Option<Self> {
         let elements = text.trim_start().strip_prefix('<')?.split('<').filter_map(|element| element.split_once('>'));
         let mut pairs = Vec::new();
-        for (tag, text) in elements.filter(|(tag, _)| !tag.starts_with(['/', '?'])) {
-            let (name, attributes) = tag.split_once(char::is_whitespace).unwrap_or((tag, ""));
+        for (tag, text_after_tag) in elements {
             if let Some(data) = tag.strip_prefix("![CDATA[") {
                 pairs.push(("CDATA".to_owned(), Self::text(data.trim_end_matches(']'))));
-            } else if !tag.starts_with('!') {
-                pairs.push((name.trim_end_matches('/').to_owned(), Self::text(text.trim())));
-                let mut pieces = attributes.split(['"', '\'']);
-                while let (Some(name), Some(value)) = (pieces.next(), pieces.next()) {
-                    pairs.push((name.trim().trim_end_matches('=').to_owned(), Self::text(value)));
-                }
+                continue;
+            }
+            // Skip `</closing>` tags, `<?xml …?>` and `<!-- comments -->`.
+            if tag.starts_with(['/', '?', '!']) {
+                continue;
+            }
+
+            let (name, attributes) = tag.split_once(char::is_whitespace).unwrap_or((tag, ""));
+            pairs.push((name.trim_end_matches('/').to_owned(), Self::text(text_after_tag.trim())));
+
+            // Split at its quotes, `id="7" to="ann"` alternates between names and values.
+            let mut pieces = attributes.split(['"', '\'']);
+            while let (Some(name), Some(value)) = (pieces.next(), pieces.next()) {
+                pairs.push((name.trim().trim_end_matches('=').to_owned(), Self::text(value)));
             }
         }
-        (!pairs.is_empty()).then(|| Self::of_pairs(pairs))
+        if pairs.is_empty() { None } else { Some(Self::of_pairs(pairs)) }
     }
 
     fn of_multipart(multipart: &Multipart<'_>, body: &Bytes) -> Self {

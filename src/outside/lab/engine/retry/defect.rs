@@ -5,7 +5,7 @@ use retryscope_core::model::Text;
 use retryscope_core::model::number::{counted, thousands};
 use retryscope_core::model::text::shown;
 
-use super::difference::{DefectiveField, Differences, FieldDefect, NAMES_MAX};
+use super::difference::{DefectiveField, Differences, FieldDefect, NAMES_MAX, WHOLE_BODY};
 use crate::evidence::secrets;
 use crate::lab::engine::key::KeyPlace;
 
@@ -21,11 +21,15 @@ pub(crate) enum DefectKind {
     /// The body, a file or a value is empty or cut short.
     Content,
     EncodedTwice,
+    /// The idempotency key is missing.
     Key,
     /// The body is not what its headers say.
     Decoding,
+    /// Fields of the body are missing.
     Fields,
+    /// Query parameters are missing or have lost content.
     Query,
+    /// A header that changes what the write does, such as `If-Match`, is missing.
     Header,
     /// A value occurs more often than in the first attempt.
     Repetition,
@@ -33,11 +37,15 @@ pub(crate) enum DefectKind {
     Path,
 }
 
-/// If a retry has several, the earliest variant explains the others: an empty body also lacks the key that was in it.
+/// A [`DefectKind`] with the names and sizes for its message.
+///
+/// The order matters. If a retry has several defects, the earliest variant is reported, because it explains the others:
+/// an empty body also lacks the key that was in it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DefectDetail {
     Content {
         body: Sizes,
+        /// The field that lost content. `None` if the body as a whole did.
         field: Option<DefectiveField>,
     },
     EncodedTwice,
@@ -49,7 +57,7 @@ pub(super) enum DefectDetail {
     Header(String),
     /// The retry's own path, which repeats a part of the first attempt's.
     Path(String),
-    /// The field that has a value more often than before. Its name is empty for the whole body.
+    /// The field that has a value more often than before, or [`WHOLE_BODY`].
     RepeatedField(String),
     RepeatedParameter(String),
 }
@@ -71,6 +79,11 @@ impl Sizes {
 }
 
 impl DefectDetail {
+    /// The body as a whole is empty or cut short.
+    pub(super) const fn lost_body(sizes: Sizes) -> Self {
+        Self::Content { body: sizes, field: None }
+    }
+
     /// Whether two correct requests for different tasks can differ in this way.
     pub(super) const fn may_be_intended(&self) -> bool {
         matches!(self.kind(), DefectKind::Content | DefectKind::Fields | DefectKind::Query | DefectKind::Repetition)
@@ -93,7 +106,7 @@ impl DefectDetail {
 
 impl RetryDefect {
     pub(super) fn new(route: &str, detail: DefectDetail) -> Self {
-        Self { route: safe(route), detail }
+        Self { route: masked(route), detail }
     }
 
     pub(crate) const fn kind(&self) -> DefectKind {
@@ -102,22 +115,25 @@ impl RetryDefect {
 
     /// A clause such as "a retry of POST /notes lost notify from its query".
     pub(crate) fn reason(&self) -> String {
-        let list = |names: &[String]| names.iter().map(|name| safe(name)).collect::<Vec<_>>().join(", ");
+        let list = |names: &[String]| names.iter().map(|name| masked(name)).collect::<Vec<_>>().join(", ");
         let what = match &self.detail {
             DefectDetail::Content { body, field } => {
                 let field = field.as_ref().map(|field| format!(", and {}", field.describe())).unwrap_or_default();
                 format!("lost its body: it had {}{field}", body.describe("byte"))
             }
             DefectDetail::EncodedTwice => "had a body that was serialised or compressed twice".to_owned(),
-            DefectDetail::Key(place) => format!("dropped the idempotency key that was in {}", place.describe(false)),
+            DefectDetail::Key(place) => {
+                let is_mcp = false;
+                format!("dropped the idempotency key that was in {}", place.describe(is_mcp))
+            }
             DefectDetail::Decoding(header) => format!("had a body that cannot be decoded as its {header} header says"),
             DefectDetail::Fields(names) => format!("lost {} from its body", list(names)),
             DefectDetail::Query(names) => format!("lost {} from its query", list(names)),
-            DefectDetail::Header(name) => format!("lost its {} header", safe(name)),
-            DefectDetail::Path(path) => format!("went to another path, {}", safe(path)),
-            DefectDetail::RepeatedField(name) if name.is_empty() => "repeated the content of its body".to_owned(),
-            DefectDetail::RepeatedField(name) => format!("repeated a value of {} in its body", safe(name)),
-            DefectDetail::RepeatedParameter(name) => format!("repeated a value of {} in its query", safe(name)),
+            DefectDetail::Header(name) => format!("lost its {} header", masked(name)),
+            DefectDetail::Path(path) => format!("went to another path, {}", masked(path)),
+            DefectDetail::RepeatedField(name) if name == WHOLE_BODY => "repeated the content of its body".to_owned(),
+            DefectDetail::RepeatedField(name) => format!("repeated a value of {} in its body", masked(name)),
+            DefectDetail::RepeatedParameter(name) => format!("repeated a value of {} in its query", masked(name)),
         };
         format!("a retry of {} {what}", self.route)
     }
@@ -147,7 +163,7 @@ pub(crate) struct PathChange {
 
 impl PathChange {
     pub(super) fn new(route: &str, retry_path: &str) -> Self {
-        Self { route: safe(route), retry_path: safe(retry_path) }
+        Self { route: masked(route), retry_path: masked(retry_path) }
     }
 
     pub(crate) fn warning(&self) -> String {
@@ -157,7 +173,7 @@ impl PathChange {
 
 impl DefectiveField {
     fn describe(&self) -> String {
-        let name = safe(&self.name);
+        let name = masked(&self.name);
         match self.defect {
             FieldDefect::Emptied => format!("its field {name} had no content"),
             FieldDefect::CutText(sizes) => format!("its field {name} had {}", sizes.describe("byte")),
@@ -170,11 +186,11 @@ impl DefectiveField {
 
 /// The first fields and parameters that differ, as a report may show them.
 pub(super) fn changed_names(body: &Differences, query: &Differences) -> Vec<String> {
-    let parameters = query.changed.iter().map(|name| format!("the query's {}", safe(name)));
-    body.changed.iter().map(|name| safe(name)).chain(parameters).take(NAMES_MAX).collect()
+    let parameters = query.changed.iter().map(|name| format!("the query's {}", masked(name)));
+    body.changed.iter().map(|name| masked(name)).chain(parameters).take(NAMES_MAX).collect()
 }
 
-/// The client's own text, as a report may show it.
-fn safe(text: &str) -> String {
+/// The client's own text, without its secrets and in a form that a report can show.
+fn masked(text: &str) -> String {
     shown(&Text::new(&secrets::mask_text(text)))
 }

@@ -14,6 +14,8 @@ use super::defect::Sizes;
 use super::repetition::{repeats_content, repeats_entries, repeats_item};
 use crate::evidence::fields;
 
+/// The name of the root of a tree.
+pub(super) const WHOLE_BODY: &str = "";
 /// How many fields of each sort are named.
 pub(super) const NAMES_MAX: usize = 3;
 /// A shorter text may be a piece of another by chance, as `try1` is of `try10`.
@@ -30,20 +32,22 @@ pub(super) struct Differences {
     pub missing: Vec<String>,
     /// The first field that is still there, but without all of its content.
     pub defective: Option<DefectiveField>,
-    /// The first field that has a value more often than before. Its name is empty for the whole body.
+    /// The first field that has a value more often than before, or [`WHOLE_BODY`].
     pub repeated: Option<String>,
     /// The first fields that have another value, or are new.
     pub changed: Vec<String>,
+    /// Whether any value changed. `changed` can still be empty, if the body has no fields.
     pub has_change: bool,
-    /// Whether a changed field may tell two tasks apart. An amount may, but a timestamp or a remark does not.
-    pub has_other_value: bool,
-    /// Whether such a field is new.
-    pub has_new_field: bool,
+    /// Whether an *identifying* field changed: one that may tell two tasks apart. An amount may, but a timestamp or a
+    /// remark does not.
+    pub has_changed_identifying_field: bool,
+    /// Whether the retry adds an identifying field.
+    pub has_new_identifying_field: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct DefectiveField {
-    /// Empty for the whole body.
+    /// The field's name, or [`WHOLE_BODY`].
     pub name: String,
     pub defect: FieldDefect,
 }
@@ -73,15 +77,16 @@ pub(super) enum NullMeaning {
 #[derive(Clone, Copy)]
 struct Field<'a> {
     name: &'a str,
-    /// Whether it is in JSON that was itself a text. Reading only one such level keeps the time linear.
-    is_embedded: bool,
-    null: NullMeaning,
+    /// Whether the field is in JSON inside a string, as in `{"data": "[1, 2]"}`. Only one such level is parsed, which
+    /// keeps the time linear.
+    is_in_json_string: bool,
+    null_meaning: NullMeaning,
 }
 
 impl Differences {
-    pub(super) fn between(first: &Node, retry: &Node, null: NullMeaning) -> Self {
+    pub(super) fn between(first: &Node, retry: &Node, null_meaning: NullMeaning) -> Self {
         let mut differences = Self::default();
-        differences.compare(Field { name: "", is_embedded: false, null }, first, retry);
+        differences.compare(Field { name: WHOLE_BODY, is_in_json_string: false, null_meaning }, first, retry);
         differences
     }
 
@@ -92,18 +97,24 @@ impl Differences {
         match (first, retry) {
             (Node::Object(first), Node::Object(retry)) => self.compare_members(field, first, retry),
             (Node::File(first), Node::File(retry)) => self.compare_files(field, first, retry),
-            _ if first.is_blank() => self.change(field),
+
+            // A blank value, such as `null`, `""` or `[]`, has nothing to lose.
+            _ if first.is_blank() => self.add_change(field),
             _ if retry.is_blank() => self.add_defect(field, FieldDefect::Emptied),
+
             (Node::List(first), Node::List(retry)) => self.compare_items(field, first, retry),
             (Node::Text(first), Node::Text(retry)) => self.compare_texts(field, first, retry),
+
+            // `[1, 2]` has become the string `"[1, 2]"`.
             (Node::Object(_) | Node::List(_), Node::Text(text)) if Node::of_json(text).is_some() => {
                 self.add_defect(field, FieldDefect::EncodedTwice);
             }
             (Node::Object(_) | Node::List(_) | Node::File(_), _) => self.add_defect(field, FieldDefect::Flattened),
+            // `"ann"` has become `["ann", "ann"]`.
             (Node::Scalar(_) | Node::Text(_), Node::List(items)) if repeats_item(slice::from_ref(first), items) => {
-                self.repeat(field);
+                self.add_repetition(field);
             }
-            (Node::Null | Node::Scalar(_) | Node::Text(_), _) => self.change(field),
+            (Node::Null | Node::Scalar(_) | Node::Text(_), _) => self.add_change(field),
         }
     }
 
@@ -112,7 +123,7 @@ impl Differences {
             let field = Field { name, ..outer };
             match (member, retry.get(name)) {
                 (_, Some(retry)) => self.compare(field, member, retry),
-                (Node::Null, None) if field.null == NullMeaning::Absent => self.change(field),
+                (Node::Null, None) if field.null_meaning == NullMeaning::Absent => self.add_change(field),
                 // A multipart file that has disappeared is reported as lost content, and not as a missing field.
                 (Node::List(items), None) if matches!(items.first(), Some(Node::File(_))) => {
                     self.add_defect(field, FieldDefect::Emptied);
@@ -122,8 +133,8 @@ impl Differences {
         }
         for name in retry.keys().filter(|name| !first.contains_key(*name)) {
             let field = Field { name, ..outer };
-            self.has_new_field |= field.may_name_task();
-            self.change(field);
+            self.has_new_identifying_field |= field.may_identify_task();
+            self.add_change(field);
         }
     }
 
@@ -133,12 +144,13 @@ impl Differences {
             self.add_defect(field, FieldDefect::CutList(Sizes { first: first.len(), retry: retry.len() }));
         }
         if repeats_item(first, retry) {
-            self.repeat(field);
+            self.add_repetition(field);
         }
         let [first_only, retry_only] = [unmatched(first, retry), unmatched(retry, first)];
-        // Items were added or only reordered, which the loop below would not notice.
-        if retry.len() > first.len() || (retry.len() == first.len() && first_only.is_empty()) {
-            self.change(field);
+        let is_only_reordered = retry.len() == first.len() && first_only.is_empty();
+        // The loop below would not notice added or reordered items.
+        if retry.len() > first.len() || is_only_reordered {
+            self.add_change(field);
         }
         for (first, retry) in first_only.into_iter().zip(retry_only) {
             self.compare(field, first, retry);
@@ -150,55 +162,57 @@ impl Differences {
             return self.add_defect(field, FieldDefect::EncodedTwice);
         }
         if repeats_content(first, retry) || repeats_entries(first, retry) {
-            return self.repeat(field);
+            return self.add_repetition(field);
         }
-        if !field.is_embedded
+        if !field.is_in_json_string
             && let (Some(first), Some(retry)) = (Node::of_json(first), Node::of_json(retry))
         {
-            return self.compare(Field { is_embedded: true, ..field }, &first, &retry);
+            return self.compare(Field { is_in_json_string: true, ..field }, &first, &retry);
         }
 
         let sizes = Sizes::of(first, retry);
         // A number that is a piece of another, as 1000000 is of 10000000, is just another value.
         let is_number = first.iter().all(|byte| byte.is_ascii_digit() || *byte == b'.');
-        let may_be_cut = field.may_name_task() && !is_number && first.len() >= CUT_TEXT_BYTES_MIN;
-        if may_be_cut && (is_piece(first, retry) || is_base64_piece(first, retry)) {
+        let may_be_cut = field.may_identify_task() && !is_number && first.len() >= CUT_TEXT_BYTES_MIN;
+        if may_be_cut && (is_cut_short(first, retry) || is_base64_cut_short(first, retry)) {
             return self.add_defect(field, FieldDefect::CutText(sizes));
         }
+        // A much shorter text that is no piece of the first may belong to another task, so it is a change as well.
         if may_be_cut && first.len() >= CONTENT_BYTES_MIN && has_shrunk(sizes) {
             self.add_defect(field, FieldDefect::CutText(sizes));
         }
-        self.change(field);
+        self.add_change(field);
     }
 
     fn compare_files(&mut self, field: Field<'_>, first: &[u8], retry: &[u8]) {
         if repeats_content(first, retry) {
-            return self.repeat(field);
+            return self.add_repetition(field);
         }
         let sizes = Sizes::of(first, retry);
-        if is_piece(first, retry) {
+        if is_cut_short(first, retry) {
             return self.add_defect(field, FieldDefect::CutFile(sizes));
         }
+        // A smaller file that is no piece of the first may belong to another task, so it is a change as well.
         if has_shrunk(sizes) || has_only_deletions(first, retry) {
             self.add_defect(field, FieldDefect::CutFile(sizes));
         }
-        self.change(field);
+        self.add_change(field);
     }
 
-    fn change(&mut self, field: Field<'_>) {
+    fn add_change(&mut self, field: Field<'_>) {
         // Idempotency keys are compared separately, so a new one is no change of content.
-        if fields::is_key(field.last_name()) {
+        if fields::is_key(field.innermost_name()) {
             return;
         }
         self.has_change = true;
-        self.has_other_value |= field.may_name_task();
+        self.has_changed_identifying_field |= field.may_identify_task();
         add_name(&mut self.changed, field.name);
     }
 
     /// A field such as `attempts` may grow with each attempt.
-    fn repeat(&mut self, field: Field<'_>) {
-        if fields::is_volatile(field.last_name()) {
-            return self.change(field);
+    fn add_repetition(&mut self, field: Field<'_>) {
+        if fields::is_volatile(field.innermost_name()) {
+            return self.add_change(field);
         }
         self.repeated.get_or_insert_with(|| field.name.to_owned());
     }
@@ -210,18 +224,18 @@ impl Differences {
 
 impl Field<'_> {
     /// `timestamp` in a form's `metadata[timestamp]`.
-    fn last_name(&self) -> &str {
+    fn innermost_name(&self) -> &str {
         self.name.rsplit(['[', ']']).find(|part| !part.is_empty()).unwrap_or_default()
     }
 
-    fn may_name_task(&self) -> bool {
-        let name = self.last_name();
+    fn may_identify_task(&self) -> bool {
+        let name = self.innermost_name();
         !fields::is_key(name) && !fields::is_volatile(name) && !fields::is_free_text(name)
     }
 }
 
 fn add_name(names: &mut Vec<String>, name: &str) {
-    if names.len() < NAMES_MAX && !name.is_empty() && !names.iter().any(|known| known == name) {
+    if names.len() < NAMES_MAX && name != WHOLE_BODY && !names.iter().any(|known| known == name) {
         names.push(name.to_owned());
     }
 }
@@ -244,24 +258,26 @@ fn unmatched<'a>(items: &'a [Node], others: &[Node]) -> Vec<&'a Node> {
 }
 
 /// Whether the retry has only the start, the middle or the end of the first content.
-pub(super) fn is_piece(first: &[u8], retry: &[u8]) -> bool {
+pub(super) fn is_cut_short(first: &[u8], retry: &[u8]) -> bool {
     retry.len() < first.len() && memmem::find(first, retry).is_some()
 }
 
-/// The same for content in base64, in which a piece is spelled differently.
-fn is_base64_piece(first: &[u8], retry: &[u8]) -> bool {
+/// Like [`is_cut_short`], after decoding both from base64. The encoding of a piece need not occur in that of the whole.
+fn is_base64_cut_short(first: &[u8], retry: &[u8]) -> bool {
     let decode = |text: &[u8]| {
         // A data URL has its media type before a comma.
         let data = text.rsplit(|byte| *byte == b',').next()?;
         let letters: Vec<u8> = data.iter().copied().filter(|byte| !b"=\r\n".contains(byte)).collect();
         BASE64_STANDARD_NO_PAD.decode(&letters).or_else(|_| BASE64_URL_SAFE_NO_PAD.decode(&letters)).ok()
     };
-    retry.len() < first.len() && decode(first).zip(decode(retry)).is_some_and(|(first, retry)| is_piece(&first, &retry))
+    retry.len() < first.len()
+        && decode(first).zip(decode(retry)).is_some_and(|(first, retry)| is_cut_short(&first, &retry))
 }
 
+/// Whether deleting some bytes of `first` gives `retry`, as `abcd` gives `ad`.
 fn has_only_deletions(first: &[u8], retry: &[u8]) -> bool {
-    let mut rest = first.iter();
-    retry.len() < first.len() && retry.iter().all(|byte| rest.any(|other| other == byte))
+    let mut remaining = first.iter();
+    retry.len() < first.len() && retry.iter().all(|byte| remaining.any(|other| other == byte))
 }
 
 const fn has_shrunk(sizes: Sizes) -> bool {

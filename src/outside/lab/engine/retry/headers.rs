@@ -11,21 +11,22 @@ pub(super) const RESUMPTION_HEADERS: [&str; 4] =
 /// `Overwrite` (RFC 4918, section 10), and vendors' headers such as `x-goog-if-generation-match` and `x-ms-lease-id`.
 const CONDITION_WORDS: &str = "if condition precondition overwrite lease";
 
-/// The first such header that the retry lacks or has emptied.
+/// The first header that the retry must keep, but lacks or has emptied.
 pub(super) fn first_dropped<'a>(first: &'a HeaderMap, retry: &HeaderMap) -> Option<&'a HeaderName> {
-    let is_dropped = |name: &HeaderName| {
-        // `If-Match: *` accepts any version, so it does not replace the version that the first attempt named.
-        let is_widened = name == IF_MATCH && first[name] != "*" && retry.get(name).is_some_and(|value| value == "*");
-        has_value(first, name) && (!has_value(retry, name) || is_widened)
-    };
-    first.keys().find(|name| is_dropped(name) && is_meaningful(name))
+    first.keys().find(|name| is_dropped(name, first, retry) && must_be_kept(name))
+}
+
+fn is_dropped(name: &HeaderName, first: &HeaderMap, retry: &HeaderMap) -> bool {
+    // `If-Match: *` accepts any version, so it does not replace the version that the first attempt named.
+    let is_widened = name == IF_MATCH && first[name] != "*" && retry.get(name).is_some_and(|value| value == "*");
+    has_value(first, name) && (!has_value(retry, name) || is_widened)
 }
 
 fn has_value(headers: &HeaderMap, name: &HeaderName) -> bool {
     headers.get(name).is_some_and(|value| !value.is_empty())
 }
 
-fn is_meaningful(name: &HeaderName) -> bool {
+fn must_be_kept(name: &HeaderName) -> bool {
     let is_condition = name.as_str().split('-').any(|word| words::lists(CONDITION_WORDS, word));
     let is_resumption = RESUMPTION_HEADERS.contains(&name.as_str());
     name == CONTENT_TYPE || is_condition || is_resumption || fields::identifies_caller(name.as_str())

@@ -1,4 +1,7 @@
 //! Recognises a retry that was built on top of the first attempt, and so has some of its values twice.
+//!
+//! For example, a client appends its parameters to the same URL before each attempt, so `?to=ann` becomes
+//! `?to=ann&to=ann`.
 
 use std::collections::{HashMap, HashSet};
 
@@ -14,26 +17,29 @@ pub(super) fn repeats_item(first: &[Node], retry: &[Node]) -> bool {
     if retry.len() <= first.len() {
         return false;
     }
-    let [first, retry] = [first, retry].map(|items| {
-        let mut counts: HashMap<Node, usize> = HashMap::new();
-        // An XML element that only holds other elements reads as a blank text.
-        for item in items.iter().map(Node::without_volatile_fields).filter(|item| !item.is_blank()) {
-            *counts.entry(item).or_default() += 1;
-        }
-        counts
-    });
-    first.iter().any(|(item, count)| retry.get(item).is_some_and(|in_retry| in_retry > count))
+    let retry_counts = count_items(retry);
+    count_items(first).iter().any(|(item, count)| retry_counts.get(item).is_some_and(|in_retry| in_retry > count))
+}
+
+/// How often each item occurs, ignoring the fields that change with each attempt, such as a timestamp.
+fn count_items(items: &[Node]) -> HashMap<Node, usize> {
+    let mut counts = HashMap::new();
+    // Skip blank items, because every XML element that only holds other elements reads as the same blank text.
+    for item in items.iter().map(Node::without_volatile_fields).filter(|item| !item.is_blank()) {
+        *counts.entry(item).or_default() += 1;
+    }
+    counts
 }
 
 /// Whether the retry consists of two or more copies of the first content, as `ann, ann` does.
 pub(super) fn repeats_content(first: &[u8], retry: &[u8]) -> bool {
-    let Some(rest) = retry.strip_prefix(first) else { return false };
-    if first.is_empty() || rest.is_empty() {
+    let Some(appended) = retry.strip_prefix(first) else { return false };
+    if first.is_empty() || appended.is_empty() {
         return false;
     }
 
     let has_only_copies = |separator: &str| {
-        let mut copies = rest.chunks(separator.len() + first.len());
+        let mut copies = appended.chunks(separator.len() + first.len());
         copies.all(|copy| copy.strip_prefix(separator.as_bytes()) == Some(first))
     };
     SEPARATORS.into_iter().any(has_only_copies) || (first.len() >= JOINED_BYTES_MIN && has_only_copies(""))
@@ -51,14 +57,21 @@ pub(super) fn repeats_entries(first: &[u8], retry: &[u8]) -> bool {
 
 /// Whether the retry's path is the first one with some of its segments repeated, as `/api/api/orders` is.
 pub(super) fn repeats_segments(first: &str, retry: &str) -> bool {
-    let [first, retry] = [first, retry].map(|path| path.split('/').filter(|it| !it.is_empty()).collect::<Vec<_>>());
-    let added = retry.len().saturating_sub(first.len());
-    let shared = first.iter().zip(&retry).take_while(|(first, retry)| first == retry).count();
-    if added == 0 || first[shared..] != retry[shared + added..] {
+    let [first, retry] =
+        [first, retry].map(|path| path.split('/').filter(|segment| !segment.is_empty()).collect::<Vec<_>>());
+    if retry.len() <= first.len() {
         return false;
     }
 
-    // The added segments must be whole copies of the `length` segments before them, for some length.
-    let copies_previous = |length: usize| (shared..shared + added).all(|at| retry[at] == retry[at - length]);
-    (1..=shared.min(added)).filter(|length| added.is_multiple_of(*length)).any(copies_previous)
+    // The retry must be the first path with segments inserted at one point. After `/api/v1/orders`, the path
+    // `/api/v1/api/v1/orders` has the prefix `api/v1`, the insertion `api/v1` and the suffix `orders`.
+    let prefix_length = first.iter().zip(&retry).take_while(|(first, retry)| first == retry).count();
+    let (prefix, suffix) = first.split_at(prefix_length);
+    let Some(insertion) = retry[prefix_length..].strip_suffix(suffix) else { return false };
+
+    // The insertion must consist of whole copies of the last few segments of the prefix.
+    (1..=prefix_length).filter(|length| insertion.len().is_multiple_of(*length)).any(|length| {
+        let last_segments = &prefix[prefix_length - length..];
+        insertion.chunks(length).all(|copy| copy == last_segments)
+    })
 }

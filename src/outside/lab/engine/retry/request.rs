@@ -1,4 +1,14 @@
-//! A request as the client sent it, and whether a later one can be its retry.
+//! An HTTP request as the client sent it, and whether a later one can be its retry.
+//!
+//! [`SentRequest::pair_with`] has the rules. After `POST /orders` with the idempotency key `k1` has failed:
+//!
+//! | The later request | Its [`Pairing`] |
+//! |---|---|
+//! | `POST /orders` with `k1` | `SamePathAndKey` |
+//! | `POST /v2/orders` with `k1` | `SameKeyOnAnotherPath` |
+//! | `POST /orders` without a key | `NoKeyOnSamePath` |
+//! | `POST /orders` with `k2` | `NewKeyOnSamePath` |
+//! | `POST /orders/cancel` with `k1`, or `PUT /orders` | None |
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
@@ -23,7 +33,7 @@ use crate::lab::engine::key::{CandidateIds, FoundKey, KeyPlace, KeyRule};
 pub(in crate::lab::engine) struct SentRequest {
     head: Parts,
     pub body: Bytes,
-    /// Few requests are ever compared, so they are read when it is needed.
+    /// Few requests are ever compared, so the body is parsed only on first use.
     features: OnceCell<Features>,
     candidate_ids: OnceCell<CandidateIds>,
 }
@@ -31,7 +41,8 @@ pub(in crate::lab::engine) struct SentRequest {
 struct Features {
     identity: Identity,
     key: Option<FoundKey>,
-    action: Option<Fingerprint>,
+    /// What the request asks for, in a protocol with only one route, such as the method in JSON-RPC.
+    procedure: Option<Fingerprint>,
 }
 
 /// What the user has said about the tasks and their keys.
@@ -54,11 +65,17 @@ pub(in crate::lab::engine) enum TaskCount {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pairing {
     /// They have the same path, and the same idempotency key or `--key` value.
-    Key,
-    KeyOnAnotherPath,
+    SamePathAndKey,
+    SameKeyOnAnotherPath,
     /// They have the same path, and at least one has no key.
-    Path,
-    PathWithNewKey,
+    NoKeyOnSamePath,
+    NewKeyOnSamePath,
+}
+
+impl Pairing {
+    pub(super) const fn has_same_key(self) -> bool {
+        matches!(self, Self::SamePathAndKey | Self::SameKeyOnAnotherPath)
+    }
 }
 
 impl SentRequest {
@@ -103,9 +120,9 @@ impl SentRequest {
     /// The change, if `later` may be a retry of this request on another path. The body of `later` is not needed.
     pub(in crate::lab::engine) fn path_change(&self, later: &Self, hints: &TaskHints<'_>) -> Option<PathChange> {
         let has_moved = match self.pair_with(later, hints)? {
-            Pairing::KeyOnAnotherPath => true,
-            Pairing::Key | Pairing::Path => repeats_segments(self.path(), later.path()),
-            Pairing::PathWithNewKey => false,
+            Pairing::SameKeyOnAnotherPath => true,
+            Pairing::SamePathAndKey | Pairing::NoKeyOnSamePath => repeats_segments(self.path(), later.path()),
+            Pairing::NewKeyOnSamePath => false,
         };
         has_moved.then(|| PathChange::new(&self.route(), later.path()))
     }
@@ -117,16 +134,17 @@ impl SentRequest {
             && !self.has_other_range(later)
     }
 
-    /// `None` if `later` is another task, another operation or the rest of this upload.
+    /// `None` if `later` is another task, another procedure or the rest of this upload.
     pub(super) fn pair_with(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Pairing> {
         if self.head.method != later.head.method || self.has_other_range(later) || self.is_resumed_by(later) {
             return None;
         }
         let [first, retry] = [self, later].map(|request| request.features(hints));
-        // The name is the value of `--key`. For names and keys, `None` means that a request has none to compare.
-        let has_same_name = first.identity.has_same_name(&retry.identity);
-        let has_other_action = first.action.zip(retry.action).is_some_and(|(first, retry)| first != retry);
-        if has_same_name == Some(false) || has_other_action {
+        // A task's name is the value of the field that `--key` names. For names and keys, `None` means that one of the
+        // requests has none to compare.
+        let has_same_task_name = first.identity.has_same_name(&retry.identity);
+        let has_other_procedure = first.procedure.zip(retry.procedure).is_some_and(|(first, retry)| first != retry);
+        if has_same_task_name == Some(false) || has_other_procedure {
             return None;
         }
 
@@ -135,12 +153,14 @@ impl SentRequest {
         if path != later_path && !repeats_segments(path, later_path) {
             // `/payments/cancel` may name the key of the payment that it cancels.
             let is_next_step = later_path.strip_prefix(path).is_some_and(|rest| rest.starts_with('/'));
-            return (has_same_key == Some(true) && !is_next_step).then_some(Pairing::KeyOnAnotherPath);
+            return (has_same_key == Some(true) && !is_next_step).then_some(Pairing::SameKeyOnAnotherPath);
         }
-        Some(match has_same_name.or(has_same_key) {
-            Some(true) => Pairing::Key,
-            Some(false) => Pairing::PathWithNewKey,
-            None => Pairing::Path,
+
+        // The same task name proves a retry, even if the client has made a new key.
+        Some(match has_same_task_name.or(has_same_key) {
+            Some(true) => Pairing::SamePathAndKey,
+            Some(false) => Pairing::NewKeyOnSamePath,
+            None => Pairing::NoKeyOnSamePath,
         })
     }
 
@@ -152,21 +172,26 @@ impl SentRequest {
     pub(super) fn resembles(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
         let [first, retry] = [self, later].map(|request| request.features(hints).identity);
         let is_only_task = hints.tasks == TaskCount::One && first.kind() == retry.kind();
-        is_only_task || (first.has_same_key(&retry).is_none() && first.resembles(&retry))
+        // Two keys that differ suggest two tasks, however similar the payloads are.
+        let both_have_keys = first.has_same_key(&retry).is_some();
+        is_only_task || (!both_have_keys && first.resembles(&retry))
     }
 
     /// The place of this request's key, if `later` has none there.
     pub(super) fn dropped_key(&self, later: &Self, hints: &TaskHints<'_>) -> Option<KeyPlace> {
-        let [place, later_place] = [self, later].map(|it| it.features(hints).key.as_ref().map(|key| &key.place));
-        place.filter(|place| later_place != Some(place)).cloned()
+        let [first, retry] = [self, later].map(|request| request.features(hints));
+        let place = &first.key.as_ref()?.place;
+        let is_kept = retry.key.as_ref().is_some_and(|key| key.place == *place);
+        if is_kept { None } else { Some(place.clone()) }
     }
 
-    /// The places in which `later` repeats an ID, unless this request has an idempotency key.
+    /// The places in which `later` repeats an ID that may be a vendor's own key. Empty if this request has a known key.
     pub(in crate::lab::engine) fn repeated_ids(&self, later: &Self, hints: &TaskHints<'_>) -> Vec<KeyPlace> {
         if self.features(hints).key.is_some() {
             return Vec::new();
         }
-        let [first, retry] = [self, later].map(|it| it.candidate_ids.get_or_init(|| candidate_ids(&it.head, &it.body)));
+        let [first, retry] = [self, later]
+            .map(|request| request.candidate_ids.get_or_init(|| candidate_ids(&request.head, &request.body)));
         first.repeated_in(retry)
     }
 
@@ -191,21 +216,22 @@ impl SentRequest {
         range.rsplit('/').next()?.parse().ok()
     }
 
-    /// Whether `later` has the end of this body, and a header or parameter that has grown by the bytes that it skips.
+    /// Whether `later` sends only the end of this body, and states the offset in some header or parameter. For example,
+    /// it sends the last 400 of 500 bytes, and `?offset=0` has become `?offset=100`.
     fn is_resumed_by(&self, later: &Self) -> bool {
         if later.body.len() >= self.body.len() || !self.body.ends_with(&later.body) {
             return false;
         }
         let skipped = self.body.len() - later.body.len();
-        let before = self.numbers();
-        let is_offset = |(name, number): (&Cow<'_, str>, &usize)| {
-            number.checked_sub(before.get(name).copied().unwrap_or(0)) == Some(skipped)
-        };
-        later.numbers().iter().any(is_offset)
+        let earlier_values = self.numeric_values();
+        later.numeric_values().iter().any(|(name, value)| {
+            let earlier_value = earlier_values.get(name).copied().unwrap_or(0);
+            value.checked_sub(earlier_value) == Some(skipped)
+        })
     }
 
     /// The headers and query parameters whose values are whole numbers, except for `Content-Length`.
-    fn numbers(&self) -> HashMap<Cow<'_, str>, usize> {
+    fn numeric_values(&self) -> HashMap<Cow<'_, str>, usize> {
         let headers = header_pairs(self.headers()).filter(|(name, _)| *name != CONTENT_LENGTH);
         let pairs = headers.map(|(name, value)| (name.into(), value.into()));
         let pairs = pairs.chain(form_urlencoded::parse(self.query().as_bytes()));
@@ -216,7 +242,7 @@ impl SentRequest {
         self.features.get_or_init(|| {
             let rule = KeyRule::of(hints.options, hints.contract);
             let call = Call::http(&self.head, &self.body, hints.options.key.as_deref(), &rule);
-            Features { identity: call.identity, key: call.found_key, action: call.action }
+            Features { identity: call.identity, key: call.found_key, procedure: call.action }
         })
     }
 }

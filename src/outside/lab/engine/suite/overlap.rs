@@ -15,16 +15,17 @@ pub(in crate::lab) struct Overlap {
     /// The number of resets that no result has followed.
     open_tests: u32,
     /// Whether the current run began while another test was open.
-    is_shared: bool,
+    began_during_open_test: bool,
     /// Whether the current run's result was read since its last fault was armed.
-    was_read: bool,
+    was_result_read: bool,
     is_detected: bool,
 }
 
-/// The state of a run's requests when a command arrives.
+/// The state of a run's requests when a test resets the lab or reads the result.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::lab) enum Traffic {
     None,
+    /// A client still waits for a response.
     Waiting,
     /// The last request failed for its client.
     MayRetry,
@@ -59,22 +60,31 @@ impl Overlap {
     }
 
     pub(in crate::lab) fn note_reset(&mut self, traffic: Traffic) {
-        self.is_shared = self.open_tests > 0;
-        self.is_detected |= self.is_shared && matches!(traffic, Traffic::Waiting | Traffic::MayRetry);
+        self.began_during_open_test = self.open_tests > 0;
+        let interrupts_client = matches!(traffic, Traffic::Waiting | Traffic::MayRetry);
+        if self.began_during_open_test && interrupts_client {
+            self.is_detected = true;
+        }
+
         self.open_tests = self.open_tests.saturating_add(1);
-        self.was_read = false;
+        self.was_result_read = false;
     }
 
+    /// A test that adds another fault to its run may read the result again.
     pub(in crate::lab) const fn note_arm(&mut self) {
-        self.was_read = false;
+        self.was_result_read = false;
     }
 
-    /// Returns whether the result may belong to another test.
+    /// Records that a test reads the result. Returns whether that result may belong to another test.
     pub(in crate::lab) fn note_result(&mut self, traffic: Traffic) -> bool {
-        let is_suspect = self.was_read || matches!(traffic, Traffic::None | Traffic::Waiting);
-        self.is_detected |= self.is_shared && self.open_tests > 0 && is_suspect;
+        let is_read_too_early = matches!(traffic, Traffic::None | Traffic::Waiting);
+        let is_suspect = self.was_result_read || is_read_too_early;
+        if self.began_during_open_test && self.open_tests > 0 && is_suspect {
+            self.is_detected = true;
+        }
+
         self.open_tests = self.open_tests.saturating_sub(1);
-        self.was_read = true;
-        self.is_shared && self.is_detected
+        self.was_result_read = true;
+        self.began_during_open_test && self.is_detected
     }
 }

@@ -1,0 +1,114 @@
+//! The handle through which an endpoint reports one HTTP request, so that retries can be compared with first attempts.
+//!
+//! The endpoint calls [`Engine::begin_attempt`] when the headers arrive, [`Attempt::set_body`] when it has read the
+//! body, and [`Attempt::end`] with its reply. If the client disconnects in between, the handle is just dropped.
+
+use std::io;
+
+use hyper::StatusCode;
+use hyper::body::Bytes;
+use hyper::http::request::Parts;
+
+use super::{Attempts, Ending};
+use crate::evidence::Expectation;
+use crate::http::Reply;
+use crate::http::broken::is_broken;
+use crate::lab::engine::Engine;
+use crate::lab::engine::retry::{SentRequest, TaskCount, TaskHints};
+use crate::lab::engine::state::State;
+
+/// One request, from its head to its response. Dropping it records that the client got no response.
+pub(crate) struct Attempt {
+    engine: Engine,
+    run: u32,
+    stage: Stage,
+    /// `None` unless the client gets a whole response.
+    status: Option<StatusCode>,
+}
+
+enum Stage {
+    Receiving { request: Box<SentRequest>, bytes: usize },
+    Received { id: u64 },
+    Ignored,
+}
+
+impl Engine {
+    pub(crate) fn begin_attempt(&self, head: &Parts) -> Attempt {
+        let stage = Stage::Receiving { request: Box::new(SentRequest::new(head)), bytes: 0 };
+        Attempt { engine: self.clone(), run: self.run(), stage, status: None }
+    }
+
+    /// Records a request that the proxy streams through without reading its body.
+    pub(crate) fn record_unread_request(&self, head: &Parts) {
+        self.update_attempts(self.run(), |attempts, hints| attempts.add_head_only(head, hints));
+    }
+
+    /// Does nothing if `run` is no longer the current run.
+    fn update_attempts<T>(&self, run: u32, change: impl FnOnce(&mut Attempts, &TaskHints<'_>) -> T) -> Option<T> {
+        let state = &mut *self.lock();
+        let tasks = state.task_count();
+        let hints = TaskHints { options: self.options(), contract: &state.setup.scenario.contract, tasks };
+        (state.run == run).then(|| change(&mut state.current.attempts, &hints))
+    }
+}
+
+impl Attempt {
+    /// Records how many bytes of the body have arrived.
+    pub(crate) const fn set_progress(&mut self, received: usize) {
+        if let Stage::Receiving { bytes, .. } = &mut self.stage {
+            *bytes = received;
+        }
+    }
+
+    /// Records the whole body. A request that is no write can be a retry, but not a first attempt.
+    pub(crate) fn set_body(&mut self, body: &Bytes, is_write: bool) {
+        let Stage::Receiving { mut request, .. } = std::mem::replace(&mut self.stage, Stage::Ignored) else { return };
+        request.body = body.clone();
+        if let Some(id) = self.update(|attempts, hints| attempts.add(*request, is_write, hints)) {
+            self.stage = Stage::Received { id };
+        }
+    }
+
+    /// Leaves the request out of all comparisons.
+    pub(crate) fn ignore(&mut self) {
+        self.stage = Stage::Ignored;
+    }
+
+    /// Records the reply, and passes it on. A broken one gives the client a reason to retry, whatever its status.
+    pub(crate) fn end(mut self, reply: io::Result<Reply>) -> io::Result<Reply> {
+        self.status = reply.as_ref().ok().filter(|reply| !is_broken(reply)).map(Reply::status);
+        reply
+    }
+
+    fn update<T>(&self, change: impl FnOnce(&mut Attempts, &TaskHints<'_>) -> T) -> Option<T> {
+        self.engine.update_attempts(self.run, change)
+    }
+}
+
+impl Drop for Attempt {
+    fn drop(&mut self) {
+        let status = self.status.map(|status| status.as_u16());
+        match &self.stage {
+            // The body stopped early: the client left, or the lab could not read the rest. With any other response,
+            // such as 413, the lab has refused the body because of its own limits.
+            Stage::Receiving { request, bytes } if matches!(status, None | Some(400 | 408)) => {
+                self.update(|attempts, _| attempts.add_unfinished_body(request, *bytes));
+            }
+            Stage::Received { id } => {
+                self.update(|attempts, hints| attempts.end(*id, Ending::of_status(status), hints));
+            }
+            Stage::Receiving { .. } | Stage::Ignored => {}
+        }
+    }
+}
+
+impl State {
+    /// How many tasks the client has, according to `--expect` or to a run without a fault.
+    fn task_count(&self) -> TaskCount {
+        match self.evidence.as_ref().and_then(|evidence| evidence.ledger.expectation()) {
+            Some(Expectation::Stated(1) | Expectation::FaultFree(1)) => TaskCount::One,
+            Some(Expectation::Stated(2..) | Expectation::FaultFree(2..)) => TaskCount::Several,
+            _ => TaskCount::Unknown,
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! Converts an HTTP body to JSON, so that keys and tasks are found in the same way in every format.
+//!
+//! The form `to=ann&n=1` becomes `{"to": "ann", "n": "1"}`. A body without readable fields, such as an image, becomes a
+//! *digest*: a string with its size and a hash. Two attempts with the same body have the same digest.
+
+use hyper::body::Bytes;
+use hyper::header::HeaderMap;
+use retryscope_core::model::key::fingerprint;
+use serde_json::{Map, Value};
+
+use crate::evidence::payload;
+use crate::http::multipart::Multipart;
+use crate::http::{encoding, form};
+
+/// Reads a multipart body, JSON or a form. Of XML, it reads only the element that `--key` names (`key_name`).
+pub(super) fn read_payload(body: &Bytes, headers: &HeaderMap, key_name: Option<&str>) -> Value {
+    let decompressed = encoding::decode(headers, body);
+    let body: &[u8] = decompressed.as_ref().unwrap_or(body);
+    if body.is_empty() {
+        return Value::Null;
+    }
+    if let Some(multipart) = Multipart::read(headers, body) {
+        return read_multipart(&multipart).unwrap_or_else(|| digest(body));
+    }
+    if let Some(json) = payload::parse(body) {
+        return json;
+    }
+
+    let Ok(text) = std::str::from_utf8(body) else { return digest(body) };
+    let is_xml = text.trim_start().starts_with('<');
+    if !is_xml {
+        return read_form(text).unwrap_or_else(|| digest(body));
+    }
+    if let Some(name) = key_name
+        && let Some(key) = xml_element(text, name)
+    {
+        return serde_json::json!({ name: key, "xml": digest(body) });
+    }
+    digest(body)
+}
+
+fn read_form(text: &str) -> Option<Value> {
+    let mut form = form::read(text).ok()?;
+    // Base64 such as `YQ==` parses as a form whose only value is its padding.
+    if form.values().all(|value| *value == "" || *value == "=") {
+        return None;
+    }
+
+    // `form::read` keeps only the last value of a repeated name, so `item=a&item=c` would equal `item=b&item=c`.
+    // Put all the values back, as a list.
+    let pairs: Vec<(&str, &str)> = text.split('&').filter_map(|pair| pair.split_once('=')).collect();
+    for (name, field) in &mut form {
+        let values: Vec<&str> = pairs.iter().filter(|(other, _)| other == name).map(|(_, value)| *value).collect();
+        if values.len() > 1 {
+            *field = values.into();
+        }
+    }
+    Some(form.into())
+}
+
+/// The parts of a multipart body by name. The boundary is left out, because each attempt may have a new one.
+fn read_multipart(multipart: &Multipart<'_>) -> Option<Value> {
+    let mut fields = Map::new();
+    for (index, part) in multipart.parts.iter().enumerate() {
+        // A part without a name, or with the name of an earlier part, is listed under its position.
+        let name = match part.name.as_deref() {
+            Some(name) if !fields.contains_key(name) => name.to_owned(),
+            _ => index.to_string(),
+        };
+        let value = match std::str::from_utf8(part.content) {
+            Ok(text) if !part.is_file() => text.trim_end_matches("\r\n").into(),
+            _ => digest(&[part.file_name.as_deref().unwrap_or_default().as_bytes(), part.content].concat()),
+        };
+        fields.insert(name, value);
+    }
+    if fields.is_empty() { None } else { Some(fields.into()) }
+}
+
+/// The text of the first element with this name, in any namespace: `42` for `orderId` in `<ns:orderId>42</ns:orderId>`.
+fn xml_element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
+    xml.split('<').filter_map(|element| element.split_once('>')).find_map(|(tag, text)| {
+        let local_name = tag.split_whitespace().next()?.rsplit(':').next()?;
+        local_name.eq_ignore_ascii_case(name).then(|| text.trim())
+    })
+}
+
+pub(super) fn digest(bytes: &[u8]) -> Value {
+    format!("{} bytes, {}", bytes.len(), fingerprint(bytes)).into()
+}

@@ -1,0 +1,142 @@
+//! The warnings that accompany a verdict. Most say what the run did not test, and which option would test it.
+
+use retryscope_core::model::SimDuration;
+use retryscope_core::model::contract::Retention;
+use retryscope_core::model::fault::ServiceOutcome;
+use retryscope_core::model::number::counted;
+use retryscope_core::model::text::capital;
+use retryscope_core::sim::live::{FaultSchedule, Live};
+
+use super::{Judgement, is_mock};
+use crate::lab::config::options::Options;
+use crate::lab::engine::Setup;
+use crate::lab::engine::doubts::doubt_warning;
+use crate::lab::engine::repeats::RepeatedEffect;
+use crate::lab::engine::state::State;
+
+/// How many tasks a warning names.
+const TASKS_SHOWN: usize = 5;
+
+const DUPLICATE_NOT_SHOWN: &str = "The events do not show which task took effect twice.";
+pub(super) const REPEAT_EXPECTED: &str =
+    "The events mark an identical request as a duplicate, but --expect allows for it.";
+const SEVERAL_KINDS: &str = "Without a count, every kind of request is taken for a write, and gets the fault once.";
+pub(in crate::lab) const TRY_RESET: &str = "The client did not resend after a timeout. Many clients resend only after a \
+    connection reset, which --lost reset tests.";
+pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The lab's URL starts with http://, so retries \
+    that are configured only for https:// do not apply here. Check that the client has none.";
+
+impl State {
+    /// The warnings about how the fault, the client and the lab itself behaved.
+    pub(super) fn lab_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
+        let mut warnings = Vec::new();
+        warnings.extend(self.unmatched_writes_warning());
+        warnings.extend(self.latency_warning());
+        if let Some(shortfall) = judgement.shortfall {
+            warnings.push(format!("{}.", capital(&shortfall.reason())));
+        }
+        if let Some(violation) = judgement.violation {
+            warnings.push(format!("Failed --at-most-once: {}.", violation.reason()));
+        }
+        if let Some(delay) = judgement.count_delay {
+            let delay = SimDuration::ms(u64::try_from(delay.as_millis()).unwrap_or(u64::MAX)).human();
+            warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
+        }
+
+        let has_retried = judgement.has_resent_task || judgement.has_unrecognised_retry();
+        // A client that ignores a timeout may still resend after a reset, which this run has not tested.
+        if self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none() {
+            warnings.push(TRY_RESET.to_owned());
+        }
+        let has_given_up = self.gave_up_at_once() && !judgement.has_unrecognised_retry();
+        if has_given_up && !judgement.is_untested() && !judgement.is_mcp {
+            warnings.push(NEVER_RETRIED.to_owned());
+        }
+        if judgement.has_several_kinds {
+            warnings.push(several_kinds_warning(options));
+        }
+        warnings
+    }
+
+    /// `--key` has an effect if it names a task, or the place of an idempotency key that counted.
+    pub(super) fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
+        let name = options.key.as_ref()?;
+        let is_used = self.evidence.as_ref()?.ledger.has_named_task() || self.current.key_places.has_place_named(name);
+        if is_used || self.live.calls() == 0 {
+            return None;
+        }
+        Some(format!("No request had a header or field named {name:?}, so --key had no effect."))
+    }
+}
+
+/// The warnings about what the number of effects leaves open.
+pub(super) fn ledger_warnings(judgement: &Judgement, live: &Live, setup: &Setup, options: &Options) -> Vec<String> {
+    let Judgement { assessment, untested, uncounted, .. } = judgement;
+    let mut warnings: Vec<String> = assessment.doubts.iter().map(|doubt| doubt_warning(*doubt, options)).collect();
+    warnings.extend(list_first_few(uncounted).map(|requests| format!("Not counted: {requests}.")));
+    warnings.extend(assessment.remarks.iter().map(ToString::to_string));
+    warnings.extend(untested_warning(untested, setup, options));
+    warnings.extend(time_scale_warning(live, setup));
+    warnings.extend(imitation_warning(live));
+    warnings
+}
+
+fn list_first_few(descriptions: &[String]) -> Option<String> {
+    match descriptions.len() {
+        0 => None,
+        1..=TASKS_SHOWN => Some(descriptions.join(", ")),
+        _ => Some(descriptions[..TASKS_SHOWN].join(", ") + " and more (--format json lists all)"),
+    }
+}
+
+/// For a run whose verdict is a duplicate, although its events show no task with two effects.
+pub(super) fn hidden_duplicate_warning(repeat: Option<&RepeatedEffect>) -> String {
+    let Some(RepeatedEffect { first, second, .. }) = repeat else { return DUPLICATE_NOT_SHOWN.to_owned() };
+    format!("Request {} is probably a retry of request {}, and both took effect.", second.call, first.call)
+}
+
+fn several_kinds_warning(options: &Options) -> String {
+    let remedy = if options.states_match { "narrow --match to the write" } else { "select the write with --match" };
+    format!("{SEVERAL_KINDS} If one is a login or a query, {remedy}.")
+}
+
+pub(super) fn untested_warning(untested: &[String], setup: &Setup, options: &Options) -> Option<String> {
+    let shown = list_first_few(untested)?;
+    let tasks = counted(untested.len(), "task");
+    let remedy = if setup.when != FaultSchedule::AsPlanned {
+        "Inject the fault more often, or use a scenario,"
+    } else if options.states_match {
+        "Use --every or a scenario"
+    } else {
+        "Use --every, --match or a scenario"
+    };
+    Some(format!("No fault touched {tasks}: {shown}. {remedy} to reach each task."))
+}
+
+/// Keys expire in real time, so a shortened delay can hide an expired key.
+fn time_scale_warning(live: &Live, setup: &Setup) -> Option<String> {
+    let delay = live.longest_request_delay();
+    let may_expire = !is_mock(live) || matches!(setup.scenario.contract.retention, Retention::For(_));
+    let has_shortened_delay = setup.time_scale < 1.0 && delay > setup.scenario.network.latency;
+    if !has_shortened_delay || !may_expire {
+        return None;
+    }
+    Some(format!(
+        "--time-scale shortened the delay to {}. Key expiry after a longer delay was not tested.",
+        delay.human()
+    ))
+}
+
+/// The lab cannot make a real service crash or go down. It only shows such a failure to the client.
+fn imitation_warning(live: &Live) -> Option<String> {
+    if is_mock(live) {
+        return None;
+    }
+    let plan = &live.trace().scenario().fault.plan;
+    let is_imitated =
+        |call| !plan.outages.is_empty() || plan.call(call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
+    live.faulted_calls().any(is_imitated).then(|| {
+        "The lab only imitated this failure. The service did not fail or crash, so its recovery was not tested."
+            .to_owned()
+    })
+}

@@ -1,0 +1,144 @@
+//! Compares the body of a retry with that of the first attempt, to find a *defect*: something lost, garbled or
+//! repeated.
+//!
+//! The checks go from the outside in, and the first defect ends them:
+//!
+//! 1. The compression: the retry cannot be decompressed.
+//! 2. The body as a whole: it is empty, or its headers no longer describe it.
+//! 3. The content: `{"to": "ann", "text": "hi"}` has become `{"to": "ann"}`.
+//!
+//! Throughout, `first.body` has the bytes as they were sent, and `first_body` has them decompressed.
+
+use hyper::body::Bytes;
+use hyper::header::{CONTENT_ENCODING, CONTENT_TYPE};
+
+use super::SentRequest;
+use super::content::{self, Node, is_blank};
+use super::defect::{DefectDetail, Sizes};
+use super::difference::{Differences, FieldDefect, WHOLE_BODY, is_cut_short};
+use super::repetition::repeats_content;
+use crate::http::encoding::{self, DecodeError};
+use crate::http::multipart::Multipart;
+
+#[derive(Default)]
+pub(super) struct BodyComparison {
+    pub defect: Option<DefectDetail>,
+    /// How the fields differ. It may be left empty if the defect concerns the whole body.
+    pub differences: Differences,
+}
+
+impl From<DefectDetail> for BodyComparison {
+    fn from(defect: DefectDetail) -> Self {
+        Self { defect: Some(defect), differences: Differences::default() }
+    }
+}
+
+pub(super) fn compare_bodies(first: &SentRequest, retry: &SentRequest) -> BodyComparison {
+    let decode = |request: &SentRequest| encoding::try_decode(request.headers(), &request.body);
+    let first_body = decode(first).unwrap_or_else(|_| first.body.clone());
+    let retry_body = match decode(retry) {
+        Ok(body) => body,
+        // A compressed body that was cut short cannot be decoded, but the cut is the defect to report.
+        Err(DecodeError::Corrupt) if is_cut_short(&first.body, &retry.body) => {
+            return DefectDetail::lost_body(Sizes::of(&first.body, &retry.body)).into();
+        }
+        Err(DecodeError::Corrupt) => return DefectDetail::Decoding(CONTENT_ENCODING.to_string()).into(),
+        Err(DecodeError::UnknownCoding | DecodeError::TooLarge) => retry.body.clone(),
+    };
+
+    if let Some(defect) = whole_body_defect(first, &first_body, retry, &retry_body) {
+        return defect.into();
+    }
+    compare_contents(first, &first_body, retry, &retry_body)
+}
+
+/// What is wrong with the retry's body before its fields are looked at.
+fn whole_body_defect(
+    first: &SentRequest,
+    first_body: &Bytes,
+    retry: &SentRequest,
+    retry_body: &Bytes,
+) -> Option<DefectDetail> {
+    if is_blank(first_body) {
+        return None;
+    }
+    let lost_content = DefectDetail::lost_body(Sizes::of(first_body, retry_body));
+    if is_blank(retry_body) {
+        return Some(lost_content);
+    }
+
+    // Decoding the retry gives the first attempt's compressed bytes. So the client has compressed them again, or has
+    // resent them without saying that they are compressed.
+    if *retry_body == first.body && retry_body != first_body {
+        let is_compressed_again = retry.headers().contains_key(CONTENT_ENCODING) && retry.body != first.body;
+        return Some(if is_compressed_again {
+            DefectDetail::EncodedTwice
+        } else {
+            DefectDetail::Decoding(CONTENT_ENCODING.to_string())
+        });
+    }
+
+    let is_unfinished_multipart = Multipart::read(first.headers(), first_body)
+        .is_some_and(|multipart| multipart.is_complete)
+        && Multipart::read(retry.headers(), retry_body).is_some_and(|multipart| !multipart.is_complete);
+    let has_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
+    // The bytes are the same, so the header has changed: it names another multipart boundary or media type.
+    if retry_body == first_body && (is_unfinished_multipart || has_other_type) {
+        return Some(DefectDetail::Decoding(CONTENT_TYPE.to_string()));
+    }
+    is_unfinished_multipart.then_some(lost_content)
+}
+
+fn compare_contents(
+    first: &SentRequest,
+    first_body: &Bytes,
+    retry: &SentRequest,
+    retry_body: &Bytes,
+) -> BodyComparison {
+    if first_body == retry_body {
+        return BodyComparison::default();
+    }
+    let sizes = Sizes::of(first_body, retry_body);
+    if content::unquoted(retry_body).is_some_and(|inner| inner == first_body) {
+        return DefectDetail::EncodedTwice.into();
+    }
+    if repeats_content(first_body, retry_body) {
+        return DefectDetail::RepeatedField(WHOLE_BODY.to_owned()).into();
+    }
+
+    let is_json = |body: &[u8]| Node::of_json(body).is_some();
+    let has_same_type = first.media_type() == retry.media_type();
+    // The first body was JSON and the retry claims the same type, but is neither JSON nor a piece of that body.
+    if has_same_type && !is_cut_short(first_body, retry_body) && !is_json(retry_body) && is_json(first_body) {
+        return DefectDetail::Decoding(CONTENT_TYPE.to_string()).into();
+    }
+
+    let first_tree = Node::of_body(first.headers(), first_body);
+    // A piece of a file may happen to read as a form or as JSON.
+    let retry_tree = match first_tree {
+        Node::File(_) => Node::File(retry_body.clone()),
+        _ => Node::of_body(retry.headers(), retry_body),
+    };
+    let differences = Differences::between(&first_tree, &retry_tree, first.null_meaning());
+
+    let is_encoded_twice =
+        differences.defective.as_ref().is_some_and(|field| field.defect == FieldDefect::EncodedTwice);
+    if is_encoded_twice {
+        return BodyComparison { defect: Some(DefectDetail::EncodedTwice), differences };
+    }
+
+    // If the whole body was cut short, the differences between its fields are only a consequence.
+    let has_lost_something =
+        differences.has_changed_identifying_field || !differences.missing.is_empty() || differences.defective.is_some();
+    if has_lost_something && is_cut_short(first_body, retry_body) {
+        return DefectDetail::lost_body(sizes).into();
+    }
+
+    let defect = match &differences.defective {
+        Some(field) if field.name == WHOLE_BODY => Some(DefectDetail::lost_body(sizes)),
+        Some(field) => Some(DefectDetail::Content { body: sizes, field: Some(field.clone()) }),
+        None if differences.missing.is_empty() => None,
+        None => Some(DefectDetail::Fields(differences.missing.clone())),
+    };
+    BodyComparison { defect, differences }
+}
