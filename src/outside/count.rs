@@ -24,6 +24,7 @@ pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 type CountFuture = Pin<Box<dyn Future<Output = Result<u64, String>> + Send>>;
 
+/// A way to ask a service for its total number of effects, such as the length of the list at `GET /orders`.
 #[derive(Clone)]
 pub struct Counter(Method);
 
@@ -37,7 +38,7 @@ enum Method {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CountError {
-    /// The request, command or tool failed, or its output holds no count. The text names it.
+    /// The request, command or tool failed, or its output holds no count. The text says which one.
     Failed(String),
     TimedOut,
     /// The count did not stop changing.
@@ -106,7 +107,8 @@ impl Counter {
                 Method::Custom(count) => count().await,
             }
         };
-        timeout(COUNT_TIMEOUT, counting).await.map_err(|_| CountError::TimedOut)?.map_err(CountError::Failed)
+        let result = timeout(COUNT_TIMEOUT, counting).await.map_err(|_| CountError::TimedOut)?;
+        result.map_err(CountError::Failed)
     }
 }
 

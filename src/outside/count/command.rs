@@ -58,6 +58,7 @@ pub(super) async fn count(command: &str, pointer: &str) -> Result<u64, CommandEr
     }
 }
 
+/// Reads a pipe to its end, or to the size limit. The result is empty if reading fails.
 async fn read_pipe(pipe: Option<impl Read + Send + 'static>) -> Vec<u8> {
     let read = move || {
         let mut bytes = Vec::new();

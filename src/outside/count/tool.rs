@@ -52,9 +52,10 @@ impl FromStr for CountTool {
         if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'{') {
             return Err(EXPECTED);
         }
-        let has_none = serde_json::from_str::<Map<String, Value>>(arguments).map_err(|_| EXPECTED)?.is_empty();
-        // Over standard input, a message is one line. JSON has line breaks only between tokens.
-        let arguments = if has_none { NO_ARGUMENTS.to_owned() } else { arguments.replace(['\r', '\n'], " ") };
+        let is_empty_object = serde_json::from_str::<Map<String, Value>>(arguments).map_err(|_| EXPECTED)?.is_empty();
+        // Over standard input, a message is one line. JSON has line breaks only between tokens, so spaces can replace
+        // them.
+        let arguments = if is_empty_object { NO_ARGUMENTS.to_owned() } else { arguments.replace(['\r', '\n'], " ") };
         Ok(Self { name: name.to_owned(), arguments })
     }
 }
@@ -70,19 +71,24 @@ impl CountTool {
         self.arguments != NO_ARGUMENTS
     }
 
+    /// Reads the count at a JSON pointer in the tool's result.
     pub(crate) fn read(response: &Message, pointer: &str) -> Result<u64, ToolError> {
         let result = &response.json["result"];
         if !result.is_object() || result["isError"] == true {
             let problem = response.json["error"].get("message").cloned().unwrap_or_else(|| response.output());
             return Err(ToolError::Failed(problem));
         }
-        let count = |value: &Value| parse_count(value.to_string().as_bytes(), pointer);
+
         let output = response.output();
-        // Several content blocks may be rows, or a heading and a table.
-        if result["content"].as_array().is_some_and(|blocks| blocks.len() > 1) && output == result["content"] {
+        // If the output is just the list of content blocks, its length is not a reliable count. Two blocks may be two
+        // rows, or a heading and a table.
+        let has_several_blocks = result["content"].as_array().is_some_and(|blocks| blocks.len() > 1);
+        if has_several_blocks && output == result["content"] {
             return Err(ToolError::SeveralBlocks);
         }
-        count(&result["structuredContent"]).or_else(|_| count(&output)).map_err(ToolError::Output)
+
+        let count_in = |value: &Value| parse_count(value.to_string().as_bytes(), pointer);
+        count_in(&result["structuredContent"]).or_else(|_| count_in(&output)).map_err(ToolError::Output)
     }
 
     /// A problem as the text that [`Counter::custom`](super::Counter::custom) takes.

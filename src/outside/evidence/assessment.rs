@@ -112,11 +112,12 @@ pub enum Remark {
 /// How many effects a run should have, if that is known without reading its requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Expectation {
-    /// The user's statement.
+    /// The number that the user passed as `--expect`.
     Stated(usize),
     /// The count of a fault-free run that passed.
     FaultFree(usize),
-    /// The count of a fault-free run that did not pass. Another count is no pass, but the same one proves nothing.
+    /// The count of a fault-free run that did not pass. A run with another count cannot pass, but an equal count proves
+    /// nothing.
     SameAs(usize),
 }
 
@@ -145,7 +146,9 @@ pub struct Assessment {
     pub(crate) uncounted: Vec<usize>,
     /// Whether `--key` named the tasks, and no call had an idempotency key.
     pub(crate) has_only_names: bool,
+    /// How it is known which requests are the same task.
     pub identity: Source,
+    /// How the effects are known.
     pub effects: Source,
     pub doubts: BTreeSet<Doubt>,
     pub remarks: BTreeSet<Remark>,

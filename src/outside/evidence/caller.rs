@@ -1,4 +1,7 @@
 //! Who sent a request, judged by its credentials.
+//!
+//! A retry may be signed again or carry a refreshed token, and must still count as the same caller. So only the stable
+//! part of a credential is hashed: in `Hawk id="ann", nonce="x1", mac="..."`, the scheme and `id="ann"`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -12,7 +15,7 @@ const PROOF_PARAMETERS: &str = "response cnonce nc mac hash sig";
 /// The length of a 128-bit digest in Base64.
 const DIGEST_CHARS_MIN: usize = 22;
 
-/// Who is calling, from credential and tenant headers or else from session cookies. `None` if anonymous.
+/// Who is calling, from credential headers, tenant headers and session cookies. `None` if anonymous.
 pub fn caller<'a>(headers: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Fingerprint> {
     let mut parts = Vec::new();
     for (name, value) in headers {
@@ -45,6 +48,7 @@ fn principal(credential: &str) -> Fingerprint {
 
 /// A JSON Web Token's claims, without those that change when it is reissued (RFC 7519, section 4.1).
 fn jwt_claims(token: &str) -> Option<Map<String, Value>> {
+    // A token is `HEADER.CLAIMS.SIGNATURE`.
     let json = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
     let mut claims: Map<String, Value> = serde_json::from_slice(&json).ok()?;
     claims.retain(|name, _| !["iat", "exp", "nbf", "jti"].contains(&name.as_str()));
@@ -53,21 +57,22 @@ fn jwt_claims(token: &str) -> Option<Map<String, Value>> {
 
 /// A signed credential without its signature. `None` if the credential is a plain token.
 fn signer(credential: &str) -> Option<Fingerprint> {
-    let (scheme, rest) = credential.trim().split_once(' ')?;
+    let (scheme, parameters) = credential.trim().split_once(' ')?;
     if scheme.eq_ignore_ascii_case("bearer") || scheme.eq_ignore_ascii_case("basic") {
         return None;
     }
 
     // `SCHEME name=value, ...` (RFC 9110, section 11.4). A token may end in Base64 padding.
-    if rest.trim_end_matches('=').contains('=') {
+    if parameters.trim_end_matches('=').contains('=') {
         let names_proof = |parameter: &str| is_proof(parameter.split('=').next().unwrap_or_default());
-        let mut kept: Vec<&str> = rest.split([',', ';']).map(str::trim).filter(|part| !names_proof(part)).collect();
-        kept.sort_unstable();
-        return Some(Fingerprint::of((scheme, kept)));
+        let mut stable_parameters: Vec<&str> =
+            parameters.split([',', ';']).map(str::trim).filter(|part| !names_proof(part)).collect();
+        stable_parameters.sort_unstable();
+        return Some(Fingerprint::of((scheme, stable_parameters)));
     }
 
     // `SCHEME id:signature`, possibly with a nonce and a time.
-    if let Some((id, proof)) = rest.split_once(':') {
+    if let Some((id, proof)) = parameters.split_once(':') {
         let has_signature = proof.split(':').any(|part| part.len() >= DIGEST_CHARS_MIN);
         return if has_signature { Some(Fingerprint::of((scheme, id))) } else { None };
     }
@@ -77,6 +82,7 @@ fn signer(credential: &str) -> Option<Fingerprint> {
     if is_signing_scheme { Some(Fingerprint::of(scheme)) } else { None }
 }
 
+/// Whether a name is that of a value which changes with each signed request, such as `oauth_nonce` or `mac`.
 fn is_proof(name: &str) -> bool {
     words::split(name).iter().any(|word| fields::is_volatile(word) || words::lists(PROOF_PARAMETERS, word))
 }
@@ -88,7 +94,7 @@ mod tests {
     #[test]
     fn a_new_signature_is_the_same_caller_and_a_new_signer_is_not() {
         // `@` is the signer and `#` the signature.
-        let of = |form: &str, signer, signature: &str| {
+        let caller_of = |form: &str, signer, signature: &str| {
             caller([("authorization", form.replace('@', signer).replace('#', &signature.repeat(32)).as_str())])
         };
         for form in [
@@ -99,12 +105,12 @@ mod tests {
             "SharedKey @:#=",
             "hmac @:#:#:1700000000",
         ] {
-            assert_eq!(of(form, "ann", "a"), of(form, "ann", "b"), "{form}");
-            assert_ne!(of(form, "ann", "a"), of(form, "bob", "a"), "{form}");
+            assert_eq!(caller_of(form, "ann", "a"), caller_of(form, "ann", "b"), "{form}");
+            assert_ne!(caller_of(form, "ann", "a"), caller_of(form, "bob", "a"), "{form}");
         }
-        assert_eq!(of("HMAC-SHA256 #", "", "a"), of("HMAC-SHA256 #", "", "b"));
+        assert_eq!(caller_of("HMAC-SHA256 #", "", "a"), caller_of("HMAC-SHA256 #", "", "b"));
         for token in ["Bearer #", "Bearer app:#", "Basic #==", "Token #", "Token token=#", "#"] {
-            assert_ne!(of(token, "", "a"), of(token, "", "b"), "{token}");
+            assert_ne!(caller_of(token, "", "a"), caller_of(token, "", "b"), "{token}");
         }
     }
 }

@@ -21,48 +21,51 @@ const ID_ENDINGS: [&str; 12] =
 /// Names for the caller. Directly before `id`, they name the caller itself, as in `client_id`.
 const CALLERS: &str = "client cli cl caller merchant partner sender";
 /// Other words which say that the service did not assign the ID.
-const OWN: &str = "external ext custom unique local own our your out reference";
+const CALLER_ASSIGNED: &str = "external ext custom unique local own our your out reference";
 /// Words which say that the ID belongs to a person, a place or an earlier object.
-const OTHERS: &str = "customer user account tenant recipient contact product item store channel field phone \
+const EXISTING_SUBJECTS: &str = "customer user account tenant recipient contact product item store channel field phone \
     orig original parent previous old";
-/// Words for the request itself, which is new in any operation.
+/// Words for the request itself, which is new in any call.
 const REQUESTS: &str = "request req operation mutation";
-/// Words of operations that need an existing object.
+/// Verbs of calls that need an existing object.
 const ACTS_ON_EXISTING: &str = "cancel delete remove void revoke refund reverse update modify amend edit patch replace \
     capture confirm approve reject close ship fulfill";
 const CREATES: &str = "create place new insert post";
 /// In `create_label_for_order`, the words from here on do not name what is created.
 const PREPOSITIONS: &str = "for from to of on in with";
-/// Each ID is compared with these words, so their limit keeps the time linear.
-const OPERATION_WORDS_MAX: usize = 32;
+/// Each ID is compared with every word of the call's name, so this limit keeps the time linear.
+const CALL_NAME_WORDS_MAX: usize = 32;
 
-/// A payload without its made-up IDs, or `None` if it has none. `operation` is a tool, a route or a subcommand.
-pub(super) fn remove(payload: &Value, operation: &str) -> Option<Value> {
-    let operation = Operation::new(operation);
-    operation.has_made_up_id(payload).then(|| operation.without_made_up_ids(payload))
+/// A payload without its made-up IDs, or `None` if it has none. `call_name` is a tool, a route or a subcommand.
+pub(super) fn without_made_up_ids(payload: &Value, call_name: &str) -> Option<Value> {
+    let call_name = CallName::new(call_name);
+    call_name.has_made_up_id(payload).then(|| call_name.without_made_up_ids(payload))
 }
 
-/// Whether the name alone says that the caller makes up the value.
-pub(super) fn is_named_as_made_up(name: &str, operation: &str) -> bool {
-    Operation::new(operation).makes_up(name, "")
+/// Whether a field's name alone says that the caller makes up the value.
+pub(super) fn is_named_as_made_up(field: &str, call_name: &str) -> bool {
+    let unknown_value = "";
+    CallName::new(call_name).is_made_up_id(field, unknown_value)
 }
 
-/// The words of an operation's name, in the singular.
-struct Operation(Vec<String>);
+/// The name of a tool, route or subcommand, as words in the singular: `["post", "order"]` for `POST /orders`.
+struct CallName {
+    words: Vec<String>,
+}
 
-impl Operation {
+impl CallName {
     fn new(name: &str) -> Self {
         let words = words::split(name).into_iter().take_while(|word| !words::lists(PREPOSITIONS, word));
-        Self(words.take(OPERATION_WORDS_MAX).map(|word| word.trim_end_matches('s').to_owned()).collect())
+        Self { words: words.take(CALL_NAME_WORDS_MAX).map(|word| word.trim_end_matches('s').to_owned()).collect() }
     }
 
     fn has_made_up_id(&self, value: &Value) -> bool {
         match value {
             Value::Object(members) => {
-                members.iter().any(|(name, member)| self.makes_up_member(name, member) || self.has_made_up_id(member))
+                members.iter().any(|(name, member)| self.is_made_up_member(name, member) || self.has_made_up_id(member))
             }
             Value::Array(items) => items.iter().any(|item| self.has_made_up_id(item)),
-            Value::String(text) => pairs(text).any(|pair| self.makes_up(pair.name, pair.value)),
+            Value::String(text) => pairs(text).any(|pair| self.is_made_up_id(pair.name, pair.value)),
             _ => false,
         }
     }
@@ -70,7 +73,7 @@ impl Operation {
     fn without_made_up_ids(&self, value: &Value) -> Value {
         match value {
             Value::Object(members) => {
-                let kept = members.iter().filter(|(name, member)| !self.makes_up_member(name, member));
+                let kept = members.iter().filter(|(name, member)| !self.is_made_up_member(name, member));
                 kept.map(|(name, member)| (name.clone(), self.without_made_up_ids(member))).collect()
             }
             Value::Array(items) => items.iter().map(|item| self.without_made_up_ids(item)).collect(),
@@ -81,22 +84,22 @@ impl Operation {
 
     fn text_without_made_up_ids(&self, text: &str) -> String {
         let mut kept = String::new();
-        let mut copied = 0;
+        let mut copied_until = 0;
         for pair in pairs(text) {
             // A signed query gets a new timestamp and signature with its new ID.
-            if self.makes_up(pair.name, pair.value) || fields::is_volatile(pair.name) {
-                kept += &text[copied..pair.value_start];
-                copied = pair.value_start + pair.value.len();
+            if self.is_made_up_id(pair.name, pair.value) || fields::is_volatile(pair.name) {
+                kept += &text[copied_until..pair.value_start];
+                copied_until = pair.value_start + pair.value.len();
             }
         }
-        kept + &text[copied..]
+        kept + &text[copied_until..]
     }
 
-    fn makes_up_member(&self, name: &str, value: &Value) -> bool {
-        (value.is_string() || value.is_number()) && self.makes_up(name, value.as_str().unwrap_or_default())
+    fn is_made_up_member(&self, name: &str, value: &Value) -> bool {
+        (value.is_string() || value.is_number()) && self.is_made_up_id(name, value.as_str().unwrap_or_default())
     }
 
-    fn makes_up(&self, name: &str, value: &str) -> bool {
+    fn is_made_up_id(&self, name: &str, value: &str) -> bool {
         let Some((subject, ending)) = split_id_name(name) else { return false };
         let is_for_deduplication =
             subject.iter().any(|word| word.starts_with("dedup") || word.starts_with("idempoten"));
@@ -104,25 +107,33 @@ impl Operation {
             return true;
         }
 
-        // A refund needs an existing order, but `client_refund_id` is new.
-        let verb = self.0.iter().find(|word| words::lists(ACTS_ON_EXISTING, word));
+        // In `refund_order`, `client_order_id` names an existing order. But `client_refund_id` repeats the verb, so it
+        // names the new refund, and `client_request_id` is new too.
+        let verb = self.words.iter().find(|word| words::lists(ACTS_ON_EXISTING, word));
         let may_be_existing = verb.is_some_and(|verb| !subject.contains(verb)) && !words::lists_any(REQUESTS, &subject);
-        if may_be_existing || words::lists_any(OTHERS, &subject) {
+        if may_be_existing || words::lists_any(EXISTING_SUBJECTS, &subject) {
             return false;
         }
 
         let is_callers_own = match subject.as_slice() {
+            // A bare `reference` is made up, but a bare `id` need not be.
             [] => ending == "reference",
             // `external_id` is made up, but `client_id` names the caller itself.
-            [word] if ending == "id" || ending == "uuid" => words::lists(OWN, word),
-            _ => words::lists_any(CALLERS, &subject) || words::lists_any(OWN, &subject),
+            [word] if ending == "id" || ending == "uuid" => words::lists(CALLER_ASSIGNED, word),
+            _ => words::lists_any(CALLERS, &subject) || words::lists_any(CALLER_ASSIGNED, &subject),
         };
-        let names_new_object = subject.last() == self.0.last() || fields::may_identify_request(name);
-        is_callers_own || (words::lists_any(CREATES, &self.0) && names_new_object && looks_random(value))
+        if is_callers_own {
+            return true;
+        }
+
+        // In `place_order`, an `order_id` or a `request_id` is made up if its value looks random.
+        let names_new_object = subject.last() == self.words.last() || fields::may_identify_request(name);
+        words::lists_any(CREATES, &self.words) && names_new_object && looks_random(value)
     }
 }
 
-/// `["client", "order"]` and `"id"` for `clientOrderId`. `None` unless the name is that of an ID.
+/// Splits the name of an ID into its subject and its ending: `["client", "order"]` and `"id"` for `clientOrderId`.
+/// `None` for any other name.
 fn split_id_name(name: &str) -> Option<(Vec<String>, &'static str)> {
     // Most names fail this test, which needs no allocation.
     let may_be_id = ID_ENDINGS.iter().any(|ending| {

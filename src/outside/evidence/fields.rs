@@ -18,7 +18,7 @@ pub fn is_key(name: &str) -> bool {
 /// Whether a service may deduplicate by this field: an idempotency key, or an ID that the caller makes up for each
 /// request.
 pub(crate) fn may_identify_request(name: &str) -> bool {
-    const KINDS: [&str; 10] = [
+    const REQUEST_WORDS: [&str; 10] = [
         "request",
         "req",
         "operation",
@@ -30,16 +30,22 @@ pub(crate) fn may_identify_request(name: &str) -> bool {
         "clientmessage",
         "unique",
     ];
-    const NOUNS: [&str; 6] = ["uuid", "guid", "id", "identifier", "key", "token"];
+    const ID_ENDINGS: [&str; 6] = ["uuid", "guid", "id", "identifier", "key", "token"];
     // `pull_request_id` ends like `request_id`, but names a stored object.
-    const RECORDS: [&str; 2] = ["pullrequest", "mergerequest"];
+    const STORED_OBJECTS: [&str; 2] = ["pullrequest", "mergerequest"];
 
     let letters = normalized(name);
-    let is_kind = |kind: &str| {
-        KINDS.iter().any(|ending| kind.ends_with(ending)) && !RECORDS.iter().any(|ending| kind.ends_with(ending))
-    };
-    let is_id = NOUNS.iter().filter_map(|noun| letters.strip_suffix(noun)).any(is_kind);
-    is_id || is_key(name) || letters.contains("idempoten") || letters.contains("dedup") || letters.ends_with("nonce")
+    // For example, `client_request_id` has the subject `clientrequest` and the ending `id`.
+    let mut subjects = ID_ENDINGS.iter().filter_map(|ending| letters.strip_suffix(ending));
+    let is_request_id = subjects.any(|subject| {
+        REQUEST_WORDS.iter().any(|word| subject.ends_with(word))
+            && !STORED_OBJECTS.iter().any(|word| subject.ends_with(word))
+    });
+    is_request_id
+        || is_key(name)
+        || letters.contains("idempoten")
+        || letters.contains("dedup")
+        || letters.ends_with("nonce")
 }
 
 /// Whether a field usually changes with each attempt: a counter, a timestamp, a trace id or a single-use card token.

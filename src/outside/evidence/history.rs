@@ -11,7 +11,11 @@
 //!
 //! Time is linear in the number of calls.
 //!
-//! A call's *scope* is its conversation, or else its trace. Its *route* is its method and path, or its tool.
+//! A call's *scope* is its conversation, or else its trace. Its *route* is its method and path, or its tool. A *label*
+//! is a logged attribute that helps to identify a task, such as `order.id`.
+//!
+//! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
+//! All three are one task. Only calls 0 and 1 certainly belong together, so the task has two *parts*.
 
 mod order;
 mod union_find;
@@ -19,6 +23,7 @@ mod union_find;
 use std::collections::HashMap;
 
 pub(crate) use self::order::ORDER_WINDOW_NS;
+use self::order::Pass;
 use self::union_find::UnionFind;
 use super::arguments::{Arguments, LabelKind};
 use super::payload::Fingerprints;
@@ -46,7 +51,8 @@ pub(crate) struct LoggedCall<'a> {
     pub arguments: Option<&'a Arguments>,
     /// The conversation, or else the trace.
     pub scope: Fingerprint,
-    /// A repeat after a success is the same task only within one turn. `None` if it is always a new task.
+    /// The stretch of work that the call belongs to, such as an agent's work on one prompt. A repeat after a success is
+    /// the same task only within one turn. `None` if such a repeat is always a new task.
     pub turn: Option<Fingerprint>,
     /// How long after a success such a repeat may come.
     pub repeat_window: u64,
@@ -123,13 +129,13 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
         is_search_incomplete: vec![false; calls.len()],
     };
 
-    history.link_by_name();
+    history.link_by_name_or_rerun();
     history.link_by_key();
-    history.link_by_payload();
-    history.link_by_order_within_scope(Link::Order);
+    history.link_by_payload_within_scope();
+    history.link_by_order_within_scope(Pass::CertainLinks);
     history.link_by_payload_across_scopes();
     history.link_despite_new_ids();
-    history.link_by_order_within_scope(Link::Possible);
+    history.link_by_order_within_scope(Pass::AllLinks);
     history.link_by_order_across_scopes();
 
     let membership = |call| Membership {
@@ -141,9 +147,12 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
     (0..calls.len()).map(membership).collect()
 }
 
+/// The links found so far. Each list has one entry per call.
 struct History<'a> {
     calls: &'a [LoggedCall<'a>],
+    /// Joins the calls that have any link.
     tasks: UnionFind,
+    /// Joins only the calls whose link is certain.
     parts: UnionFind,
     /// Each call's link to an earlier call.
     links: Vec<Option<Link>>,
@@ -181,8 +190,7 @@ impl LoggedCall<'_> {
     }
 }
 
-/// Whether both values are known and differ.
-fn conflict<T: PartialEq>(first: Option<T>, second: Option<T>) -> bool {
+fn known_to_differ<T: PartialEq>(first: Option<T>, second: Option<T>) -> bool {
     first.zip(second).is_some_and(|(first, second)| first != second)
 }
 
@@ -207,7 +215,7 @@ impl History<'_> {
         self.links[index].is_none() && self.calls[index].name.is_none()
     }
 
-    fn link_by_name(&mut self) {
+    fn link_by_name_or_rerun(&mut self) {
         let mut latest = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let (link, value) = match (call.name, call.rerun) {
@@ -233,14 +241,16 @@ impl History<'_> {
             // One attempt may be logged by its client and another by its server, so a key is looked up for each side.
             let services = [("client", call.client), ("server", call.server)];
             for service in services.into_iter().filter(|(_, service)| service.is_some()) {
-                let entry = Fingerprint::of((service, call.route, call.name, key));
-                let same_content = latest.insert(Fingerprint::of((entry, call.content())), index);
+                let lookup = Fingerprint::of((service, call.route, call.name, key));
+                let with_same_content = latest.insert(Fingerprint::of((lookup, call.content())), index);
+                let with_same_key = latest.insert(lookup, index);
+                let Some(earlier) = with_same_content.or(with_same_key) else { continue };
+
                 // A key that is reused for another payload after a success belongs to another task.
-                let same_key = latest.insert(entry, index).filter(|earlier| {
-                    let earlier = &self.calls[*earlier];
-                    !earlier.succeeded || !conflict(earlier.content(), call.content())
-                });
-                if let Some(earlier) = same_content.or(same_key) {
+                let is_other_task = with_same_content.is_none()
+                    && self.calls[earlier].succeeded
+                    && known_to_differ(self.calls[earlier].content(), call.content());
+                if !is_other_task {
                     self.link(earlier, index, Link::Key);
                     self.repeats_key[earlier] = true;
                     self.repeats_key[index] = true;
@@ -249,16 +259,37 @@ impl History<'_> {
         }
     }
 
-    fn link_by_payload(&mut self) {
+    fn link_by_payload_within_scope(&mut self) {
         let mut latest = HashMap::new();
         for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.name.is_none()) {
             let Some(content) = call.content() else { continue };
-            let entry = Fingerprint::of((call.route, call.client, call.scope, content));
-            if let Some(earlier) = latest.insert(entry, index)
+            let lookup = Fingerprint::of((call.route, call.client, call.scope, content));
+            if let Some(earlier) = latest.insert(lookup, index)
                 && self.links[index].is_none()
-                && let Some(link) = same_payload(&self.calls[earlier], call)
+                && let Some(link) = link_for_same_payload(&self.calls[earlier], call)
             {
                 self.link(earlier, index, link);
+            }
+        }
+    }
+
+    /// Links a failed call to a later one with the same content in another scope.
+    fn link_by_payload_across_scopes(&mut self) {
+        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            let Some(content) = call.content() else { continue };
+            let lookup = Fingerprint::of((call.route, call.client, content));
+            if let Some(&earlier) = failed.get(&lookup)
+                && self.may_be_retry(index)
+                && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
+                && gap <= PAYLOAD_WINDOW_NS
+                && self.calls[earlier].scope != call.scope
+            {
+                failed.remove(&lookup);
+                self.link(earlier, index, Link::Payload);
+            }
+            if self.awaits_retry(index) {
+                failed.insert(lookup, index);
             }
         }
     }
@@ -268,37 +299,17 @@ impl History<'_> {
         let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let Some(request) = call.request_without_ids() else { continue };
-            let entry = Fingerprint::of((call.client, request));
-            if let Some(&earlier) = failed.get(&entry)
+            let lookup = Fingerprint::of((call.client, request));
+            if let Some(&earlier) = failed.get(&lookup)
                 && self.may_be_retry(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
             {
-                failed.remove(&entry);
+                failed.remove(&lookup);
                 self.link(earlier, index, Link::NewId);
             }
             if self.awaits_retry(index) {
-                failed.insert(entry, index);
-            }
-        }
-    }
-
-    fn link_by_payload_across_scopes(&mut self) {
-        let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
-        for (index, call) in self.calls.iter().enumerate() {
-            let Some(content) = call.content() else { continue };
-            let entry = Fingerprint::of((call.route, call.client, content));
-            if let Some(&earlier) = failed.get(&entry)
-                && self.may_be_retry(index)
-                && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
-                && gap <= PAYLOAD_WINDOW_NS
-                && self.calls[earlier].scope != call.scope
-            {
-                failed.remove(&entry);
-                self.link(earlier, index, Link::Payload);
-            }
-            if self.awaits_retry(index) {
-                failed.insert(entry, index);
+                failed.insert(lookup, index);
             }
         }
     }
@@ -306,24 +317,30 @@ impl History<'_> {
 
 /// How two calls in one scope relate if their payloads differ at most in volatile fields and free text.
 /// `None` if they are separate tasks.
-fn same_payload(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
-    let has_new_key = conflict(earlier.key, later.key);
-    let is_other_host = conflict(earlier.host, later.host);
+fn link_for_same_payload(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
+    let is_other_host = known_to_differ(earlier.host, later.host);
     let overlaps = later.sent_at < earlier.ended_at;
-    if !earlier.succeeded && !overlaps {
+    let follows_failure = !earlier.succeeded && !overlaps;
+    if follows_failure {
         return Some(if is_other_host { Link::Possible } else { Link::Payload });
     }
 
-    let exact = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.exact);
-    let is_soon = later.sent_at.saturating_sub(earlier.ended_at) <= later.repeat_window;
-    let is_same_turn = is_soon && earlier.turn.is_some() && earlier.turn == later.turn;
-    if is_other_host || exact(earlier) != exact(later) || (earlier.succeeded && !is_same_turn) {
-        None
-    } else if has_new_key {
-        // After a success, a new key means a new task. But if the calls overlap, the later one may be a hedged request:
-        // a second attempt, sent because the first is slow.
-        overlaps.then_some(Link::Possible)
-    } else {
-        Some(Link::Repeat)
+    // The caller had seen no failure when it sent the later call, so only an exact copy can be the same task.
+    let exact_payload = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.exact);
+    if is_other_host || exact_payload(earlier) != exact_payload(later) {
+        return None;
     }
+
+    let is_soon = later.sent_at.saturating_sub(earlier.ended_at) <= later.repeat_window;
+    let is_same_turn = earlier.turn.is_some() && earlier.turn == later.turn;
+    if earlier.succeeded && !(is_soon && is_same_turn) {
+        return None;
+    }
+
+    // After a success, a new key means a new task. But if the calls overlap, the later one may be a hedged request:
+    // a second attempt, sent because the first is slow.
+    if known_to_differ(earlier.key, later.key) {
+        return if overlaps { Some(Link::Possible) } else { None };
+    }
+    Some(Link::Repeat)
 }

@@ -1,7 +1,8 @@
 //! The parts of a request that decide which task it belongs to.
 //!
 //! A *fingerprint* is a hash. *Volatile* fields, such as `timestamp`, change with each attempt, and *free text*, such
-//! as `note`, may be reworded in a retry.
+//! as `note`, may be reworded in a retry. A *route* is a method and path, or a tool. An *endpoint* is a route without
+//! its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
 
 use serde_json::Value;
 
@@ -13,11 +14,12 @@ use super::payload::{self, Fingerprint, Fingerprints};
 pub struct Identity {
     pub(super) caller: Option<Fingerprint>,
     pub(super) route: Fingerprint,
-    /// The route without its ids: `PUT /orders/1` and `PUT /orders/2` are one operation.
+    /// The endpoint.
     pub(super) operation: Fingerprint,
     pub(super) key: Option<Fingerprint>,
     pub(super) name: Option<TaskName>,
     pub(super) payload: Fingerprints,
+    /// Coarser features, such as the names of the payload's fields.
     pub(super) outline: Outline,
     /// Whether the user has said that its route writes.
     pub(super) is_declared_write: bool,
@@ -26,7 +28,7 @@ pub struct Identity {
 /// A value that all attempts at a task share, and no other task has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum TaskName {
-    /// The value of the field that the user named.
+    /// The value of the field that `--key` selects, such as an order number.
     Field(Fingerprint),
     /// The customer, in the mock payment API.
     Customer(Fingerprint),
@@ -38,12 +40,13 @@ impl Identity {
         Self::sent_at(route, payload, None)
     }
 
-    /// Like [`Identity::new`]. The time of sending shows which values are the client's clock readings.
+    /// Like [`Identity::new`]. A value in the payload that is close to `unix_s` is taken for a *clock reading*: the
+    /// client's current time, which changes with each attempt.
     pub(crate) fn sent_at(route: &str, payload: &Value, unix_s: Option<u64>) -> Self {
         Self {
             caller: None,
             route: Fingerprint::of(route),
-            operation: operation(route, payload),
+            operation: endpoint(route, payload),
             key: payload::find_key(payload).map(Fingerprint::of),
             name: None,
             payload: payload::fingerprints(payload),
@@ -57,14 +60,18 @@ impl Identity {
         Self { is_declared_write, ..self }
     }
 
-    /// Tells apart the operations that share a route, by the name that the request gives its own.
+    /// Tells apart the endpoints that share a route, by the action that the request names, such as `SendMessage`.
     pub(crate) fn with_action(self, action: Option<&str>) -> Self {
         let Some(action) = action else { return self };
-        let [route, operation] = [self.route, self.operation].map(|part| Fingerprint::of((part, action)));
-        Self { route, operation, ..self }
+        Self {
+            route: Fingerprint::of((self.route, action)),
+            operation: Fingerprint::of((self.operation, action)),
+            ..self
+        }
     }
 
-    /// The operation and the names of its fields. Requests of one kind are assumed to all write, or all only read.
+    /// The endpoint and the names of the payload's fields. Requests of one kind are assumed to all write, or all only
+    /// read.
     pub(crate) fn kind(&self) -> Fingerprint {
         Fingerprint::of((self.operation, self.outline.shape))
     }
@@ -121,17 +128,17 @@ impl Identity {
         }
     }
 
-    /// What stays the same if a job runs this step again.
-    pub(super) fn step(&self) -> Fingerprint {
-        self.step_with(self.outline.content)
+    /// A value that stays the same if a job runs again, and sends this request with a new key and the new time.
+    pub(super) fn rerun_fingerprint(&self) -> Fingerprint {
+        self.fingerprint_with_sender(self.outline.content)
     }
 
-    /// Like [`Identity::step`], if the job also generates an id for each of its runs.
-    pub(super) fn step_without_run_ids(&self) -> Fingerprint {
-        self.step_with(self.outline.without_run_ids)
+    /// Like [`Identity::rerun_fingerprint`], and also ignores the UUIDs in fields such as `run_id`.
+    pub(super) fn rerun_fingerprint_without_run_ids(&self) -> Fingerprint {
+        self.fingerprint_with_sender(self.outline.without_run_ids)
     }
 
-    fn step_with(&self, content: Fingerprint) -> Fingerprint {
+    fn fingerprint_with_sender(&self, content: Fingerprint) -> Fingerprint {
         // The job may have logged in again, so the user's name for the task outweighs the credentials.
         let caller = if self.is_named_by_user() { None } else { self.caller };
         Fingerprint::of((caller, self.name, content))
@@ -148,21 +155,25 @@ impl Identity {
     }
 }
 
-fn operation(route: &str, payload: &Value) -> Fingerprint {
+fn endpoint(route: &str, payload: &Value) -> Fingerprint {
     let path = route.split('?').next().unwrap_or_default();
     let mut segments = path.split('/');
     let method_or_tool = segments.next();
     // A segment with a digit is taken for an id.
     let fixed: Vec<&str> = segments.filter(|segment| !segment.bytes().any(|byte| byte.is_ascii_digit())).collect();
-    // JSON-RPC and GraphQL put every operation on one path.
+    // JSON-RPC and GraphQL put every endpoint on one path, and name it in the payload.
     let rpc_method = payload.get("jsonrpc").and(payload.get("method"));
-    Fingerprint::of((method_or_tool, fixed, rpc_method, payload["query"].as_str().and_then(graphql_operation)))
+    Fingerprint::of((method_or_tool, fixed, rpc_method, payload["query"].as_str().and_then(graphql_mutation_name)))
 }
 
-/// The first field of a GraphQL mutation, or the empty string for a query.
-fn graphql_operation(document: &str) -> Option<&str> {
-    let Some((_, mutation)) = document.split_once("mutation") else { return document.contains('{').then_some("") };
+/// The first field of a GraphQL mutation: `pay` in `mutation { alias: pay(id: 1) }`. All queries share the empty name.
+/// `None` if the text is neither.
+fn graphql_mutation_name(document: &str) -> Option<&str> {
+    let Some((_, mutation)) = document.split_once("mutation") else {
+        let is_query = document.contains('{');
+        return is_query.then_some("");
+    };
     let (_, selection) = mutation.split_once('{')?;
-    // An alias precedes the field's name.
-    selection.split(['(', '{', '}']).next()?.rsplit(':').next().map(str::trim)
+    let alias_and_name = selection.split(['(', '{', '}']).next()?;
+    alias_and_name.rsplit(':').next().map(str::trim)
 }

@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 
 pub(crate) const OBJECTS_MAX: usize = 250_000;
 pub(crate) const VALUES_MAX: usize = 2_000_000;
-/// No text of at most this length exceeds a limit. The shortest further object is `{},`.
+/// No text of at most this length exceeds a limit. Each object in a list takes at least three bytes: `{},`.
 pub(crate) const SAFE_BYTES: usize = 3 * OBJECTS_MAX;
 
 /// Whether a JSON text has more objects or values than the limits allow.
@@ -37,10 +37,17 @@ impl Size {
         let mut size = Self { objects: 0, values: 1 };
         let mut rest = json;
         while let Some((byte, after)) = rest.split_first() {
-            rest = if *byte == b'"' { after_string(after) } else { after };
-            size.objects += usize::from(*byte == b'{');
-            // Each further value follows one of these.
-            size.values += usize::from(matches!(byte, b'{' | b'[' | b','));
+            rest = after;
+            // Every value but the outermost follows a `{`, a `[` or a comma.
+            match byte {
+                b'"' => rest = after_string(rest),
+                b'{' => {
+                    size.objects += 1;
+                    size.values += 1;
+                }
+                b'[' | b',' => size.values += 1,
+                _ => {}
+            }
         }
         size
     }
@@ -52,12 +59,13 @@ fn after_string(mut text: &[u8]) -> &[u8] {
         if text[index] == b'"' {
             return &text[index + 1..];
         }
+        // Skip the backslash and the character that it escapes.
         text = text.get(index + 2..).unwrap_or_default();
     }
     &[]
 }
 
-/// `None` if the text is not such a value, or is too large.
+/// `None` if the text is not a valid `T`, or is too large.
 pub(crate) fn parse<T: DeserializeOwned>(json: &str) -> Option<T> {
     if is_too_large(json.as_bytes()) { None } else { serde_json::from_str(json).ok() }
 }

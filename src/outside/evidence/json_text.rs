@@ -53,9 +53,8 @@ pub(crate) fn read(json: &str, depth: usize) -> Value {
 }
 
 /// Writes a value that was [`read`] from `original`, compactly and with its members sorted. A number that has not been
-/// replaced since keeps its spelling.
+/// replaced since keeps its spelling. `original` is empty for a value that was added.
 pub(crate) fn write_like(value: &Value, original: &str) -> String {
-    let is_number = original.starts_with(|first: char| first == '-' || first.is_ascii_digit());
     match value {
         Value::Object(fields) => {
             let originals: BTreeMap<String, &str> =
@@ -74,8 +73,11 @@ pub(crate) fn write_like(value: &Value, original: &str) -> String {
             let values: Vec<String> = values.iter().zip(originals).map(|(item, text)| write_like(item, text)).collect();
             format!("[{}]", values.join(","))
         }
-        _ if is_number && *value == read(original, 1) => original.to_owned(),
-        _ => value.to_string(),
+        scalar => {
+            let was_number = original.starts_with(|first: char| first == '-' || first.is_ascii_digit());
+            let is_unchanged_number = was_number && *scalar == read(original, 1);
+            if is_unchanged_number { original.to_owned() } else { scalar.to_string() }
+        }
     }
 }
 
@@ -88,38 +90,49 @@ pub(crate) fn get<'a>(json: &'a str, path: &[String]) -> Option<&'a str> {
 ///
 /// Returns `None` if the text, or a value on the way, is not an object.
 pub(crate) fn set(json: &str, path: &[String], value: Option<&str>) -> Option<String> {
-    let (name, rest) = path.split_first()?;
+    let (name, inner_path) = path.split_first()?;
     let members = members(json)?;
-    if rest.is_empty() && value.is_none() {
-        return Some(without(json, &members, name));
+    if inner_path.is_empty() && value.is_none() {
+        return Some(without_member(json, &members, name));
     }
 
-    let new_value = |old: &str| if rest.is_empty() { value.map(str::to_owned) } else { set(old, rest, value) };
+    let mut matching = members.iter().filter(|member| member.name() == *name).peekable();
+    if matching.peek().is_none() {
+        let new_value = edited_value("{}", inner_path, value)?;
+        let (insert_at, comma) = match members.last() {
+            Some(last) => (range_in(json, last.value).end, ","),
+            None => (json.find('{')? + 1, ""),
+        };
+        let (before, after) = json.split_at(insert_at);
+        let quoted_name = Value::from(name.as_str());
+        return Some(format!("{before}{comma}{quoted_name}:{new_value}{after}"));
+    }
+
+    // An object may repeat a name, and each of those members is edited.
     let mut edited = String::new();
-    let mut copied = 0;
-    for member in members.iter().filter(|member| member.name() == *name) {
+    let mut copied_until = 0;
+    for member in matching {
         let old = range_in(json, member.value);
-        edited.extend([&json[copied..old.start], &new_value(member.value)?]);
-        copied = old.end;
+        edited += &json[copied_until..old.start];
+        edited += &edited_value(member.value, inner_path, value)?;
+        copied_until = old.end;
     }
+    Some(edited + &json[copied_until..])
+}
 
-    // No member has the name, so one is added after the last.
-    if copied == 0 {
-        copied = members.last().map_or(json.find('{')? + 1, |last| range_in(json, last.value).end);
-        let comma = if members.is_empty() { "" } else { "," };
-        edited = format!("{}{comma}{}:{}", &json[..copied], Value::from(name.as_str()), new_value("{}")?);
-    }
-    Some(edited + &json[copied..])
+/// The text that replaces a member's `old` value: `value` if the path ends here, or else `old` with an edit inside.
+fn edited_value(old: &str, inner_path: &[String], value: Option<&str>) -> Option<String> {
+    if inner_path.is_empty() { value.map(str::to_owned) } else { set(old, inner_path, value) }
 }
 
 /// The object without the members of this name.
-fn without(json: &str, members: &[Member<'_>], name: &str) -> String {
+fn without_member(json: &str, members: &[Member<'_>], name: &str) -> String {
     let start = |member: &Member<'_>| range_in(json, member.quoted_name).start;
     let end = |member: &Member<'_>| range_in(json, member.value).end;
     let (Some(first), Some(last)) = (members.first(), members.last()) else { return json.to_owned() };
     let mut kept = String::new();
     for (index, member) in members.iter().enumerate().filter(|(_, member)| member.name() != name) {
-        // Each member but the first that is kept brings its comma and spacing.
+        // Copy the comma and spacing before a member too, unless it is the first in the result.
         let from = if kept.is_empty() { start(member) } else { end(&members[index - 1]) };
         kept.push_str(&json[from..end(member)]);
     }

@@ -4,8 +4,9 @@
 //! copy of one, reaching the service. A *task* is one intended operation, and its *account* holds the deliveries and
 //! effects of all its calls. A *doubt* is a reason why the evidence may mislead, and makes a verdict unknown.
 //!
-//! A task is *effective* if it has an effect, and *acknowledged* if its client received a success. An effect is
-//! *unseen* if its task is not acknowledged. A *batch* is the deliveries between two counts of an idle service.
+//! The *count* is the service's total number of effects, which the lab asks for. A *batch* is the deliveries between
+//! two counts of an idle service. An *endpoint* is a route without its ids, such as `PUT /orders/ID`. A task's *name*
+//! is the value of the field that `--key` selects, such as an order number.
 //!
 //! # Example
 //!
@@ -18,10 +19,14 @@
 //!
 //! If another task's delivery had been running in step 2, the effect could have been either's. The ledger would then
 //! guess, mark the account as guessed, and raise a doubt if the guess matters for the verdict.
+//!
+//! This file records the events of a run. The verdict is made in `judgement`.
 
+mod absence;
 mod at_most_once;
 mod attribution;
 mod coverage;
+mod effects;
 mod expectation;
 mod groupings;
 mod hidden_loss;
@@ -33,9 +38,11 @@ mod lost_tasks;
 mod misattribution;
 mod responses;
 mod retries;
+mod tested;
 mod writes;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
+use std::ops::Range;
 
 use self::attribution::Attribution;
 use self::retries::ChangedRetries;
@@ -67,7 +74,7 @@ pub type DeliveryId = usize;
 #[non_exhaustive]
 pub struct Effect {
     pub delivery: DeliveryId,
-    /// Whether it happened unseen, before this delivery's replay revealed it.
+    /// Whether an earlier request caused the effect, and this delivery only revealed it by receiving a replay.
     pub is_earlier: bool,
     /// Whether it is a further item of a bulk request, and so no duplicate of its task's other effects.
     pub(crate) is_item: bool,
@@ -79,24 +86,25 @@ struct Delivery {
     task: usize,
     /// Ambiguous until the response arrives.
     response: Response,
-    relation: Relation,
+    returned_object: ReturnedObject,
     effects: u32,
-    /// The first delivery since the service was last idle and counted.
+    /// Identifies the batch by its first delivery.
     batch: DeliveryId,
-    /// Whether another task's delivery ran between the same two idle counts.
-    overlaps: bool,
+    /// Whether the batch also has a delivery of another task.
+    overlaps_other_task: bool,
 }
 
-/// How a response relates to the earlier ones.
+/// How the object in a response, such as order 1, compares with those in earlier responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Relation {
+enum ReturnedObject {
+    /// The response is an error, is its task's first success, or has no id to compare.
     Unknown,
-    /// It repeats an earlier response to its own task.
-    Repeat,
-    /// It names another object than the earlier responses to its task did.
-    NewObject,
-    /// It repeats the response to another task.
-    Foreign,
+    /// The task has received this object before, or the response is marked as a replay.
+    Same,
+    /// The task has received another object before, as when order 2 follows order 1.
+    New,
+    /// Another task has received the same response before.
+    OfOtherTask,
 }
 
 /// The service's side of one task.
@@ -108,17 +116,17 @@ struct Account {
     first_effect: Option<DeliveryId>,
     /// Whether it took effect again, other than for a further item of a bulk request.
     is_duplicated: bool,
-    /// Whether one of its calls or keys took effect twice.
-    has_repeated_origin: bool,
+    /// Whether one call or key took effect twice. Such a duplicate cannot be two identical tasks.
+    has_duplicate_under_one_call_or_key: bool,
     deliveries: Vec<DeliveryId>,
     /// The first delivery that succeeded or was accepted.
     first_success: Option<DeliveryId>,
     /// Whether one of its effects could have been another task's.
-    is_guessed: bool,
+    has_guessed_effect: bool,
     /// Whether the service reported success when an effect had been counted.
     is_confirmed: bool,
     /// Whether the service reported success, and the next count showed no effect of this task.
-    has_empty_success: bool,
+    had_success_without_effect: bool,
 }
 
 /// The tasks and effects of one run. Time and memory are proportional to the number of calls.
@@ -128,23 +136,24 @@ pub struct Ledger {
     counting: Counting,
     tasks: Tasks,
     changed_retries: ChangedRetries,
+    /// One account for each task, under the same index as in `tasks`.
     accounts: Vec<Account>,
     deliveries: Vec<Delivery>,
+    /// The number of deliveries that have started and not finished.
     in_flight: usize,
     total_effects: usize,
     attribution: Attribution,
     /// The objects that responses have named, per task.
-    objects: HashSet<(usize, Fingerprint)>,
+    returned_objects: HashSet<(usize, Fingerprint)>,
     /// The task that first received each response body with an id.
-    recipients: HashMap<Fingerprint, usize>,
+    first_recipients: HashMap<Fingerprint, usize>,
     /// The keys under which each task has taken effect.
-    effective_keys: HashSet<(usize, Fingerprint)>,
-    /// The operations known to write. Here that means routes without their ids, such as `PUT /orders/ID`.
-    writers: HashSet<Fingerprint>,
+    keys_with_effect: HashSet<(usize, Fingerprint)>,
+    /// The endpoints that have been credited with an effect.
+    writing_endpoints: HashSet<Fingerprint>,
     /// The caller, key, route and payload of each task that took effect in an earlier run against the same service.
-    earlier: HashSet<Fingerprint>,
-    /// The calls with an effect.
-    effective_calls: HashSet<usize>,
+    earlier_run_tasks: HashSet<Fingerprint>,
+    calls_with_effect: HashSet<usize>,
     /// For each delivered call, whether any delivery got further than a rejection or a request for input.
     reached_handler: HashMap<usize, bool>,
     expectation: Option<Expectation>,
@@ -159,13 +168,14 @@ pub struct Ledger {
     has_bulk_effect: bool,
     /// Whether the time of `--settle` has passed, so that no further effects are expected.
     is_settled: bool,
+    /// The effects that have been credited, but not yet returned to the ledger's caller.
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
     remarks: BTreeSet<Remark>,
 }
 
 /// How many tasks of earlier runs are remembered.
-const EARLIER_MAX: usize = 1_000_000;
+const EARLIER_RUN_TASKS_MAX: usize = 1_000_000;
 
 impl Ledger {
     pub fn new(counting: Counting) -> Self {
@@ -175,9 +185,10 @@ impl Ledger {
     /// An empty ledger for the next run against the same service, which still knows this run's keys.
     pub fn next_run(mut self) -> Self {
         let effective = self.tasks.all.iter().zip(&self.accounts).filter(|(_, account)| account.effects > 0);
-        let free_slots = EARLIER_MAX.saturating_sub(self.earlier.len());
-        self.earlier.extend(effective.take(free_slots).map(|(task, _)| across_runs(&task.identity)));
-        Self { earlier: self.earlier, ..Self::new(self.counting) }
+        let free_slots = EARLIER_RUN_TASKS_MAX.saturating_sub(self.earlier_run_tasks.len());
+        self.earlier_run_tasks
+            .extend(effective.take(free_slots).map(|(task, _)| fingerprint_across_runs(&task.identity)));
+        Self { earlier_run_tasks: self.earlier_run_tasks, ..Self::new(self.counting) }
     }
 
     /// Sets how many effects the run should have. Call it before the first call.
@@ -190,16 +201,18 @@ impl Ledger {
         self.expectation
     }
 
-    /// Whether any call had the field that the user named.
+    /// Whether any call had the field that `--key` selects.
     pub fn has_named_task(&self) -> bool {
         self.tasks.all.iter().any(|task| task.identity.is_named_by_user())
     }
 
     /// Adds the next call and returns the index of its task.
     pub fn add_call(&mut self, identity: &Identity) -> usize {
+        // This call may be the correction of the invalid write.
         self.has_invalid_write = false;
         let task = self.tasks.add_call(identity);
-        if task == self.accounts.len() {
+        let is_new_task = task == self.accounts.len();
+        if is_new_task {
             self.accounts.push(Account::default());
             self.changed_retries.add(task, &self.tasks.all);
         }
@@ -236,38 +249,9 @@ impl Ledger {
         self.has_client_failed = true;
     }
 
-    /// Records that a fault touched a call.
-    pub fn mark_tested(&mut self, call: usize) {
-        // A fault in a round that only asks for input or credentials has not tested the write.
-        if self.reached_handler.get(&call) != Some(&false) || self.was_overtaken_by_retry(call) {
-            self.tasks.all[self.tasks.calls[call].task].is_tested = true;
-        }
-    }
-
-    /// Whether a call was rejected after its own retry had taken effect, as a service with a unique field does.
-    fn was_overtaken_by_retry(&self, call: usize) -> bool {
-        let task = self.tasks.calls[call].task;
-        let mut deliveries = self.accounts[task].deliveries.iter().map(|id| (*id, &self.deliveries[*id]));
-        let Some((arrival, late)) = deliveries.find(|(_, delivery)| delivery.call == call) else { return false };
-        let is_challenge =
-            late.response.outcome == Outcome::Interim || matches!(late.response.status, Some(401 | 403 | 407 | 429));
-
-        // A retry with a new clock reading is a task of its own.
-        let step = self.tasks.all[task].identity.step();
-        let next = self.tasks.all.get(task + 1).filter(|next| next.identity.step() == step).map(|_| task + 1);
-        let mut effects = [task].into_iter().chain(next).filter_map(|task| self.accounts[task].first_effect);
-        !is_challenge && effects.any(|id| id < arrival && self.deliveries[id].call > call)
-    }
-
     /// Records that the user's settling time has passed, so that no further effects are expected.
     pub const fn mark_settled(&mut self) {
         self.is_settled = true;
-    }
-
-    /// Records an effect that is known to belong to a call.
-    pub fn record_effect(&mut self, call: usize) {
-        let may_be_duplicate = true;
-        self.add_effect(call, may_be_duplicate);
     }
 
     /// Records that a call is about to be sent to the service.
@@ -279,10 +263,10 @@ impl Ledger {
             call,
             task,
             response,
-            relation: Relation::Unknown,
+            returned_object: ReturnedObject::Unknown,
             effects: 0,
             batch: self.attribution.batch_start,
-            overlaps: false,
+            overlaps_other_task: false,
         });
         self.accounts[task].deliveries.push(id);
         self.join_batch(id);
@@ -293,14 +277,14 @@ impl Ledger {
     /// Records a delivery's response, and the service's total if it was counted afterwards.
     pub fn finish_delivery(&mut self, id: DeliveryId, response: Response, total: Option<u64>) -> Vec<Effect> {
         self.in_flight -= 1;
-        let response = self.check_conflict(id, response);
+        let response = self.reclassify_conflict(id, response);
         self.deliveries[id].response = response;
-        self.deliveries[id].relation = self.relate(id);
+        self.deliveries[id].returned_object = self.register_response(id);
         let has_reached_handler = !matches!(response.outcome, Outcome::Interim | Outcome::Rejected);
         *self.reached_handler.entry(self.deliveries[id].call).or_default() |= has_reached_handler;
 
         match self.counting {
-            Counting::Total => self.attribute_after(id, total),
+            Counting::Total => self.attribute_after_delivery(id, total),
             Counting::Responses => self.infer_effect(id),
             Counting::PerCall => {}
         }
@@ -319,10 +303,11 @@ impl Ledger {
             self.tasks.acknowledge(call);
         }
         let deliveries = &self.accounts[self.tasks.calls[call].task].deliveries;
-        let original = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call);
-        if let Some(id) = original.filter(|id| self.deliveries[*id].response.is_timeout()) {
+        if let Some(id) = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call)
+            && self.deliveries[id].response.is_timeout()
+        {
             self.deliveries[id].response = response;
-            self.deliveries[id].relation = self.relate(id);
+            self.deliveries[id].returned_object = self.register_response(id);
             if self.counting == Counting::Responses {
                 self.infer_effect(id);
             }
@@ -339,67 +324,35 @@ impl Ledger {
     /// Whether a finished delivery was deduplicated: it repeats its task's result and had no effect of its own.
     pub fn is_replay(&self, id: DeliveryId) -> bool {
         let delivery = &self.deliveries[id];
-        let is_shown_by_count = self.counting == Counting::Total && delivery.relation == Relation::Repeat;
+        let is_shown_by_count = self.counting == Counting::Total && delivery.returned_object == ReturnedObject::Same;
         delivery.response.outcome == Outcome::Replay || (is_shown_by_count && delivery.effects == 0)
     }
 
-    /// Credits a delivery with one effect. `is_earlier` means that it only revealed the effect, by getting a replay.
-    fn commit(&mut self, id: DeliveryId, is_earlier: bool) {
-        let Delivery { call, task, .. } = self.deliveries[id];
-        let is_item = self.may_be_item(id);
-        if is_item {
-            self.doubts.insert(Doubt::SeveralEffects);
-        }
-        self.has_bulk_effect |= self.items(task) > 1;
-        self.deliveries[id].effects += 1;
-        self.accounts[task].first_effect.get_or_insert(id);
-        self.add_effect(call, !is_item);
-        self.writers.insert(self.operation(task));
-        self.new_effects.push(Effect { delivery: id, is_earlier, is_item });
+    const fn task_indices(&self) -> Range<usize> {
+        0..self.accounts.len()
     }
 
-    fn add_effect(&mut self, call: usize, may_be_duplicate: bool) {
-        let task = self.tasks.calls[call].task;
-        let is_new_call = self.effective_calls.insert(call);
-        let is_new_key = self.tasks.calls[call].key.is_none_or(|key| self.effective_keys.insert((task, key)));
-        let account = &mut self.accounts[task];
-        if may_be_duplicate && account.effects > 0 {
-            account.is_duplicated = true;
-            account.has_repeated_origin |= !is_new_call || !is_new_key;
-        }
-        account.effects += 1;
-        self.total_effects += 1;
+    /// The identity of a task's first call.
+    fn identity(&self, task: usize) -> &Identity {
+        &self.tasks.all[task].identity
     }
 
-    /// Whether a task's further effect may be another item of a bulk request rather than a duplicate.
-    fn may_be_item(&self, id: DeliveryId) -> bool {
-        let delivery = &self.deliveries[id];
-        let account = &self.accounts[delivery.task];
-        let Some(first) = account.first_effect.map(|first| &self.deliveries[first]) else { return false };
+    fn has_effect(&self, task: usize) -> bool {
+        self.accounts[task].effects > 0
+    }
 
-        let has_items_left = (account.effects as usize) < self.items(delivery.task);
-        let is_stated = self.has_stated_total();
-        let may_be_late_item = self.has_bulk_effect && self.attribution.is_asynchronous && !is_stated;
-        let may_be_bulk =
-            self.items(delivery.task) > 1 || self.doubts.contains(&Doubt::SeveralEffects) || may_be_late_item;
-        let is_expected = matches!(self.expectation, Some(Expectation::Stated(total)) if self.total_effects < total);
+    /// Whether the client has received no success for a task. The task may have taken effect all the same.
+    fn failed_for_client(&self, task: usize) -> bool {
+        !self.tasks.all[task].is_acknowledged()
+    }
 
-        let continues_list = if delivery.relation == Relation::NewObject {
-            // Without a stated total, nothing rules out that the effect is an item of an overlapping task.
-            self.attribution.is_mixed && self.items(delivery.task) > 1 && !is_stated
-        } else if account.is_guessed && may_be_bulk {
-            // The effect may be an item of another task.
-            true
-        } else if first.batch == delivery.batch {
-            // The count cannot tell simultaneous deliveries apart.
-            let has_same_object = delivery.response.same_object(&first.response) == Some(true);
-            has_items_left || is_expected || has_same_object || self.doubts.contains(&Doubt::SeveralEffects)
-        } else {
-            // A delivery that failed may have written only some items.
-            has_items_left && first.response.outcome != Outcome::Success
-        };
-        // A second effect of the very same delivery is always another row, and no repeat.
-        self.counting == Counting::Total && (delivery.effects > 0 || continues_list)
+    /// Whether the service sent a success for a task, or the client received one.
+    fn got_success(&self, task: usize) -> bool {
+        self.accounts[task].first_success.is_some() || self.tasks.all[task].is_acknowledged()
+    }
+
+    fn has_duplicated_task(&self) -> bool {
+        self.accounts.iter().any(|account| account.is_duplicated)
     }
 
     fn deliveries_of(&self, task: usize) -> impl Iterator<Item = &Delivery> {
@@ -416,25 +369,25 @@ impl Ledger {
     }
 
     /// Whether the same request took effect in an earlier run against the same service.
-    fn took_effect_earlier(&self, task: usize) -> bool {
-        self.earlier.contains(&across_runs(&self.tasks.all[task].identity))
+    fn took_effect_in_earlier_run(&self, task: usize) -> bool {
+        self.earlier_run_tasks.contains(&fingerprint_across_runs(self.identity(task)))
     }
 
-    /// The length of the longest list in a task's payload.
-    fn items(&self, task: usize) -> usize {
-        self.tasks.all[task].identity.outline.items
+    /// The length of the longest list in a task's payload. A bulk request may have that many effects.
+    fn longest_list_len(&self, task: usize) -> usize {
+        self.identity(task).outline.items
     }
 
-    /// Whether a task's operation has had an effect.
-    fn is_writer(&self, task: usize) -> bool {
-        self.writers.contains(&self.operation(task))
+    /// Whether any request to a task's endpoint has been credited with an effect.
+    fn endpoint_writes(&self, task: usize) -> bool {
+        self.writing_endpoints.contains(&self.endpoint(task))
     }
 
-    fn operation(&self, task: usize) -> Fingerprint {
-        self.tasks.all[task].identity.operation
+    fn endpoint(&self, task: usize) -> Fingerprint {
+        self.identity(task).operation
     }
 }
 
-fn across_runs(identity: &Identity) -> Fingerprint {
+fn fingerprint_across_runs(identity: &Identity) -> Fingerprint {
     Fingerprint::of((identity.caller, identity.deduplication_key(), identity.essence()))
 }

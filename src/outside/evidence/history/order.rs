@@ -1,5 +1,8 @@
 //! Finds retries by order alone: after a failure, the next call on the same route that nothing tells apart from it.
 //!
+//! For example, a log without bodies shows that `POST /orders` timed out, and was sent again two seconds later. The
+//! second call is taken for the retry, unless it has another `order.id`, say, or comes from another client.
+//!
 //! A *scope* is a conversation or a trace, and a *route* is a method and path, or a tool. A [`Link`] is the reason why
 //! two calls are one task. Links are ordered from the strongest, so `max` gives the weaker of two.
 //!
@@ -9,7 +12,7 @@
 use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};
 
-use super::{History, Link, LoggedCall, Origin, conflict};
+use super::{History, Link, LoggedCall, Origin, known_to_differ};
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::{Arguments, Label, LabelKind};
 
@@ -18,26 +21,39 @@ const SECOND_NS: u64 = 1_000_000_000;
 pub(crate) const ORDER_WINDOW_NS: u64 = 300 * SECOND_NS;
 /// After this long, such a call is only a possible retry.
 const PROMPT_RETRY_NS: u64 = 60 * SECOND_NS;
-/// How many failed calls per route wait for their retry at once. This keeps the time linear.
-const PENDING_MAX: usize = 32;
-/// How many of those are compared word by word, which is slow.
+/// How many other calls on its route a call is compared with. This keeps the time linear.
+const CANDIDATES_MAX: usize = 32;
+/// How many of the latest failed calls are compared word by word, which is slow.
 const REWORDED_MAX: usize = 8;
 /// How many times longer than its successor a request must take to suggest that its client gave up.
 const SLOW_FACTOR: u64 = 5;
 
+/// Each scope is searched twice, so that a weak link cannot take a call for which another rule finds a stronger one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Pass {
+    CertainLinks,
+    /// The last pass. It also tries reworded payloads, and marks the searches that remain incomplete.
+    AllLinks,
+}
+
+/// A failed call that a later call may retry.
+struct Candidate {
+    /// The position in the queue of failed calls.
+    position: usize,
+    link: Link,
+}
+
 impl History<'_> {
-    /// Links retries within each scope, if the link is at least as strong as `weakest`.
-    /// This runs twice: for certain links, and then for uncertain ones too. Only the last pass tries reworded payloads,
-    /// which are never certain, and marks searches as incomplete, because it may still find what the first missed.
-    pub(super) fn link_by_order_within_scope(&mut self, weakest: Link) {
-        let is_last_pass = !weakest.is_certain();
+    /// Links each failed call to its retry in the same scope.
+    pub(super) fn link_by_order_within_scope(&mut self, pass: Pass) {
+        let is_last_pass = pass == Pass::AllLinks;
         let mut pending: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            let entry = Fingerprint::of((call.route, call.scope));
+            let lookup = Fingerprint::of((call.route, call.scope));
             if self.may_be_retry(index)
-                && let Some(failed) = pending.get_mut(&entry)
+                && let Some(failed) = pending.get_mut(&lookup)
             {
-                if let Some((position, link)) = self.best_predecessor(failed, index, weakest) {
+                if let Some(Candidate { position, link }) = self.best_candidate(failed, index, pass) {
                     self.link(failed[position], index, link);
                     failed.remove(position);
                 } else if is_last_pass {
@@ -46,8 +62,10 @@ impl History<'_> {
             }
 
             if self.awaits_retry(index) {
-                let failed = pending.entry(entry).or_default();
-                for dropped in failed.drain(..failed.len().saturating_sub(PENDING_MAX - 1)) {
+                let failed = pending.entry(lookup).or_default();
+                if failed.len() == CANDIDATES_MAX
+                    && let Some(dropped) = failed.pop_front()
+                {
                     self.is_search_incomplete[dropped] |= is_last_pass;
                 }
                 failed.push_back(index);
@@ -55,26 +73,35 @@ impl History<'_> {
         }
     }
 
-    /// The position in `failed` of the call that `later` most likely retries, and their link.
-    fn best_predecessor(&self, failed: &VecDeque<usize>, later: usize, weakest: Link) -> Option<(usize, Link)> {
-        let candidates = failed.iter().enumerate().filter_map(|(position, earlier)| {
-            let allows_rewording = !weakest.is_certain() && failed.len() - position <= REWORDED_MAX;
-            Some((position, self.relate(*earlier, later, allows_rewording)?))
+    /// The call in `failed` that `later` most likely retries.
+    fn best_candidate(&self, failed: &VecDeque<usize>, later: usize, pass: Pass) -> Option<Candidate> {
+        let later_call = &self.calls[later];
+        let candidates = failed.iter().enumerate().filter_map(|(position, &earlier)| {
+            let earlier_call = &self.calls[earlier];
+            let is_recent = failed.len() - position <= REWORDED_MAX;
+            let link = if pass == Pass::AllLinks && is_recent && has_other_payload(earlier_call, later_call) {
+                link_by_rewording(earlier_call, later_call)?
+            } else {
+                self.retry_link(earlier, later)?
+            };
+            Some(Candidate { position, link })
         });
-        // Among equals, the call that failed first is retried first.
-        candidates.filter(|(_, link)| *link <= weakest).min_by_key(|(position, link)| {
-            let earlier = &self.calls[failed[*position]];
-            (*link, Reverse(shared_labels(earlier, &self.calls[later])), earlier.ended_at)
+        let allowed = candidates.filter(|candidate| pass == Pass::AllLinks || candidate.link.is_certain());
+
+        // Prefer the strongest link, then the most equal labels, and then the call that failed first.
+        allowed.min_by_key(|candidate| {
+            let earlier_call = &self.calls[failed[candidate.position]];
+            (candidate.link, Reverse(count_equal_labels(earlier_call, later_call)), earlier_call.ended_at)
         })
     }
 
-    /// Notes the failed calls of which `later` may be a reworded retry, although no comparison showed that.
+    /// Marks the failed calls that `later` may reword, but that were too old or too long to be compared in full.
     fn note_incomplete_comparisons(&mut self, failed: &VecDeque<usize>, later: usize) {
         let second = &self.calls[later];
-        for (age, earlier) in failed.iter().rev().enumerate() {
+        for (newer_failures, earlier) in failed.iter().rev().enumerate() {
             let first = &self.calls[*earlier];
             let is_shortened = |call: &LoggedCall<'_>| call.arguments.is_some_and(Arguments::is_shortened);
-            let is_incomplete = age >= REWORDED_MAX || is_shortened(first) || is_shortened(second);
+            let is_incomplete = newer_failures >= REWORDED_MAX || is_shortened(first) || is_shortened(second);
             self.is_search_incomplete[*earlier] |=
                 is_incomplete && second.sent_at >= first.ended_at && has_other_payload(first, second);
         }
@@ -84,28 +111,28 @@ impl History<'_> {
     pub(super) fn link_by_order_across_scopes(&mut self) {
         let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            // A contained call is only retried in its own scope. One with a task name is already linked by that name.
+            // A `Contained` call is only retried in its own scope. A call with a task name is already linked by that
+            // name.
             if call.origin != Origin::Contained && call.name.is_none() {
                 routes.entry(call.route).or_default().push(index);
             }
         }
 
-        for route in routes.values() {
-            let outages = self.outages(route);
-            for (position, index) in route.iter().enumerate() {
-                if is_anonymous(&self.calls[*index]) && is_near(&outages, self.calls[*index].sent_at) {
+        for calls_on_route in routes.values() {
+            let outage_times = self.outage_times(calls_on_route);
+            for (position, &index) in calls_on_route.iter().enumerate() {
+                let call = &self.calls[index];
+                if is_anonymous(call) && is_near_outage(&outage_times, call.sent_at) {
                     continue;
                 }
-                let following = &route[position + 1..];
-                self.link_to_following(*index, &following[..following.len().min(PENDING_MAX)]);
+                let following = &calls_on_route[position + 1..];
+                let (compared, beyond_limit) = following.split_at(following.len().min(CANDIDATES_MAX));
+                self.link_to_following(index, compared);
 
-                let call = &self.calls[*index];
                 // A retry with equal content was already looked up by its hash, however many calls lay between. So the
-                // limit only matters if no content was logged, and the first call beyond it is still in time.
-                let is_in_window =
-                    |later: &usize| self.calls[*later].sent_at <= call.ended_at.saturating_add(ORDER_WINDOW_NS);
-                self.is_search_incomplete[*index] |=
-                    call.content().is_none() && following.get(PENDING_MAX).is_some_and(is_in_window);
+                // limit only matters if no content was logged.
+                self.is_search_incomplete[index] |= call.content().is_none()
+                    && beyond_limit.first().is_some_and(|later| is_in_retry_window(call, &self.calls[*later]));
             }
         }
     }
@@ -113,12 +140,13 @@ impl History<'_> {
     /// The times at which anonymous calls in different traces failed together, in order.
     ///
     /// Several callers use the route then, so the call after a failure is most likely somebody else's.
-    fn outages(&self, route: &[usize]) -> Vec<u64> {
-        let calls = route.iter().map(|index| &self.calls[*index]);
+    fn outage_times(&self, calls_on_route: &[usize]) -> Vec<u64> {
+        let calls = calls_on_route.iter().map(|index| &self.calls[*index]);
         let failed: Vec<_> = calls.filter(|call| !call.succeeded && is_anonymous(call)).collect();
+        let neighbours = failed.iter().zip(failed.iter().skip(1));
         let overlapping =
-            failed.windows(2).filter(|pair| pair[0].scope != pair[1].scope && pair[1].sent_at < pair[0].ended_at);
-        overlapping.map(|pair| pair[1].sent_at).collect()
+            neighbours.filter(|(earlier, later)| earlier.scope != later.scope && later.sent_at < earlier.ended_at);
+        overlapping.map(|(_, later)| later.sent_at).collect()
     }
 
     /// Links a call to its retry, if that is among the next calls on its route.
@@ -134,9 +162,10 @@ impl History<'_> {
 
         let others = following.iter().copied().filter(|later| {
             let other = &self.calls[*later];
-            self.may_be_retry(*later) && other.sent_at <= call.ended_at.saturating_add(ORDER_WINDOW_NS)
+            self.may_be_retry(*later) && is_in_retry_window(call, other)
         });
-        let mut candidates = others.clone().filter_map(|later| Some((later, self.relate_across(index, later)?)));
+        let mut candidates =
+            others.clone().filter_map(|later| Some((later, self.retry_link_across_scopes(index, later)?)));
         let Some((later, link)) = candidates.next() else { return };
 
         // On a busy route, the next call may as well be somebody else's.
@@ -144,10 +173,11 @@ impl History<'_> {
         let gap = retry.sent_at.saturating_sub(call.ended_at);
         // Nothing retries a success, so a similar call soon after one shows other traffic. After a failed retry, such a
         // call may just be the third attempt.
-        let quiet_until = retry.sent_at.saturating_add(if retry.succeeded { gap.saturating_mul(2) } else { 0 });
+        let required_quiet_time = if retry.succeeded { gap.saturating_mul(2) } else { 0 };
+        let quiet_until = retry.sent_at.saturating_add(required_quiet_time);
         let is_busy = others.filter(|other| *other != later).any(|other| {
             let other = &self.calls[other];
-            other.sent_at <= quiet_until && compatibility(call, other).is_some()
+            other.sent_at <= quiet_until && link_by_content(call, other).is_some()
         });
         if !is_busy {
             self.link(index, later, link);
@@ -158,11 +188,12 @@ impl History<'_> {
     }
 
     /// The link between two calls that may be in different traces. `None` if `later` is no retry of `earlier`.
-    fn relate_across(&self, earlier: usize, later: usize) -> Option<Link> {
+    fn retry_link_across_scopes(&self, earlier: usize, later: usize) -> Option<Link> {
         let first = &self.calls[earlier];
         let second = &self.calls[later];
         if first.succeeded {
-            return (was_abandoned(first, second) && compatibility(first, second).is_some()).then_some(Link::Possible);
+            let may_be_resent = was_abandoned(first, second) && link_by_content(first, second).is_some();
+            return may_be_resent.then_some(Link::Possible);
         }
 
         // A retry is expected in a new trace if each call starts its own, or if a failed job has run again.
@@ -175,26 +206,33 @@ impl History<'_> {
             _ => Link::Possible,
         };
         let is_late = second.sent_at.saturating_sub(first.ended_at) > PROMPT_RETRY_NS;
-        let by_calls = if is_late || conflict(first.key, second.key) { Link::Possible } else { Link::Order };
-        let allows_rewording = false;
-        Some(self.relate(earlier, later, allows_rewording)?.max(by_origin).max(by_calls))
+        let by_time_and_key =
+            if is_late || known_to_differ(first.key, second.key) { Link::Possible } else { Link::Order };
+        let weakest = self.retry_link(earlier, later)?.max(by_origin).max(by_time_and_key);
+        Some(weakest)
     }
 
-    /// Whether `later` may be the retry of the failed call `earlier`.
-    fn relate(&self, earlier: usize, later: usize, allows_rewording: bool) -> Option<Link> {
+    /// The link if `later` may be a retry of the failed call `earlier`, without any rewording.
+    fn retry_link(&self, earlier: usize, later: usize) -> Option<Link> {
         let first = &self.calls[earlier];
         let second = &self.calls[later];
-        if second.sent_at < first.ended_at || conflict(first.client, second.client) {
+        if !may_be_reaction(first, second) {
             return None;
         }
-        if allows_rewording && has_other_payload(first, second) {
-            return first.arguments?.may_be_reworded_as(second.arguments?).then_some(Link::Reworded);
-        }
-        let link = compatibility(first, second)?;
-        // A client that repeats keys probably means another task by another key.
+        let link = link_by_content(first, second)?;
+        // If a client is known to keep its key for a retry, a new key probably means a new task.
         let pins_keys = self.repeats_key[earlier] || self.repeats_key[later];
-        Some(if pins_keys && conflict(first.key, second.key) { Link::Possible } else { link })
+        Some(if pins_keys && known_to_differ(first.key, second.key) { Link::Possible } else { link })
     }
+}
+
+/// Whether `later` was sent after `earlier` had ended, and may come from the same client.
+fn may_be_reaction(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    later.sent_at >= earlier.ended_at && !known_to_differ(earlier.client, later.client)
+}
+
+fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    later.sent_at <= earlier.ended_at.saturating_add(ORDER_WINDOW_NS)
 }
 
 /// Whether the log has nothing on a call but its route and how it ended for the client.
@@ -204,23 +242,28 @@ fn is_anonymous(call: &LoggedCall<'_>) -> bool {
     call.server.is_none() && call.key.is_none() && !has_content
 }
 
-fn is_near(sorted_times: &[u64], time: u64) -> bool {
-    let first = sorted_times.partition_point(|other| other.saturating_add(ORDER_WINDOW_NS) < time);
-    sorted_times.get(first).is_some_and(|other| other.abs_diff(time) <= ORDER_WINDOW_NS)
+fn is_near_outage(sorted_outage_times: &[u64], time: u64) -> bool {
+    let first = sorted_outage_times.partition_point(|other| other.saturating_add(ORDER_WINDOW_NS) < time);
+    sorted_outage_times.get(first).is_some_and(|other| other.abs_diff(time) <= ORDER_WINDOW_NS)
 }
 
 fn has_other_payload(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> bool {
     let essence = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.essential);
-    conflict(essence(first), essence(second))
+    known_to_differ(essence(first), essence(second))
+}
+
+fn link_by_rewording(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
+    let is_reworded = may_be_reaction(earlier, later) && earlier.arguments?.may_be_reworded_as(later.arguments?);
+    is_reworded.then_some(Link::Reworded)
 }
 
 /// Whether two calls could be one task, judged by their content alone.
 /// `None` if the content tells them apart, as another `order.id` does.
-fn compatibility(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> Option<Link> {
-    if has_other_payload(first, second) || conflict(first.client, second.client) {
+fn link_by_content(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> Option<Link> {
+    if has_other_payload(first, second) || known_to_differ(first.client, second.client) {
         return None;
     }
-    let mut link = if conflict(first.host, second.host) { Link::Possible } else { Link::Order };
+    let mut link = if known_to_differ(first.host, second.host) { Link::Possible } else { Link::Order };
     for (label, other) in label_pairs(first, second) {
         if label.value == other.value {
             continue;
@@ -240,13 +283,15 @@ fn label_pairs<'a>(first: &LoggedCall<'a>, second: &LoggedCall<'a>) -> impl Iter
     labels(first).iter().filter_map(move |label| Some((label, others.iter().find(|other| other.name == label.name)?)))
 }
 
-fn shared_labels(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> usize {
+fn count_equal_labels(first: &LoggedCall<'_>, second: &LoggedCall<'_>) -> usize {
     label_pairs(first, second).filter(|(label, other)| label.value == other.value).count()
 }
 
 /// Whether a request that succeeded at the server was so slow that its unseen client may have sent `later` instead.
 fn was_abandoned(request: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
     let duration = |call: &LoggedCall<'_>| call.ended_at.saturating_sub(call.sent_at);
-    let is_overtaken = (request.sent_at.saturating_add(SECOND_NS)..request.ended_at).contains(&later.sent_at);
-    is_overtaken && duration(request) / SLOW_FACTOR >= duration(later) && !conflict(request.key, later.key)
+    let earliest_timeout = request.sent_at.saturating_add(SECOND_NS);
+    let is_overtaken = (earliest_timeout..request.ended_at).contains(&later.sent_at);
+    let is_much_slower = duration(request) / SLOW_FACTOR >= duration(later);
+    is_overtaken && is_much_slower && !known_to_differ(request.key, later.key)
 }

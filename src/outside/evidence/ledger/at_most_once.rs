@@ -17,7 +17,7 @@ impl Ledger {
         if self.total_effects <= 1 {
             return true;
         }
-        let tasks: Vec<usize> = (0..self.accounts.len()).filter(|task| self.accounts[*task].effects > 0).collect();
+        let tasks: Vec<usize> = self.task_indices().filter(|task| self.has_effect(*task)).collect();
         // A single task can have several effects without a duplicate, if one request writes several rows.
         let are_distinct = tasks.len() == 1 || self.have_different_names(&tasks);
         are_distinct && tasks.iter().all(|task| self.has_effects_of_one_delivery(*task))
@@ -26,7 +26,7 @@ impl Ledger {
     /// Whether `--key` gives each of these tasks its own name. Otherwise one may be a reworded retry of another.
     fn have_different_names(&self, tasks: &[usize]) -> bool {
         let mut names = HashSet::new();
-        let mut identities = tasks.iter().map(|task| &self.tasks.all[*task].identity);
+        let mut identities = tasks.iter().map(|task| self.identity(*task));
         identities.all(|identity| identity.is_named_by_user() && names.insert(identity.name))
     }
 
@@ -37,7 +37,7 @@ impl Ledger {
         // of them caused that. If A was delivered twice, the effect that was credited to B may really be a duplicate of
         // A. The guess is harmless only if no task was delivered twice.
         let has_repeated_delivery = self.deliveries.len() > self.accounts.len();
-        let may_hide_duplicate = account.is_guessed && has_repeated_delivery;
+        let may_hide_duplicate = account.has_guessed_effect && has_repeated_delivery;
         let deliveries_with_effects = self.deliveries_of(task).filter(|delivery| delivery.effects > 0).count();
         !account.is_duplicated && !may_hide_duplicate && deliveries_with_effects <= 1
     }

@@ -1,76 +1,82 @@
-//! Judges operations that succeed without changing the count while others change it.
+//! Judges endpoints that succeed without changing the count while others change it.
 //!
-//! Such an operation may be a login or a query, a write that the count does not cover, or a write that the service
-//! lost. It is always listed. Any sign that it was lost or repeated makes the verdict unknown.
+//! Such an endpoint may be a login or a query, a write that the count does not cover, or a write that the service
+//! lost. The report always lists it. Any sign that it was lost or repeated makes the verdict unknown.
 //!
-//! An *operation* here is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one. For example, the
+//! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one. For example, the
 //! count lists orders, so `POST /login` and `POST /emails` never change it. The login is harmless, but an email that
 //! was sent twice and got 201 twice may be a duplicate.
 
 use std::collections::HashSet;
 
-use super::{Counting, Delivery, Ledger, Relation};
+use super::{Counting, Delivery, Ledger, ReturnedObject};
 use crate::evidence::{Fingerprint, Outcome, estimate};
 
 #[derive(Default)]
 pub(super) struct Coverage {
     /// The features of the tasks that changed the count.
-    counted: HashSet<Feature>,
-    /// The operations that behave like writes: they have a key or a name, or they create objects.
-    apparent_writers: HashSet<Fingerprint>,
+    counted_features: HashSet<Feature>,
+    /// The endpoints that behave like writes: they get an idempotency key or the field of `--key`, or create objects.
+    apparent_writing_endpoints: HashSet<Fingerprint>,
 }
 
+/// One of three ways in which tasks on different endpoints can resemble each other.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Feature {
+    /// The method and the last segment of the path, which `POST /orders` and `POST /v2/orders` share.
     Resource(Fingerprint),
+    /// The names of the payload's fields.
     RequestShape(Fingerprint),
+    /// The names of the fields in the first successful response.
     ResponseShape(Fingerprint),
 }
 
 impl Coverage {
     pub(super) fn new(ledger: &Ledger) -> Self {
         let mut coverage = Self::default();
-        let tasks = 0..ledger.accounts.len();
-        if ledger.counting != Counting::Total || tasks.clone().all(|task| ledger.is_writer(task)) {
+        let has_uncounted_endpoint =
+            ledger.counting == Counting::Total && ledger.task_indices().any(|task| !ledger.endpoint_writes(task));
+        if !has_uncounted_endpoint {
             return coverage;
         }
-        for task in tasks {
-            if ledger.accounts[task].effects > 0 {
-                coverage.counted.extend(features(ledger, task));
+
+        for task in ledger.task_indices() {
+            if ledger.has_effect(task) {
+                coverage.counted_features.extend(features(ledger, task));
             }
-            let has_key = ledger.tasks.all[task].identity.deduplication_key().is_some();
+            let has_key = ledger.identity(task).deduplication_key().is_some();
             if has_key || ledger.deliveries_of(task).any(creates_object) {
-                coverage.apparent_writers.insert(ledger.operation(task));
+                coverage.apparent_writing_endpoints.insert(ledger.endpoint(task));
             }
         }
         coverage
     }
 
     /// Whether an uncounted task may be a write that was lost or repeated.
-    pub(super) fn is_doubtful(&self, ledger: &Ledger, task: usize) -> bool {
-        // It shares at least two of its three features with tasks that did change the count.
-        let resembles_counted = features(ledger, task).filter(|feature| self.counted.contains(feature)).count() > 1;
-        let may_write = self.apparent_writers.contains(&ledger.operation(task));
-        ledger.tasks.all[task].identity.is_declared_write
-            || resembles_counted
+    pub(super) fn may_be_lost_or_repeated_write(&self, ledger: &Ledger, task: usize) -> bool {
+        let shared_features = features(ledger, task).filter(|feature| self.counted_features.contains(feature)).count();
+        let resembles_counted_write = shared_features >= 2;
+        let may_write = self.apparent_writing_endpoints.contains(&ledger.endpoint(task));
+        ledger.identity(task).is_declared_write
+            || resembles_counted_write
             || (may_write && !happened_once(ledger, task))
     }
 }
 
 fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Feature> {
-    let outline = ledger.tasks.all[task].identity.outline;
+    let outline = ledger.identity(task).outline;
     let response = ledger.accounts[task].first_success.and_then(|id| ledger.deliveries[id].response.shape());
     let resource = Some(Feature::Resource(outline.resource));
     [resource, outline.shape.map(Feature::RequestShape), response.map(Feature::ResponseShape)].into_iter().flatten()
 }
 
 pub(super) fn creates_object(delivery: &Delivery) -> bool {
-    let has_new_id = delivery.relation == Relation::NewObject && delivery.response.identified_body().is_some();
+    let has_new_id = delivery.returned_object == ReturnedObject::New && delivery.response.identified_body().is_some();
     has_new_id || delivery.response.status == Some(201) || delivery.response.outcome == Outcome::Accepted
 }
 
 /// Whether the responses alone show one effect, of which the client knows.
 fn happened_once(ledger: &Ledger, task: usize) -> bool {
-    let originals = ledger.deliveries_of(task).filter(|delivery| delivery.relation != Relation::Repeat);
+    let originals = ledger.deliveries_of(task).filter(|delivery| delivery.returned_object != ReturnedObject::Same);
     ledger.tasks.all[task].is_acknowledged() && estimate(originals.map(|delivery| &delivery.response)).max <= 1
 }

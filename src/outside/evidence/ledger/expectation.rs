@@ -5,20 +5,22 @@
 //! that.
 //!
 //! The number is *stated* if it comes from `--expect`, and not from a fault-free run. A *doubt* is a reason to leave
-//! the verdict unknown, while a *remark* only explains it. An *unserved* task may write, but had no effect.
+//! the verdict unknown, while a *remark* only explains it. An effect is *guessed* if the count rose when another task
+//! could have caused that too. An *endpoint* is a route without its ids, such as `PUT /orders/ID`.
 
+use std::cmp::Ordering;
 use std::collections::HashSet;
 
 use retryscope_core::trace::Verdict;
 
 use super::judgement::Judge;
 use super::lost_tasks::MatchingTotal;
-use super::{Counting, Ledger, Relation};
+use super::{Counting, Ledger, ReturnedObject};
 use crate::evidence::{Assessment, Doubt, Expectation, Outcome, Remark};
 
 impl Judge<'_> {
     /// Revises the verdict that was inferred from the requests, now that the intended number of effects is known.
-    pub(super) fn apply(&self, expectation: Expectation, assessment: &mut Assessment) {
+    pub(super) fn revise_for_expectation(&self, expectation: Expectation, assessment: &mut Assessment) {
         let intended = expectation.effects();
         if matches!(expectation, Expectation::SameAs(_)) {
             // The number comes from a fault-free run that did not pass, so it can only take a pass away.
@@ -26,7 +28,7 @@ impl Judge<'_> {
                 assessment.doubts.insert(Doubt::CountDiffers);
                 assessment.verdict = None;
             }
-        } else if self.may_count_reads() {
+        } else if self.total_may_include_reads() {
             self.keep_verdict_or_ask_for_count(intended, assessment);
         } else {
             self.revise_doubts_and_remarks(intended, assessment);
@@ -43,8 +45,8 @@ impl Judge<'_> {
             None => true,
             Some(Verdict::ExactlyOnce) => total != intended,
             // The user may intend several identical tasks.
-            Some(Verdict::Duplicate) => is_stated && intended > 1 && !self.has_certain_repeat(),
-            // If the total is right, the request that got another's response may be no task of its own.
+            Some(Verdict::Duplicate) => is_stated && intended > 1 && !self.has_certain_duplicate(),
+            // If the total is right, the request that got another task's response may only be a retry.
             Some(Verdict::Missing) => total == intended && assessment.remarks.contains(&Remark::ForeignReplay),
         };
 
@@ -55,7 +57,7 @@ impl Judge<'_> {
             assessment.verdict = None;
         } else if is_stated {
             // Drop the doubts that would only ask for the number that the user has stated.
-            assessment.doubts.retain(|doubt| self.outlives_expectation(*doubt, intended));
+            assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
         }
     }
 
@@ -71,7 +73,7 @@ impl Judge<'_> {
         }
         assessment.remarks.remove(&Remark::RepeatAfterSuccess);
 
-        assessment.doubts.retain(|doubt| self.outlives_expectation(*doubt, intended));
+        assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
         assessment.doubts.extend(self.doubt_about_total(intended));
     }
 
@@ -82,22 +84,18 @@ impl Judge<'_> {
         assessment.missing = 0;
         assessment.verdict = None;
 
-        // Identical requests are a duplicate unless the user's number allows for them.
-        let has_repeat = self.ledger.accounts.iter().any(|account| account.is_duplicated);
-        let is_duplicate = (has_repeat && !self.ledger.has_stated_total())
-            || self.has_certain_repeat()
-            || (total == intended && self.has_repeat_beside_unserved_task())
-            || (total > intended && (has_repeat || self.proves_surplus(intended)));
-        if is_duplicate {
+        if self.shows_duplicate(intended) {
             assessment.verdict = Some(Verdict::Duplicate);
             return;
         }
 
+        // A total that is too high gets here only if it was inferred from responses, which did not prove it.
         if total > intended {
             assessment.doubts.insert(Doubt::Uncounted);
         }
-        // A client that failed may never have sent the task whose place the repeat has taken.
-        if total == intended && has_repeat && self.ledger.has_client_failed {
+        // Two equal effects may be two identical tasks. But a client that failed may have duplicated its first task,
+        // and never sent its second.
+        if total == intended && self.ledger.has_duplicated_task() && self.ledger.has_client_failed {
             assessment.doubts.insert(Doubt::IdenticalTasks);
         }
         if !assessment.doubts.is_empty() {
@@ -123,18 +121,31 @@ impl Judge<'_> {
         }
     }
 
+    fn shows_duplicate(&self, intended: usize) -> bool {
+        // What looks like a duplicated task may be two identical tasks, but only `--expect` can say so.
+        let looks_duplicated = self.ledger.has_duplicated_task();
+        if (looks_duplicated && !self.ledger.has_stated_total()) || self.has_certain_duplicate() {
+            return true;
+        }
+        match self.ledger.total_effects.cmp(&intended) {
+            Ordering::Less => false,
+            Ordering::Equal => self.has_duplicate_and_write_without_effect(),
+            Ordering::Greater => looks_duplicated || self.total_certainly_exceeds(intended),
+        }
+    }
+
     /// Whether the total may include requests that write nothing. Without a count, every success looks like an effect.
-    fn may_count_reads(&self) -> bool {
+    fn total_may_include_reads(&self) -> bool {
         let Ledger { counting, tasks, .. } = self.ledger;
-        let has_one_operation =
-            tasks.all.windows(2).all(|pair| pair[0].identity.operation == pair[1].identity.operation);
-        let are_all_writes = has_one_operation || tasks.all.iter().all(|task| task.identity.is_declared_write);
+        let has_one_endpoint =
+            self.ledger.task_indices().all(|task| self.ledger.endpoint(task) == self.ledger.endpoint(0));
+        let are_all_writes = has_one_endpoint || tasks.all.iter().all(|task| task.identity.is_declared_write);
         *counting == Counting::Responses && !are_all_writes
     }
 
     /// Whether a doubt remains once the intended number is known. That number settles how many tasks there are, but not
     /// how many effects they had.
-    fn outlives_expectation(&self, doubt: Doubt, intended: usize) -> bool {
+    fn doubt_remains(&self, doubt: Doubt, intended: usize) -> bool {
         let is_stated = self.ledger.has_stated_total();
         let is_total_reached = self.ledger.total_effects >= intended;
         match doubt {
@@ -144,7 +155,9 @@ impl Judge<'_> {
             | Doubt::SeveralEffects
             | Doubt::CountIncomplete
             | Doubt::CountDiffers => false,
-            Doubt::Attribution => !is_stated || self.has_second_job(),
+            // With `--expect`, checking the total is enough, unless a repeat was queued as a second job.
+            Doubt::Attribution => !is_stated || self.has_repeat_queued_as_new_job(),
+            // Only the user can say that these writes are not part of the intended number.
             Doubt::UncountedWrite | Doubt::Refused => !is_stated,
             // Queued work may still add a missing effect or, until `--settle` has passed, a duplicate.
             Doubt::Unsettled => !(is_total_reached && self.ledger.is_settled),
@@ -165,7 +178,7 @@ impl Judge<'_> {
         let is_too_low = ledger.total_effects < intended;
         if ledger.counting == Counting::Responses {
             // One response may stand for a whole list of effects.
-            if is_too_low && self.effective_tasks().any(|task| ledger.items(task) > 1) {
+            if is_too_low && self.tasks_with_effect().any(|task| ledger.longest_list_len(task) > 1) {
                 return Some(Doubt::Uncounted);
             }
             return None;
@@ -175,7 +188,7 @@ impl Judge<'_> {
             // The service may have replayed the result of an earlier run instead of writing.
             for (task, account) in ledger.accounts.iter().enumerate() {
                 let succeeded_without_effect = account.effects == 0 && account.first_success.is_some();
-                if succeeded_without_effect && ledger.took_effect_earlier(task) {
+                if succeeded_without_effect && ledger.took_effect_in_earlier_run(task) {
                     return Some(Doubt::StaleKey);
                 }
             }
@@ -183,66 +196,72 @@ impl Judge<'_> {
 
         // Responses may name more objects than were counted. Those ids may only be receipts, so the count is trusted,
         // unless it may lag or an effect was attributed by a guess.
-        let may_lag = ledger.attribution.is_asynchronous && !ledger.is_settled;
-        if may_lag || ledger.accounts.iter().any(|account| account.is_guessed) {
-            return self.effective_tasks().find_map(|task| self.doubt_about_effects(task));
+        let may_lag = ledger.attribution.service_writes_late && !ledger.is_settled;
+        if may_lag || ledger.accounts.iter().any(|account| account.has_guessed_effect) {
+            return self.tasks_with_effect().find_map(|task| self.doubt_about_further_effects(task));
         }
         None
     }
 
     /// Whether the responses to a task name more objects than it had effects.
     fn has_surplus_ids(&self) -> bool {
-        self.effective_tasks().any(|task| self.doubt_about_effects(task) == Some(Doubt::CountIncomplete))
+        self.tasks_with_effect().any(|task| self.doubt_about_further_effects(task) == Some(Doubt::CountIncomplete))
     }
 
-    /// Whether a task took effect twice under one call, key or name. That cannot be two identical tasks.
-    fn has_certain_repeat(&self) -> bool {
+    /// Whether a task took effect twice under one call, idempotency key or `--key` value. That cannot be two identical
+    /// tasks.
+    fn has_certain_duplicate(&self) -> bool {
         let Ledger { tasks, accounts, .. } = self.ledger;
         tasks.all.iter().zip(accounts).any(|(task, account)| {
-            let is_one_task = account.has_repeated_origin || task.identity.is_named_by_user();
+            let is_one_task = account.has_duplicate_under_one_call_or_key || task.identity.is_named_by_user();
             // An effect that was only guessed to be this task's may be another row of an overlapping request.
-            account.is_duplicated && is_one_task && !account.is_guessed
+            account.is_duplicated && is_one_task && !account.has_guessed_effect
         })
     }
 
     /// Whether one task probably took effect twice, while another had no effect.
-    fn has_repeat_beside_unserved_task(&self) -> bool {
+    fn has_duplicate_and_write_without_effect(&self) -> bool {
         // If a request can write several rows, a guessed second effect may be a row of another request.
         let trusts_guesses = !self.ledger.doubts.contains(&Doubt::SeveralEffects);
-        let has_likely_repeat =
-            self.ledger.accounts.iter().any(|account| account.is_duplicated && (trusts_guesses || !account.is_guessed));
-        if !has_likely_repeat {
+        let has_likely_duplicate = self
+            .ledger
+            .accounts
+            .iter()
+            .any(|account| account.is_duplicated && (trusts_guesses || !account.has_guessed_effect));
+        if !has_likely_duplicate {
             return false;
         }
 
-        self.ledger.has_refused_write() || self.unserved_tasks().any(|task| !self.is_retry_under_known_key(task))
+        self.ledger.has_refused_write() || self.writes_without_effect().any(|task| !self.is_retry_under_known_key(task))
     }
 
     /// Whether a task is really a retry: it reuses a key, and it followed a failure or overlapped with another task.
     fn is_retry_under_known_key(&self, index: usize) -> bool {
         let task = &self.ledger.tasks.all[index];
-        let is_retry_due = task.follows_failure || self.deliveries(index).any(|delivery| delivery.overlaps);
+        let is_retry_due = task.follows_failure || self.deliveries(index).any(|delivery| delivery.overlaps_other_task);
         self.ledger.tasks.reuses_key(index) && is_retry_due && !task.identity.is_named_by_user()
     }
 
     /// Whether a total above `intended` is certain. Without a count, the responses must show that many objects.
-    fn proves_surplus(&self, intended: usize) -> bool {
+    fn total_certainly_exceeds(&self, intended: usize) -> bool {
         if self.ledger.counting != Counting::Responses {
             return true;
         }
 
-        let effective = self.ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
-        let executions = effective.clone().filter(|delivery| delivery.response.is_execution).count();
-        let others = effective.filter(|delivery| !delivery.response.is_execution);
+        // If the executions of a tool are counted, each success is an effect. Other responses must name distinct
+        // objects.
+        let writes = self.ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
+        let executions = writes.clone().filter(|delivery| delivery.response.is_execution).count();
+        let others = writes.filter(|delivery| !delivery.response.is_execution);
         let objects: HashSet<_> = others.filter_map(|delivery| delivery.response.object()).collect();
         executions + objects.len() > intended
     }
 
     /// Whether the service queued a repeat as another job, whose effect may have been credited to another task.
-    fn has_second_job(&self) -> bool {
+    fn has_repeat_queued_as_new_job(&self) -> bool {
         self.ledger.deliveries.iter().any(|delivery| {
             delivery.response.outcome == Outcome::Accepted
-                && delivery.relation == Relation::NewObject
+                && delivery.returned_object == ReturnedObject::New
                 && delivery.effects == 0
         })
     }

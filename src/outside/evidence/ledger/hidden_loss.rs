@@ -10,9 +10,9 @@
 //! The same holds if the third request was rejected, and no later one took effect. Either it was a retry of the first,
 //! or it was the second order. With concurrent tasks, the order of the requests does not tell which.
 //!
-//! A task's *name* is the value of the field that `--key` selects, such as an order number. A task is *effective* if it
-//! has an effect, and *acknowledged* if its client received a success. An effect is *guessed* if the count rose when
-//! another task could have caused that too.
+//! A task's *name* is the value of the field that `--key` selects, such as an order number. A task is *acknowledged* if
+//! its client received a success. An effect is *guessed* if the count rose when another task could have caused that
+//! too.
 
 use std::collections::{HashMap, HashSet};
 
@@ -21,25 +21,28 @@ use super::{Delivery, Ledger};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    /// Why the total may be right by coincidence. `may_have_surplus` says whether a task may have taken effect twice.
-    pub(super) fn doubt_about_hidden_loss(&self, may_have_surplus: bool) -> Option<Doubt> {
-        let may_hide_repeat = self.may_be_misattributed();
-        if (may_hide_repeat || self.has_task_served_twice()) && self.has_late_credit() {
+    /// Why the total may be right by coincidence.
+    pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
+        let guess_may_hide_duplicate = self.may_be_misattributed();
+        if (guess_may_hide_duplicate || self.has_task_that_wrote_twice()) && self.has_implausibly_late_effect() {
             return Some(Doubt::HiddenLoss);
         }
 
-        let last_effective_call = self.ledger.effective_calls.iter().copied().max();
-        for task in self.unexplained_tasks() {
-            // If an effect is only a guess, no task can be explained as an attempt whose retry had that effect.
-            if may_hide_repeat || (may_have_surplus && self.looks_lost(task, last_effective_call)) {
-                return Some(if self.has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
-            }
+        let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
+        let may_have_lost_task = self.unexplained_writes().any(|task| {
+            // A failed write is normally excused by a later effect, which may be its retry's. A doubtful guess about
+            // an effect takes that excuse away.
+            guess_may_hide_duplicate || (may_have_duplicate && self.looks_lost(task, last_call_with_effect))
+        });
+        if !may_have_lost_task {
+            return None;
         }
-        None
+        // `IdenticalTasks` asks the user for `--key`, which is no help if the tasks have names already.
+        Some(if self.has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks })
     }
 
     /// Whether a task without an effect was reported as carried out, or failed and had no retry that took effect.
-    fn looks_lost(&self, index: usize, last_effective_call: Option<usize>) -> bool {
+    fn looks_lost(&self, index: usize, last_call_with_effect: Option<usize>) -> bool {
         if self.deliveries(index).any(Delivery::claims_own_effect) {
             return true;
         }
@@ -47,37 +50,38 @@ impl Judge<'_> {
         // A call that was sent before the failure cannot be its retry.
         let task = &self.ledger.tasks.all[index];
         let Some(calls_before_failure) = task.calls_before_failure else { return false };
-        !task.is_acknowledged() && last_effective_call.is_some_and(|last| last < calls_before_failure)
+        !task.is_acknowledged() && last_call_with_effect.is_some_and(|last| last < calls_before_failure)
     }
 
-    /// Whether a task succeeded without changing the count, and got its effect only by a later guess, although nothing
-    /// else suggests that the service writes after it responds.
-    fn has_late_credit(&self) -> bool {
+    /// Whether a task succeeded without changing the count, and was credited with an effect only later. Unless the
+    /// service writes after it responds, that write may have been dropped, and the effect may be another task's.
+    fn has_implausibly_late_effect(&self) -> bool {
         let Ledger { attribution, accounts, .. } = self.ledger;
-        !attribution.is_asynchronous && accounts.iter().any(|account| account.has_empty_success && account.is_guessed)
+        !attribution.service_writes_late
+            && accounts.iter().any(|account| account.had_success_without_effect && account.has_guessed_effect)
     }
 
     /// The writes without an effect that no key, name or response links to a task with an effect.
-    fn unexplained_tasks(&self) -> impl Iterator<Item = usize> {
+    fn unexplained_writes(&self) -> impl Iterator<Item = usize> {
         let tasks = &self.ledger.tasks.all;
-        let mut effective_tasks_per_key: HashMap<_, usize> = HashMap::new();
-        let mut effective_names = HashSet::new();
-        for task in self.effective_tasks() {
+        let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
+        let mut names_with_effect = HashSet::new();
+        for task in self.tasks_with_effect() {
             let identity = &tasks[task].identity;
             if let Some(key) = identity.key {
-                *effective_tasks_per_key.entry(key).or_default() += 1;
+                *tasks_with_effect_per_key.entry(key).or_default() += 1;
             }
             if identity.is_named_by_user() {
-                effective_names.insert(identity.name);
+                names_with_effect.insert(identity.name);
             }
         }
 
-        self.unserved_tasks().filter(move |&task| {
+        self.writes_without_effect().filter(move |&task| {
             let identity = &tasks[task].identity;
             // A key under which several tasks took effect identifies none of them.
-            let has_known_key = identity.key.is_some_and(|key| effective_tasks_per_key.get(&key) == Some(&1));
-            let has_known_name = effective_names.contains(&identity.name);
-            let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_foreign_response(task);
+            let has_known_key = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
+            let has_known_name = names_with_effect.contains(&identity.name);
+            let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_other_tasks_response(task);
             !has_known_key && !has_known_name && !is_replayed
         })
     }

@@ -60,6 +60,7 @@ impl Service {
         self.effects.iter().sum::<u32>().into()
     }
 
+    /// Returns the HTTP status.
     fn handle(&mut self, task: usize) -> u16 {
         if let Some(holder) = self.key_holder {
             return if holder == task { 201 } else { 422 };
@@ -79,6 +80,7 @@ struct Run {
     service: Service,
     calls: Vec<Call>,
     now: u64,
+    /// The scheduled steps with their times, the earliest first.
     due: BinaryHeap<Reverse<(u64, Step)>>,
     taken: Vec<Step>,
 }
@@ -111,7 +113,9 @@ impl Run {
 
     fn schedule(&mut self, step: Step) {
         let bits = draw::bits(self.seed, Stream::Request, (self.taken.len() + self.due.len()) as u64);
-        let delay = (bits >> 40) >> (bits % 12);
+        let random_24_bits = bits >> 40;
+        let halvings = bits % 12;
+        let delay = random_24_bits >> halvings;
         self.due.push(Reverse((self.now + delay, step)));
     }
 
@@ -140,7 +144,8 @@ impl Run {
                 let body: &[u8] = if status == 201 { br#"{"ok":true}"# } else { br#"{"errors":["no"]}"# };
                 let response = Response::http(status, [], Some(body));
                 self.ledger.finish_delivery(delivery, response, Some(self.service.total()));
-                if !std::mem::replace(&mut self.calls[call].has_response, true) {
+                if !self.calls[call].has_response {
+                    self.calls[call].has_response = true;
                     self.schedule(Step::Respond { call, status });
                 }
             }

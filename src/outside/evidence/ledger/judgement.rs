@@ -4,57 +4,46 @@
 //! missing, or may be only a login or a retry. Any such doubt makes the verdict unknown, unless there is a duplicate.
 //!
 //! A *delivery* is one arrival of a request at the service. A task's *account* holds its deliveries and effects. A task
-//! is *effective* if it has an effect, and *acknowledged* if its client received a success. It is *tested* if an
-//! injected fault touched it. A task's *name* is the value of the field that `--key` selects, such as an order number.
-//! An *operation* here is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one. Two tasks are the
-//! same *step* if they differ only as a rerun of a job would, such as in a key or a timestamp. A failed task's
-//! *successor* is a later, related task that took effect.
+//! is *tested* if an injected fault touched it. An *endpoint* is a route without its ids, such as `PUT /orders/ID`. A
+//! *rerun* is a request that differs from another only as it would if a job ran again, such as in its key or a
+//! timestamp.
 
 use std::collections::HashSet;
 
 use retryscope_core::trace::Verdict;
 
+use super::absence::Absence;
 use super::coverage::Coverage;
-use super::links::{Link, Links};
-use super::{Counting, Delivery, Ledger, Relation};
-use crate::evidence::{Assessment, Doubt, Expectation, Fingerprint, Outcome, Remark, Source, estimate};
+use super::links::Links;
+use super::{Counting, Delivery, Ledger, ReturnedObject};
+use crate::evidence::{Assessment, Doubt, Expectation, Fingerprint, Identity, Outcome, Remark, Source, estimate};
 
-/// Why a task has no effect.
-pub(super) enum Absence {
-    /// It is an attempt at another task.
-    Retried,
-    /// Its route writes nothing that is counted.
-    Uncounted,
-    Missing,
-    /// Missing, because it received another task's response.
-    Swallowed,
-    Unknown(Doubt),
-}
-
+/// A ledger, with facts about the whole run that are computed once per assessment. Sibling modules add more rules.
 pub(super) struct Judge<'a> {
     pub ledger: &'a Ledger,
     pub links: Links<'a>,
-    coverage: Coverage,
-    /// The operations that succeeded at least once.
-    pub successful: HashSet<Fingerprint>,
-    /// The steps of the tasks with an effect.
-    pub effective_steps: HashSet<Fingerprint>,
-    /// Their keys and payloads.
-    pub effective_payloads: HashSet<Fingerprint>,
+    pub coverage: Coverage,
+    /// The endpoints that succeeded at least once.
+    pub successful_endpoints: HashSet<Fingerprint>,
+    /// The `Identity::rerun_fingerprint` of each task with an effect.
+    rerun_fingerprints_with_effect: HashSet<Fingerprint>,
+    /// The caller, key and payload of each task with an effect.
+    pub keyed_payloads_with_effect: HashSet<Fingerprint>,
     /// Whether any success was not a replay, so that a replay may stem from this run.
-    has_original_response: bool,
-    /// Whether a task that no fault touched may have caused an effect that was credited to another.
-    has_untested_rival: bool,
+    pub has_original_response: bool,
+    /// Whether a task that no fault touched may have caused an effect that was credited to another task.
+    may_have_untested_cause: bool,
+    /// Whether any call had the field that `--key` selects.
     pub has_named_task: bool,
-    /// The operations that no fault touched, if the service writes late and no response says which request does.
-    unfaulted_operations: HashSet<Fingerprint>,
+    /// The endpoints that no fault touched, and that may have written after they responded.
+    pub untested_late_endpoints: HashSet<Fingerprint>,
 }
 
 impl Ledger {
     /// Judges the run so far.
     pub fn assess(&self) -> Assessment {
         let judge = Judge::new(self);
-        let is_inferred = self.tasks.is_inferred && !judge.knows_total();
+        let is_inferred = self.tasks.is_inferred && !judge.knows_intended_total();
         let mut assessment = Assessment {
             verdict: None,
             effective: 0,
@@ -69,11 +58,17 @@ impl Ledger {
             remarks: self.remarks.clone(),
         };
 
-        for task in 0..self.accounts.len() {
-            judge.assess_task(task, &mut assessment);
+        for task in self.task_indices() {
+            if self.has_effect(task) {
+                judge.assess_task_with_effect(task, &mut assessment);
+            } else {
+                judge.assess_task_without_effect(task, &mut assessment);
+            }
         }
-        assessment.doubts.extend(judge.doubt_if_finer());
-        assessment.doubts.extend(judge.doubt_if_coarser());
+
+        // The calls may have been grouped into the wrong tasks, or an effect credited to the wrong task.
+        assessment.doubts.extend(judge.doubt_if_one_task_is_two());
+        assessment.doubts.extend(judge.doubt_if_two_tasks_are_one());
         if judge.may_be_misattributed() {
             assessment.doubts.insert(Doubt::Attribution);
         }
@@ -81,7 +76,7 @@ impl Ledger {
             assessment.doubts.insert(Doubt::Refused);
         }
 
-        assessment.verdict = if self.accounts.iter().any(|account| account.is_duplicated) {
+        assessment.verdict = if self.has_duplicated_task() {
             Some(Verdict::Duplicate)
         } else if !assessment.doubts.is_empty() {
             None
@@ -91,7 +86,7 @@ impl Ledger {
             Some(Verdict::ExactlyOnce)
         };
         if let Some(expectation) = self.expectation {
-            judge.apply(expectation, &mut assessment);
+            judge.revise_for_expectation(expectation, &mut assessment);
         }
 
         // The client is not to blame for a task that the lab may have lost.
@@ -113,157 +108,104 @@ impl Ledger {
             None => None,
         }
     }
-
-    fn unfaulted_operations(&self) -> HashSet<Fingerprint> {
-        let is_announced = self.deliveries.iter().any(|delivery| delivery.response.outcome == Outcome::Accepted);
-        if !self.attribution.is_asynchronous || is_announced {
-            return HashSet::new();
-        }
-
-        let mut operations: HashSet<_> = self.tasks.all.iter().map(|task| task.identity.operation).collect();
-        for task in self.tasks.all.iter().filter(|task| task.is_tested) {
-            operations.remove(&task.identity.operation);
-        }
-        operations
-    }
 }
 
 impl<'a> Judge<'a> {
     fn new(ledger: &'a Ledger) -> Self {
-        let tasks = ledger.tasks.all.iter().zip(&ledger.accounts);
-        let effective = tasks.clone().filter(|(_, account)| account.effects > 0);
-        let successful = tasks.filter(|(task, account)| account.first_success.is_some() || task.is_acknowledged());
+        let successful = ledger.task_indices().filter(|task| ledger.got_success(*task));
+        let with_effect =
+            ledger.task_indices().filter(|task| ledger.has_effect(*task)).map(|task| ledger.identity(task));
 
-        let judge = Self {
-            has_untested_rival: false,
-            has_named_task: ledger.has_named_task(),
-            unfaulted_operations: ledger.unfaulted_operations(),
+        let mut judge = Self {
             ledger,
             links: Links::new(ledger),
             coverage: Coverage::new(ledger),
-            successful: successful.map(|(task, _)| task.identity.operation).collect(),
-            effective_payloads: effective.clone().filter_map(|(task, _)| task.identity.keyed_payload()).collect(),
-            effective_steps: effective.map(|(task, _)| task.identity.step()).collect(),
+            successful_endpoints: successful.map(|task| ledger.endpoint(task)).collect(),
+            rerun_fingerprints_with_effect: with_effect.clone().map(Identity::rerun_fingerprint).collect(),
+            keyed_payloads_with_effect: with_effect.filter_map(Identity::keyed_payload).collect(),
             has_original_response: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
+            may_have_untested_cause: false,
+            has_named_task: ledger.has_named_task(),
+            untested_late_endpoints: ledger.untested_late_endpoints(),
         };
-        Self { has_untested_rival: (0..ledger.accounts.len()).any(|task| judge.is_untested_rival(task)), ..judge }
+        judge.may_have_untested_cause = ledger.task_indices().any(|task| judge.may_be_untested_cause(task));
+        judge
     }
 
-    /// Whether a task that no fault touched may be the real cause of an effect that was credited to another.
-    fn is_untested_rival(&self, task: usize) -> bool {
-        let may_write_late = self.unfaulted_operations.contains(&self.ledger.operation(task));
-        self.ledger.accounts[task].effects == 0
-            && !self.ledger.tasks.all[task].is_tested
-            && self.deliveries(task).any(|delivery| (delivery.overlaps || may_write_late) && delivery.may_hide_effect())
-    }
-
-    const fn knows_total(&self) -> bool {
-        matches!(self.ledger.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_)))
-    }
-
-    fn assess_task(&self, index: usize, assessment: &mut Assessment) {
+    fn assess_task_with_effect(&self, index: usize, assessment: &mut Assessment) {
         let task = &self.ledger.tasks.all[index];
         let account = &self.ledger.accounts[index];
-        if account.effects > 0 {
-            assessment.effective += 1;
-            // A guessed effect may really be that of a task which no fault touched.
-            assessment.has_tested_effect |= self.is_tested(index) && !(account.is_guessed && self.has_untested_rival);
-            assessment.doubts.extend(self.doubt_about_effects(index));
-            if account.is_duplicated && task.is_repeated_after_success {
-                assessment.remarks.insert(Remark::RepeatAfterSuccess);
-            }
-        } else {
-            match self.explain_absence(index) {
-                Absence::Retried => return,
-                Absence::Uncounted => {
-                    assessment.uncounted.push(task.first_call);
-                    if self.is_untested_rival(index) {
-                        assessment.untested.push(task.first_call);
-                    }
-                    assessment.remarks.insert(Remark::ReadOnlyRoute);
-                    assessment.doubts.extend(self.doubt_about_uncounted(index));
-                    return;
-                }
-                Absence::Missing => assessment.missing += 1,
-                Absence::Swallowed => {
-                    assessment.missing += 1;
-                    assessment.remarks.insert(Remark::ForeignReplay);
-                }
-                Absence::Unknown(doubt) => _ = assessment.doubts.insert(doubt),
-            }
+        assessment.effective += 1;
+        assessment.doubts.extend(self.doubt_about_further_effects(index));
+        if account.is_duplicated && task.is_repeated_after_success {
+            assessment.remarks.insert(Remark::RepeatAfterSuccess);
         }
-        if !self.is_tested(index) {
+
+        if self.is_tested(index) {
+            let may_be_effect_of_untested_task = account.has_guessed_effect && self.may_have_untested_cause;
+            assessment.has_tested_effect |= !may_be_effect_of_untested_task;
+        } else {
             assessment.untested.push(task.first_call);
         }
     }
 
-    /// Whether a fault touched a task, or an earlier attempt at it.
-    fn is_tested(&self, index: usize) -> bool {
-        let Ledger { tasks, accounts, .. } = self.ledger;
-        let task = &tasks.all[index];
-        let retry_link = if task.identity.name.is_some() { Link::Key } else { Link::CallerAndPayload };
-        if task.is_tested || self.links.has_faulted_attempt(index, retry_link) {
-            return true;
+    fn assess_task_without_effect(&self, task: usize, assessment: &mut Assessment) {
+        let first_call = self.ledger.tasks.all[task].first_call;
+        let absence = self.explain_absence(task);
+        match absence {
+            Absence::Retried => {}
+            Absence::Uncounted => {
+                assessment.uncounted.push(first_call);
+                assessment.remarks.insert(Remark::ReadOnlyRoute);
+                assessment.doubts.extend(self.doubt_about_uncounted(task));
+            }
+            Absence::Missing => assessment.missing += 1,
+            Absence::MistakenForOtherTask => {
+                assessment.missing += 1;
+                assessment.remarks.insert(Remark::ForeignReplay);
+            }
+            Absence::Unknown(doubt) => _ = assessment.doubts.insert(doubt),
         }
 
-        // If the total is known, a request without an effect is no task of its own, and the next one is its retry.
-        self.knows_total() && (accounts[index].effects == 0 || self.follows_faulted_attempt(index))
-    }
-
-    /// Whether the task just before this one is the same write, which failed under a fault and had no effect.
-    fn follows_faulted_attempt(&self, index: usize) -> bool {
-        let Ledger { tasks, accounts, .. } = self.ledger;
-        let Some(before) = index.checked_sub(1) else { return false };
-        let has_failed = !tasks.all[before].is_acknowledged() && accounts[before].effects == 0;
-        if !has_failed || !tasks.all[before].is_tested || self.was_challenged(before) {
-            return false;
+        let still_needs_test = match absence {
+            Absence::Retried => false,
+            Absence::Uncounted => self.may_be_untested_cause(task),
+            Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => !self.is_tested(task),
+        };
+        if still_needs_test {
+            assessment.untested.push(first_call);
         }
-
-        // A request with other fields, such as a dry run, is another write. Under its key, a retry may add a field.
-        let earlier = &tasks.all[before].identity;
-        let later = &tasks.all[index].identity;
-        let is_same_write = earlier.outline.shape == later.outline.shape || earlier.has_same_key(later) == Some(true);
-        earlier.operation == later.operation && is_same_write
     }
 
-    pub(super) fn deliveries(&self, task: usize) -> impl Iterator<Item = &'a Delivery> + use<'a> {
-        self.ledger.deliveries_of(task)
-    }
-
-    pub(super) fn has_outcome(&self, task: usize, outcome: Outcome) -> bool {
-        self.deliveries(task).any(|delivery| delivery.response.outcome == outcome)
-    }
-
-    /// Whether a task received the response to another task.
-    pub(super) fn got_foreign_response(&self, task: usize) -> bool {
-        self.deliveries(task).any(|delivery| delivery.relation == Relation::Foreign)
-    }
-
-    /// Why a task with an effect may have had more.
-    pub(super) fn doubt_about_effects(&self, task: usize) -> Option<Doubt> {
+    /// Why a task with an effect may have had more effects than it was credited with.
+    pub(super) fn doubt_about_further_effects(&self, task: usize) -> Option<Doubt> {
         let account = &self.ledger.accounts[task];
         if self.ledger.counting == Counting::Responses {
-            let range = estimate(self.deliveries(task).map(|delivery| &delivery.response));
-            return (range.max > account.effects || self.has_contradicted_rejection(task)).then_some(Doubt::Uncounted);
+            let possible_effects = estimate(self.deliveries(task).map(|delivery| &delivery.response));
+            let may_have_more = possible_effects.max > account.effects || self.has_contradicted_rejection(task);
+            return may_have_more.then_some(Doubt::Uncounted);
         }
 
-        let first = &self.ledger.deliveries[account.first_success?].response;
+        // Each object needs a counted effect. If the responses name orders 1 and 2, one effect is too few.
+        let first_success = &self.ledger.deliveries[account.first_success?].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
-            delivery.relation == Relation::NewObject && delivery.response.same_object(first) == Some(false)
+            delivery.returned_object == ReturnedObject::New
+                && delivery.response.same_object(first_success) == Some(false)
         });
-        // The responses name the first object and the further ones. Each needs a counted effect.
-        if further_objects.count() < account.effects as usize {
-            None
-        } else if self.has_outcome(task, Outcome::Accepted) {
-            // The ids are those of jobs, which the worker may deduplicate.
-            (!self.ledger.is_settled).then_some(Doubt::Unsettled)
-        } else {
-            Some(Doubt::CountIncomplete)
+        let named_objects = 1 + further_objects.count();
+        if named_objects <= account.effects as usize {
+            return None;
         }
+
+        // The ids in responses such as 202 name queued jobs, which the service's worker may deduplicate.
+        if self.has_outcome(task, Outcome::Accepted) {
+            return if self.ledger.is_settled { None } else { Some(Doubt::Unsettled) };
+        }
+        Some(Doubt::CountIncomplete)
     }
 
-    /// Whether the service called a request invalid, and then accepted it unchanged. The request was not at fault, so
-    /// the error may have come from a later step.
+    /// Whether the service called a request invalid, and then accepted it unchanged. The request was valid after all,
+    /// so the error may have come after a write.
     fn has_contradicted_rejection(&self, task: usize) -> bool {
         let Ledger { tasks, deliveries, accounts, .. } = self.ledger;
         let first = &deliveries[accounts[task].deliveries[0]];
@@ -280,113 +222,32 @@ impl<'a> Judge<'a> {
         is_invalid && first.call != success.call && is_unchanged
     }
 
-    pub(super) fn explain_absence(&self, index: usize) -> Absence {
-        let ledger = self.ledger;
-        let task = &ledger.tasks.all[index];
-        if ledger.counting == Counting::Responses && self.deliveries(index).any(Delivery::may_hide_effect) {
-            return Absence::Unknown(Doubt::Uncounted);
-        }
-        if self.has_outcome(index, Outcome::Accepted) {
-            return Absence::Unknown(Doubt::Unsettled);
-        }
-        // Another task with this key took effect without its client learning of it, so this may be its deduplicated
-        // retry.
-        if self.links.has_unseen_effect(index, Link::Key) {
-            return self.explain_key_link(index);
-        }
-        if self.links.has_unseen_effect(index, Link::CallerAndKey) {
-            return Absence::Unknown(Doubt::PossibleRetry);
-        }
-        if task.is_acknowledged() || ledger.accounts[index].first_success.is_some() {
-            self.explain_empty_success(index)
-        } else {
-            self.explain_failure(index)
-        }
+    pub(super) const fn knows_intended_total(&self) -> bool {
+        matches!(self.ledger.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_)))
     }
 
-    /// The same key and payload under other credentials is a refreshed token, or another user whose key collides.
-    fn explain_key_link(&self, task: usize) -> Absence {
-        let is_named = self.ledger.tasks.all[task].identity.is_named_by_user();
-        if is_named { Absence::Retried } else { Absence::Unknown(Doubt::PossibleRetry) }
+    pub(super) fn deliveries(&self, task: usize) -> impl Iterator<Item = &'a Delivery> + use<'a> {
+        self.ledger.deliveries_of(task)
     }
 
-    /// Whether an operation succeeds without changing the count while others change it, like a login.
-    fn is_uncounted(&self, task: usize) -> bool {
-        let Ledger { counting, writers, .. } = self.ledger;
-        let operation = self.ledger.operation(task);
-        // Even if nothing has changed the count, the field of `--key` shows which requests are the writes.
-        let lacks_name = self.has_named_task && !self.ledger.tasks.all[task].identity.is_named_by_user();
-        *counting == Counting::Total
-            && (!writers.is_empty() || lacks_name)
-            && !writers.contains(&operation)
-            && self.successful.contains(&operation)
+    pub(super) fn has_outcome(&self, task: usize, outcome: Outcome) -> bool {
+        self.deliveries(task).any(|delivery| delivery.response.outcome == outcome)
     }
 
-    pub(super) fn doubt_about_uncounted(&self, task: usize) -> Option<Doubt> {
-        // A key that an earlier task used may have got that task's response.
-        let is_doubtful = self.ledger.tasks.reuses_key(task) || self.coverage.is_doubtful(self.ledger, task);
-        is_doubtful.then_some(Doubt::UncountedWrite)
+    pub(super) fn got_other_tasks_response(&self, task: usize) -> bool {
+        self.deliveries(task).any(|delivery| delivery.returned_object == ReturnedObject::OfOtherTask)
     }
 
-    /// Explains a task that succeeded without an effect.
-    fn explain_empty_success(&self, task: usize) -> Absence {
-        let is_foreign = self.got_foreign_response(task);
-        let shares_key = self.ledger.tasks.shares_key(task);
-        let is_only_replayed = self.has_outcome(task, Outcome::Replay) && !self.has_outcome(task, Outcome::Success);
-
-        // A delayed request may arrive after its own retry took effect. The service then replays a success to it,
-        // although its client saw it fail.
-        let has_failed = !self.ledger.tasks.all[task].is_acknowledged();
-        if has_failed && self.links.has_successor(task, Link::Key) {
-            self.explain_key_link(task)
-        } else if has_failed && self.links.has_successor(task, Link::CallerAndKey) {
-            Absence::Unknown(Doubt::PossibleRetry)
-        } else if self.is_uncounted(task) && !is_only_replayed && !is_foreign {
-            Absence::Uncounted
-        } else if self.ledger.counting == Counting::PerCall {
-            // Each effect is reported with its call, so none can have been overlooked.
-            if shares_key { Absence::Swallowed } else { Absence::Missing }
-        } else if (shares_key || is_foreign) && !self.ledger.writers.is_empty() {
-            // The count works, and the service took this task for another. It is lost, unless they really are one.
-            self.doubt_about_replay(task).map_or(Absence::Swallowed, Absence::Unknown)
-        } else if is_only_replayed && self.effective_steps.contains(&self.ledger.tasks.all[task].identity.step()) {
-            Absence::Unknown(Doubt::PossibleRepeat)
-        } else if is_only_replayed && !(shares_key && self.has_original_response) {
-            // No response of this run can be the original of the replay.
-            Absence::Unknown(Doubt::StaleKey)
-        } else {
-            // Nothing else explains the success, so the count may have missed its write.
-            Absence::Unknown(Doubt::CountIncomplete)
-        }
+    pub(super) fn tasks_with_effect(&self) -> impl Iterator<Item = usize> {
+        self.ledger.task_indices().filter(|task| self.ledger.has_effect(*task))
     }
 
-    /// Whether the service's last response asked for credentials or input.
-    fn was_challenged(&self, task: usize) -> bool {
-        self.deliveries(task).last().is_some_and(|last| {
-            last.response.outcome == Outcome::Interim || matches!(last.response.status, Some(401 | 403))
-        })
+    /// Whether a request and its rerun both took effect, as two separate tasks.
+    pub(super) fn has_rerun_with_effect(&self) -> bool {
+        self.rerun_fingerprints_with_effect.len() < self.tasks_with_effect().count()
     }
 
-    /// Whether a later request supplied the credentials or the input that the service asked for.
-    fn has_met_challenge(&self, task: usize) -> bool {
-        // Other credentials are another user's, unless the client was told to change them.
-        let link = if self.ledger.tasks.all[task].was_rejected() { Link::Request } else { Link::CallerAndPayload };
-        self.was_challenged(task) && self.links.has_successor(task, link)
-    }
-
-    fn explain_failure(&self, task: usize) -> Absence {
-        if self.has_met_challenge(task) {
-            Absence::Retried
-        } else if self.links.has_successor(task, Link::Key) {
-            self.explain_key_link(task)
-        } else if self.is_uncounted(task) {
-            Absence::Uncounted
-        } else if self.links.may_have_been_retried(task) || self.links.has_unseen_effect(task, Link::Name) {
-            Absence::Unknown(Doubt::PossibleRetry)
-        } else if self.effective_steps.contains(&self.ledger.tasks.all[task].identity.step()) {
-            Absence::Unknown(Doubt::PossibleRepeat)
-        } else {
-            Absence::Missing
-        }
+    pub(super) fn is_rerun_of_task_with_effect(&self, task: usize) -> bool {
+        self.rerun_fingerprints_with_effect.contains(&self.ledger.identity(task).rerun_fingerprint())
     }
 }

@@ -1,159 +1,173 @@
-//! Finds tasks that may be attempts at one another, in constant time per question.
+//! Finds tasks that may really be attempts at a failed task, in constant time per question.
 //!
 //! For example, an order times out, and the client resends it under the same key with a refreshed token. The caller
-//! looks different, so that starts a second task, but the two share `Link::Key`. If the second takes effect, it is the
-//! first one's *successor*. A task's *name* is the value of the field that `--key` selects, such as an order number.
+//! looks different, so the retry starts a second task. But both tasks have the same fingerprint (a hash) for
+//! `Link::SameKeyAndPayload`, so one lookup shows whether the retry took effect.
+//!
+//! A task has *failed* if its client never received a success, and is otherwise *acknowledged*. A task's *name* is the
+//! value of the field that `--key` selects, such as an order number.
 
 use std::collections::{HashMap, HashSet};
 
 use super::Ledger;
 use crate::evidence::{Fingerprint, Identity};
 
-/// Something that two tasks have in common.
+/// What two tasks must have in common to be linked. Volatile fields, such as `timestamp`, are ignored.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
-    /// Links every two tasks, because a retry can change anything.
-    Any,
-    /// The later one has no name.
-    Unnamed,
-    /// The same name, from any caller and on any route.
-    Name,
-    /// A similar payload on the same route, from any caller.
-    Payload,
-    /// The same request apart from its credentials, key and volatile fields.
-    Request,
-    /// A similar payload from the same caller.
-    CallerAndPayload,
-    /// The same request from the same caller, apart from its UUIDs.
-    CallerAndOutline,
-    /// The same key and a similar payload, as after refreshing a token.
-    Key,
-    /// The same caller, key and payload, as when a retry goes to another endpoint.
-    KeyOnAnyRoute,
-    /// The same caller, operation and key, with any payload.
-    CallerAndKey,
+    /// Nothing, because a retry can change anything.
+    AnyTask,
+    /// Nothing, but the later task must have no name.
+    AnyUnnamedTask,
+    /// The name, from any caller and on any route.
+    SameName,
+    /// The route and the payload, apart from free text such as `note`.
+    SamePayload,
+    /// The route and the payload, including its free text. Credentials and key may differ.
+    SameRequest,
+    /// Like `SamePayload`, and the caller too.
+    SameCallerAndPayload,
+    /// The caller, the route and the payload, apart from UUIDs and the current time.
+    SameExceptUuids,
+    /// Like `SamePayload`, and the key and any name too, as after refreshing a token.
+    SameKeyAndPayload,
+    /// The caller, the key and the payload, as when a retry goes to another route.
+    SameExceptRoute,
+    /// The caller, the key, any name, and the route without its ids. The payload may differ.
+    SameCallerAndKey,
 }
 
 impl Link {
     const ALL: [Self; 10] = [
-        Self::Any,
-        Self::Unnamed,
-        Self::Name,
-        Self::Payload,
-        Self::Request,
-        Self::CallerAndPayload,
-        Self::CallerAndOutline,
-        Self::Key,
-        Self::KeyOnAnyRoute,
-        Self::CallerAndKey,
+        Self::AnyTask,
+        Self::AnyUnnamedTask,
+        Self::SameName,
+        Self::SamePayload,
+        Self::SameRequest,
+        Self::SameCallerAndPayload,
+        Self::SameExceptUuids,
+        Self::SameKeyAndPayload,
+        Self::SameExceptRoute,
+        Self::SameCallerAndKey,
     ];
 
-    pub(super) fn of(self, identity: &Identity) -> Option<Fingerprint> {
+    /// A value that is equal for linked tasks. `None` if the request lacks the key or name that this link needs.
+    pub(super) fn fingerprint(self, identity: &Identity) -> Option<Fingerprint> {
         let shared = match self {
-            Self::Any | Self::Unnamed => Fingerprint::of(()),
-            Self::Name => Fingerprint::of(identity.name?),
-            Self::Payload => identity.essence(),
-            Self::Request => Fingerprint::of((identity.route, identity.payload.stable)),
-            Self::CallerAndPayload => Fingerprint::of((identity.caller, identity.essence())),
-            Self::CallerAndOutline => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
-            Self::Key => Fingerprint::of((identity.deduplication_key()?, identity.name, identity.essence())),
-            Self::KeyOnAnyRoute => identity.keyed_payload()?,
-            Self::CallerAndKey => Fingerprint::of((identity.caller, identity.operation, identity.name, identity.key?)),
+            Self::AnyTask | Self::AnyUnnamedTask => Fingerprint::of(()),
+            Self::SameName => Fingerprint::of(identity.name?),
+            Self::SamePayload => identity.essence(),
+            Self::SameRequest => Fingerprint::of((identity.route, identity.payload.stable)),
+            Self::SameCallerAndPayload => Fingerprint::of((identity.caller, identity.essence())),
+            Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
+            Self::SameKeyAndPayload => {
+                Fingerprint::of((identity.deduplication_key()?, identity.name, identity.essence()))
+            }
+            Self::SameExceptRoute => identity.keyed_payload()?,
+            Self::SameCallerAndKey => {
+                Fingerprint::of((identity.caller, identity.operation, identity.name, identity.key?))
+            }
         };
         Some(Fingerprint::of((self, shared)))
     }
 
-    fn all_of(identity: &Identity) -> impl Iterator<Item = Fingerprint> {
-        Self::ALL.into_iter().filter_map(|link| link.of(identity))
+    fn all_fingerprints(identity: &Identity) -> impl Iterator<Item = Fingerprint> {
+        Self::ALL.into_iter().filter_map(|link| link.fingerprint(identity))
     }
 }
 
-/// The links of the tasks that their client never saw succeed.
+/// An index of the failed tasks, by the fingerprints of all their links.
 pub(super) struct Links<'a> {
     ledger: &'a Ledger,
-    /// The last task with an effect for each link.
-    last_effective: HashMap<Fingerprint, usize>,
-    /// The links of the tasks that took effect, although their client saw no success.
-    effective: HashSet<Fingerprint>,
-    /// The links of the tasks that a fault touched, and whose client saw no success.
-    faulted: HashSet<Fingerprint>,
+    /// For each link of a failed task, the last later task that shares the link and took effect, if there is one.
+    last_task_with_effect: HashMap<Fingerprint, Option<usize>>,
+    /// The links of the failed tasks that took effect.
+    failed_with_effect: HashSet<Fingerprint>,
+    /// The links of the failed tasks that a fault touched.
+    failed_under_fault: HashSet<Fingerprint>,
 }
 
 impl<'a> Links<'a> {
     pub(super) fn new(ledger: &'a Ledger) -> Self {
-        let mut links =
-            Self { ledger, last_effective: HashMap::new(), effective: HashSet::new(), faulted: HashSet::new() };
+        let mut links = Self {
+            ledger,
+            last_task_with_effect: HashMap::new(),
+            failed_with_effect: HashSet::new(),
+            failed_under_fault: HashSet::new(),
+        };
         for (index, (task, account)) in ledger.tasks.all.iter().zip(&ledger.accounts).enumerate() {
             let has_effect = account.effects > 0;
             if has_effect {
-                links.record_successor(index, &task.identity);
+                links.record_effect_after_failures(index, &task.identity);
             }
             if task.is_acknowledged() {
                 continue;
             }
 
-            for link in Link::all_of(&task.identity) {
-                // Task 0 follows no other task, so 0 means that the link has no successor yet.
-                links.last_effective.entry(link).or_insert(0);
+            for link in Link::all_fingerprints(&task.identity) {
+                links.last_task_with_effect.entry(link).or_insert(None);
                 if task.is_tested {
-                    links.faulted.insert(link);
+                    links.failed_under_fault.insert(link);
                 }
                 if has_effect {
-                    links.effective.insert(link);
+                    links.failed_with_effect.insert(link);
                 }
             }
         }
         links
     }
 
-    /// Makes a task with an effect the successor of every earlier failed task that it is linked to.
-    fn record_successor(&mut self, task: usize, identity: &Identity) {
+    /// Records a task with an effect under each link that it shares with an earlier failed task.
+    fn record_effect_after_failures(&mut self, task: usize, identity: &Identity) {
         // Until a task has failed, there is no need to compute any link.
-        if self.last_effective.is_empty() {
+        if self.last_task_with_effect.is_empty() {
             return;
         }
 
         for link in Link::ALL {
-            if matches!(link, Link::Unnamed) && identity.name.is_some() {
+            if matches!(link, Link::AnyUnnamedTask) && identity.name.is_some() {
                 continue;
             }
-            if let Some(fingerprint) = link.of(identity)
-                && let Some(last) = self.last_effective.get_mut(&fingerprint)
+            if let Some(fingerprint) = link.fingerprint(identity)
+                && let Some(last) = self.last_task_with_effect.get_mut(&fingerprint)
             {
-                *last = task;
+                *last = Some(task);
             }
         }
     }
 
-    fn link_of(&self, task: usize, link: Link) -> Option<Fingerprint> {
-        link.of(&self.ledger.tasks.all[task].identity)
+    fn fingerprint(&self, task: usize, link: Link) -> Option<Fingerprint> {
+        link.fingerprint(self.ledger.identity(task))
     }
 
-    /// Whether a later task that is linked to this failed one took effect.
-    pub(super) fn has_successor(&self, task: usize, link: Link) -> bool {
-        self.link_of(task, link).and_then(|link| self.last_effective.get(&link)).is_some_and(|last| *last > task)
+    /// Whether a later task that is linked to this failed task took effect.
+    pub(super) fn later_task_took_effect(&self, failed_task: usize, link: Link) -> bool {
+        let Some(fingerprint) = self.fingerprint(failed_task, link) else { return false };
+        let last_with_effect = self.last_task_with_effect.get(&fingerprint).copied().flatten();
+        last_with_effect.is_some_and(|last| last > failed_task)
     }
 
     /// Whether a linked task took effect without its client learning of it.
-    pub(super) fn has_unseen_effect(&self, task: usize, link: Link) -> bool {
-        self.link_of(task, link).is_some_and(|link| self.effective.contains(&link))
+    pub(super) fn failed_task_took_effect(&self, task: usize, link: Link) -> bool {
+        self.fingerprint(task, link).is_some_and(|link| self.failed_with_effect.contains(&link))
     }
 
     /// Whether a linked task failed under a fault.
-    pub(super) fn has_faulted_attempt(&self, task: usize, link: Link) -> bool {
-        self.link_of(task, link).is_some_and(|link| self.faulted.contains(&link))
+    pub(super) fn failed_task_had_fault(&self, task: usize, link: Link) -> bool {
+        self.fingerprint(task, link).is_some_and(|link| self.failed_under_fault.contains(&link))
     }
 
-    /// Whether a later task with an effect may be this failed one's retry.
+    /// Whether a later task with an effect may be this failed task's retry.
     ///
-    /// A retry can change anything: its payload, its credentials, even its route. Only names tell it from a new task,
-    /// and not if only a header or a UUID changed, because the name may then be generated for each attempt.
+    /// A retry can change anything: its payload, its credentials, even its route. So only two different names rule a
+    /// retry out. Even they do not if the requests differ only in a header or a UUID, because the client may then
+    /// generate the name for each attempt.
     pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
-        if self.ledger.tasks.all[task].identity.name.is_none() {
-            return self.has_successor(task, Link::Any);
+        if self.ledger.identity(task).name.is_none() {
+            return self.later_task_took_effect(task, Link::AnyTask);
         }
-        [Link::Unnamed, Link::Name, Link::CallerAndPayload, Link::CallerAndOutline]
+        [Link::AnyUnnamedTask, Link::SameName, Link::SameCallerAndPayload, Link::SameExceptUuids]
             .into_iter()
-            .any(|link| self.has_successor(task, link))
+            .any(|link| self.later_task_took_effect(task, link))
     }
 }

@@ -1,16 +1,21 @@
 //! Compares each response with the earlier ones, and infers the effects that no count shows.
 //!
-//! A *delivery* is one arrival of a request at the service. If task A gets order 1, another delivery of A that gets
-//! order 1 is a `Repeat`, and one that gets order 2 is a `NewObject`. If task B gets A's response, that is `Foreign`.
-//! To *commit* is to credit a delivery with an effect.
+//! A *delivery* is one arrival of a request at the service. Suppose that a delivery of task A has returned order 1:
+//!
+//! | The next delivery | Returns | Its [`ReturnedObject`] |
+//! |---|---|---|
+//! | Task A | Order 1 | `Same` |
+//! | Task A | Order 2 | `New` |
+//! | Task B | Order 1 | `OfOtherTask` |
 
-use super::{Counting, Delivery, DeliveryId, Ledger, Relation};
+use super::effects::Cause;
+use super::{Counting, Delivery, DeliveryId, Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Outcome, Remark, Response};
 
 impl Ledger {
     /// A "key in use" response, such as 409, is a rejection only if another request may hold the key. Otherwise it
     /// becomes ambiguous, because it may have come after this request's own effect.
-    pub(super) fn check_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
+    pub(super) fn reclassify_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
         if !response.is_conflict || self.counting == Counting::PerCall {
             return response;
         }
@@ -25,100 +30,109 @@ impl Ledger {
         response
     }
 
-    /// Remembers a response, and returns how it relates to the earlier ones.
-    pub(super) fn relate(&mut self, id: DeliveryId) -> Relation {
+    /// Remembers the object that a delivery's response names, and compares it with the earlier ones.
+    pub(super) fn register_response(&mut self, id: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[id];
         if !matches!(response.outcome, Outcome::Success | Outcome::Replay | Outcome::Accepted) {
-            return Relation::Unknown;
+            return ReturnedObject::Unknown;
         }
 
         let first_recipient = match response.identified_body() {
-            Some(body) => *self.recipients.entry(body).or_insert(task),
+            Some(body) => *self.first_recipients.entry(body).or_insert(task),
             None => task,
         };
-        // Different operations may return equal bodies, so only a shared key makes that a replay.
-        let is_foreign = first_recipient != task
-            && (self.tasks.shares_key(task) || self.operation(first_recipient) == self.operation(task));
+        // Different endpoints may return equal bodies, so between those only a shared key shows a replay.
+        let is_of_other_task = first_recipient != task
+            && (self.tasks.shares_key(task) || self.endpoint(first_recipient) == self.endpoint(task));
 
-        let is_first_mention = response.object().is_some_and(|object| self.objects.insert((task, object)));
-        let first_id = *self.accounts[task].first_success.get_or_insert(id);
-        let first = &self.deliveries[first_id].response;
+        let is_first_mention = response.object().is_some_and(|object| self.returned_objects.insert((task, object)));
+        let first_success_id = *self.accounts[task].first_success.get_or_insert(id);
+        let first = &self.deliveries[first_success_id].response;
 
-        if is_foreign {
-            Relation::Foreign
+        if is_of_other_task {
+            ReturnedObject::OfOtherTask
         } else if response.outcome == Outcome::Replay {
-            Relation::Repeat
-        } else if first_id == id {
-            Relation::Unknown
+            ReturnedObject::Same
+        } else if first_success_id == id {
+            // There is no earlier success to compare with.
+            ReturnedObject::Unknown
         } else if is_first_mention && response.is_distinct_from(first) {
-            Relation::NewObject
+            ReturnedObject::New
         } else if response.same_object(first).is_some() {
-            Relation::Repeat
+            // Both responses name an object, and this object is not new, so the task has received it before.
+            ReturnedObject::Same
         } else {
-            Relation::Unknown
+            ReturnedObject::Unknown
         }
     }
 
     /// Without a count, a success is an effect if it is the first of its task or describes a new object.
+    ///
+    /// `Response::is_execution` marks a tool whose executions are counted, even if their results are identical.
     pub(super) fn infer_effect(&mut self, id: DeliveryId) {
-        let Delivery { call, task, response, relation, .. } = self.deliveries[id];
+        let Delivery { call, task, response, returned_object, .. } = self.deliveries[id];
         if response.outcome != Outcome::Success {
             return;
         }
 
-        if self.accounts[task].effects == 0 {
-            // Under a shared key, a success without an id may be a replay of the other task's response.
-            let may_be_foreign = self.tasks.shares_key(task) && response.identified_body().is_none();
-            if may_be_foreign || (relation == Relation::Foreign && !response.is_execution) {
-                self.doubts.insert(Doubt::Uncounted);
-            }
-            // Another task's response under that task's key is a replay, and so no effect.
-            if relation != Relation::Foreign || !self.tasks.shares_key(task) {
-                let is_earlier = false;
-                self.commit(id, is_earlier);
+        if self.has_effect(task) {
+            // Under a key that has taken effect, even a different response proves no second effect. Few services mark
+            // their replays, and some build the response anew.
+            let looks_like_new_write = returned_object == ReturnedObject::New || response.is_execution;
+            if looks_like_new_write && !self.key_has_effect(call) {
+                self.credit_effect(id, Cause::ThisDelivery);
             }
             return;
         }
 
-        // Few services mark their replays, and some build the response anew, so a known key proves nothing either way.
-        let has_known_key = self.tasks.calls[call].key.is_some_and(|key| self.effective_keys.contains(&(task, key)));
-        if !has_known_key && (relation == Relation::NewObject || response.is_execution) {
-            let is_earlier = false;
-            self.commit(id, is_earlier);
+        // The task's first success is an effect, unless the service only replayed the response to another task.
+        let shares_key = self.tasks.shares_key(task);
+        let got_other_tasks_object = returned_object == ReturnedObject::OfOtherTask;
+        let may_be_replay_without_id = shares_key && response.identified_body().is_none();
+        if may_be_replay_without_id || (got_other_tasks_object && !response.is_execution) {
+            self.doubts.insert(Doubt::Uncounted);
+        }
+        let is_replay = got_other_tasks_object && shares_key;
+        if !is_replay {
+            self.credit_effect(id, Cause::ThisDelivery);
         }
     }
 
-    /// A replay under a key that has no effect yet reveals one that nobody saw.
+    /// A replay shows that an earlier request took effect. This credits that effect, if the ledger does not have it
+    /// yet.
     pub(super) fn infer_earlier_effect(&mut self, id: DeliveryId) {
-        let Delivery { call, task, response, relation, .. } = self.deliveries[id];
-        if response.outcome != Outcome::Replay || relation == Relation::Foreign || self.tasks.shares_key(task) {
+        let Delivery { task, response, returned_object, .. } = self.deliveries[id];
+        let is_replay_of_own_task = response.outcome == Outcome::Replay
+            && returned_object != ReturnedObject::OfOtherTask
+            && !self.tasks.shares_key(task);
+        if !is_replay_of_own_task || !self.replay_reveals_unknown_effect(id) {
             return;
         }
 
-        let account = &self.accounts[task];
-        let is_first = account.deliveries[0] == id;
-        let reveals_effect = if self.counting == Counting::Total {
-            // The count shows this run's effects, so only one from an earlier run can be unseen.
-            account.effects == 0 && self.took_effect_earlier(task)
-        } else if let Some(first) = account.first_success
-            && first != id
-            && account.effects > 0
-        {
-            // The task has an effect already. A replay of another object under another key reveals a second.
-            let is_new_key = self.tasks.calls[call].key.is_some_and(|key| !self.effective_keys.contains(&(task, key)));
-            is_new_key && response.same_object(&self.deliveries[first].response) == Some(false)
-        } else {
-            // With another delivery in flight, the original response may still arrive.
-            // A replayed 202 only shows that the work was queued.
-            account.effects == 0 && response.status != Some(202) && (self.is_idle() || account.deliveries.len() == 1)
-        };
-
-        if reveals_effect {
-            let is_earlier = true;
-            self.commit(id, is_earlier);
-            if is_first {
-                self.remarks.insert(Remark::EarlierEffect);
-            }
+        self.credit_effect(id, Cause::EarlierRequest);
+        // If a task's very first delivery gets a replay, the original is from before this run.
+        if self.accounts[task].deliveries[0] == id {
+            self.remarks.insert(Remark::EarlierEffect);
         }
+    }
+
+    fn replay_reveals_unknown_effect(&self, id: DeliveryId) -> bool {
+        let Delivery { call, task, response, .. } = self.deliveries[id];
+        let account = &self.accounts[task];
+        // A count shows all of this run's effects, so only an effect of an earlier run can be unknown.
+        if self.counting == Counting::Total {
+            return account.effects == 0 && self.took_effect_in_earlier_run(task);
+        }
+
+        if account.effects == 0 {
+            let is_only_queued = response.status == Some(202);
+            let original_may_still_arrive = !self.is_idle() && account.deliveries.len() > 1;
+            return !is_only_queued && !original_may_still_arrive;
+        }
+
+        // The task has an effect already. A replay of another object under another key reveals a second effect.
+        let Some(earlier_success) = account.first_success.filter(|first| *first != id) else { return false };
+        let has_new_key = self.tasks.calls[call].key.is_some() && !self.key_has_effect(call);
+        has_new_key && response.same_object(&self.deliveries[earlier_success].response) == Some(false)
     }
 }

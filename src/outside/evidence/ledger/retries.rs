@@ -1,6 +1,10 @@
 //! Finds the retries that look like new tasks, because they have a new order ID or other changes.
 //!
-//! These are guesses. They explain a verdict, and never decide one.
+//! For example, an order times out, and the client resends it with a newly generated `order_id`. The ledger sees two
+//! tasks, and this module pairs them. The pairs are guesses: they explain a verdict, and never decide one.
+//!
+//! A task is *acknowledged* if its client received a success. A task's *name* is the value of the field that `--key`
+//! selects, such as an order number.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -10,22 +14,25 @@ use crate::evidence::tasks::Task;
 
 #[derive(Debug, Default)]
 pub(super) struct ChangedRetries {
-    /// The latest task with each key, with each content apart from UUIDs, and of each operation.
-    by_key: HashMap<Fingerprint, usize>,
-    by_content: HashMap<Fingerprint, usize>,
-    by_operation: HashMap<Fingerprint, usize>,
+    /// The latest task with each key.
+    latest_by_key: HashMap<Fingerprint, usize>,
+    /// The latest task with each route and payload, apart from UUIDs.
+    latest_by_content: HashMap<Fingerprint, usize>,
+    /// The latest task on each route without its ids, such as `PUT /orders/ID`.
+    latest_by_endpoint: HashMap<Fingerprint, usize>,
     /// The likeliest retry of each task that had not succeeded for its client.
     retry_by_task: BTreeMap<usize, usize>,
 }
 
 impl ChangedRetries {
-    /// Takes a task that has just begun. A request that resembles a failed one outranks one that only followed it.
+    /// Pairs a task that has just begun with the earlier task that it probably retries, if there is one.
     pub(super) fn add(&mut self, index: usize, tasks: &[Task]) {
         let identity = &tasks[index].identity;
-        let with_same_key = identity.deduplication_key().and_then(|key| self.by_key.insert(key, index));
-        let with_same_content = self.by_content.insert(identity.outline.without_uuids, index);
-        let previous = self.by_operation.insert(identity.operation, index);
+        let with_same_key = identity.deduplication_key().and_then(|key| self.latest_by_key.insert(key, index));
+        let with_same_content = self.latest_by_content.insert(identity.outline.without_uuids, index);
+        let previous = self.latest_by_endpoint.insert(identity.operation, index);
 
+        // A request that resembles the failed one replaces an earlier guess. A request that merely follows it does not.
         let mut similar = with_same_key.into_iter().chain(with_same_content);
         if let Some(first) = similar.find(|task| !tasks[*task].is_acknowledged()) {
             self.retry_by_task.insert(first, index);
@@ -43,7 +50,7 @@ pub(crate) struct ChangedRetry {
     pub have_both_taken_effect: bool,
 }
 
-/// The values of the field that the user named, in two calls without an idempotency key.
+/// How the names of two calls without an idempotency key compare.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Names {
     Same,
@@ -55,7 +62,7 @@ impl Ledger {
         self.changed_retries.retry_by_task.iter().filter_map(|(first, retry)| self.changed_retry(*first, *retry))
     }
 
-    /// Whether a changed retry has probably repeated an effect before the latest call.
+    /// Whether the last task that has a changed retry took effect, and that retry did too.
     pub(crate) fn has_earlier_repeat(&self) -> bool {
         let Some((first, retry)) = self.changed_retries.retry_by_task.last_key_value() else { return false };
         self.changed_retry(*first, *retry).is_some_and(|retry| retry.have_both_taken_effect)
@@ -69,7 +76,7 @@ impl Ledger {
         Some(ChangedRetry {
             first_call: self.tasks.all[first].first_call,
             retry_call: self.tasks.all[retry].first_call,
-            have_both_taken_effect: self.accounts[first].effects > 0 && self.accounts[retry].effects > 0,
+            have_both_taken_effect: self.has_effect(first) && self.has_effect(retry),
         })
     }
 
@@ -79,7 +86,7 @@ impl Ledger {
         self.expectation.is_some_and(|expectation| effective > expectation.effects())
     }
 
-    /// `None` if either call lacks that field, or has an idempotency key.
+    /// `None` if either call has no name, or has an idempotency key.
     pub(crate) fn compare_names(&self, calls: [usize; 2]) -> Option<Names> {
         let [first, second] = calls.map(|call| self.name_in_place_of_key(call));
         Some(if first? == second? { Names::Same } else { Names::Different })
@@ -87,7 +94,9 @@ impl Ledger {
 
     fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
-        let identity = &self.tasks.all[call.task].identity;
+        let identity = self.identity(call.task);
+        // `call.key` is the call's idempotency key, or else its name. `identity` describes only the task's first call,
+        // so a different value means that this call has added a key.
         let has_key = identity.key.is_some() || call.key != identity.deduplication_key();
         if has_key { None } else { call.key }
     }

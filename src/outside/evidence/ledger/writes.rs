@@ -9,7 +9,7 @@ use super::{Counting, Delivery, Ledger};
 use crate::evidence::tasks::Task;
 use crate::evidence::{Fingerprint, Outcome};
 
-/// The requests of a fault-free run that are not worth a fault, such as a login. Keys are the kinds of request.
+/// The requests of a fault-free run that are not worth a fault, such as a login.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Prelude {
     /// The kinds that never changed the count.
@@ -23,7 +23,7 @@ impl Prelude {
         self.reads.contains(&kind)
     }
 
-    /// Whether the next request of this kind still precedes the first write.
+    /// Counts off one request of this kind, and returns whether it belongs to the prelude.
     pub(crate) fn take(&mut self, kind: Fingerprint) -> bool {
         match self.before_write.get_mut(&kind) {
             Some(left @ 1..) => {
@@ -44,8 +44,9 @@ impl Ledger {
         let Some(first_write) = self.deliveries.iter().find(|delivery| delivery.effects > 0) else {
             return Prelude::default();
         };
-        // A late effect is always a guess, but a response such as 202 says which request queued the work.
-        if self.accounts[first_write.task].is_guessed && first_write.response.outcome != Outcome::Accepted {
+        // A guess about the cause of the effect is not enough, unless a response such as 202 says which request queued
+        // the work.
+        if self.accounts[first_write.task].has_guessed_effect && first_write.response.outcome != Outcome::Accepted {
             return Prelude::default();
         }
 
@@ -69,7 +70,8 @@ impl Ledger {
 
     /// Whether `task` may be the real cause of the effect that was credited to `write`.
     ///
-    /// A request that starts a job looks like a read if the effect comes while the next one waits for that job.
+    /// For example, one request starts a job, and the next waits for it. The count rises during the second request, so
+    /// the first looks like a read. The signs are that only the first got a 201, or that both name the same object.
     fn may_have_started_job(&self, task: usize, write: &Delivery) -> bool {
         if task == write.task {
             return false;
@@ -82,15 +84,17 @@ impl Ledger {
 
     /// The kinds of request that are known to have had an effect.
     pub(crate) fn write_kinds(&self) -> HashSet<Fingerprint> {
-        let has_one_kind = self.tasks.all.windows(2).all(|pair| pair[0].identity.kind() == pair[1].identity.kind());
+        let has_one_kind = self.tasks.all.iter().all(|task| task.identity.kind() == self.identity(0).kind());
 
         let mut kinds = HashSet::new();
         for (task, account) in self.accounts.iter().enumerate().filter(|(_, account)| account.effects > 0) {
-            let is_certain = !account.is_guessed
+            // Even if the task was guessed, the kind is certain if there is no other, or if the service queued the
+            // request.
+            let is_certain = !account.has_guessed_effect
                 || has_one_kind
                 || self.deliveries_of(task).any(|delivery| delivery.response.outcome == Outcome::Accepted);
             if is_certain {
-                kinds.insert(self.tasks.all[task].identity.kind());
+                kinds.insert(self.identity(task).kind());
             }
         }
         kinds
@@ -111,12 +115,13 @@ impl Ledger {
         self.tasks.all.iter().zip(&self.accounts).any(|(task, account)| !task.is_acknowledged() && account.effects == 0)
     }
 
-    /// Whether the client sent the key of a completed operation again, in a request that had no effect.
+    /// Whether the client sent the key of a completed task again, in a request that had no effect.
     pub(crate) fn has_stuck_key(&self) -> bool {
-        let is_lost_to_key = |task: usize| self.accounts[task].effects == 0 && self.tasks.inherits_key(task);
-        // An identical request may also be a step that ran again, so any failure explains a missing effect better.
+        let is_lost_to_key = |task: usize| !self.has_effect(task) && self.tasks.inherits_key(task);
+        // Two successes under one key may be two identical tasks, or just a job that ran again. So the key is only
+        // blamed if no task failed, which would explain a missing effect better.
         let has_identical_task = self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key();
-        has_identical_task || (0..self.accounts.len()).any(is_lost_to_key)
+        has_identical_task || self.task_indices().any(is_lost_to_key)
     }
 
     /// Whether any request may be a retry: it repeats a task, or it follows a failure.
@@ -126,7 +131,7 @@ impl Ledger {
 
     /// Whether the count rose while only one task could have caused it.
     pub(crate) fn has_proven_write(&self) -> bool {
-        !self.attribution.proven_writers.is_empty()
+        !self.attribution.proven_writing_endpoints.is_empty()
     }
 
     /// Whether the service reported success for a call's task, and the count did not change.

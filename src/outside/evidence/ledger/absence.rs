@@ -1,0 +1,188 @@
+//! Explains why a task has no effect. Not every such task is missing. If the lab counts a service's orders:
+//!
+//! | The request | Explanation |
+//! |---|---|
+//! | An order gets 401, and then takes effect with credentials | `Retried` |
+//! | A login succeeds, but the count lists only orders | `Uncounted` |
+//! | An order gets 500, and nothing follows | `Missing` |
+//! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
+//! | An order gets 500, and a different order then takes effect | `Unknown` |
+//!
+//! A task has *failed* if its client never received a success, and is otherwise *acknowledged*. A task's *name* is the
+//! value of the field that `--key` selects, such as an order number. An *endpoint* is a route without its ids, such as
+//! `PUT /orders/ID`. A *rerun* is a request that differs from another only as it would if a job ran again, such as in
+//! its key or a timestamp.
+
+use super::judgement::Judge;
+use super::links::Link;
+use super::{Counting, Delivery};
+use crate::evidence::{Doubt, Outcome};
+
+/// Why a task has no effect.
+pub(super) enum Absence {
+    /// The task is really an attempt at another task.
+    Retried,
+    /// Its endpoint writes nothing that is counted.
+    Uncounted,
+    Missing,
+    /// The task is missing, because the service replayed another task's response to it.
+    MistakenForOtherTask,
+    Unknown(Doubt),
+}
+
+impl Judge<'_> {
+    pub(super) fn explain_absence(&self, task: usize) -> Absence {
+        let ledger = self.ledger;
+        // The effect may exist without having been seen, or may be still to come.
+        if ledger.counting == Counting::Responses && self.deliveries(task).any(Delivery::may_have_uncredited_effect) {
+            return Absence::Unknown(Doubt::Uncounted);
+        }
+        if self.has_outcome(task, Outcome::Accepted) {
+            return Absence::Unknown(Doubt::Unsettled);
+        }
+
+        // If a failed task with the same key took effect, this task may be its retry, which the service deduplicated.
+        if self.links.failed_task_took_effect(task, Link::SameKeyAndPayload) {
+            return self.explain_same_key_and_payload(task);
+        }
+        if self.links.failed_task_took_effect(task, Link::SameCallerAndKey) {
+            return Absence::Unknown(Doubt::PossibleRetry);
+        }
+
+        if ledger.got_success(task) { self.explain_success_without_effect(task) } else { self.explain_failure(task) }
+    }
+
+    fn explain_failure(&self, task: usize) -> Absence {
+        if self.was_resent_after_challenge(task) {
+            Absence::Retried
+        } else if self.links.later_task_took_effect(task, Link::SameKeyAndPayload) {
+            self.explain_same_key_and_payload(task)
+        } else if self.has_uncounted_endpoint(task) {
+            Absence::Uncounted
+        } else if self.links.may_have_been_retried(task) || self.links.failed_task_took_effect(task, Link::SameName) {
+            Absence::Unknown(Doubt::PossibleRetry)
+        } else if self.is_rerun_of_task_with_effect(task) {
+            Absence::Unknown(Doubt::PossibleRepeat)
+        } else {
+            Absence::Missing
+        }
+    }
+
+    fn explain_success_without_effect(&self, task: usize) -> Absence {
+        // A delayed request may arrive after its own retry took effect. The service then replays a success to it,
+        // although its client saw it fail.
+        if self.ledger.failed_for_client(task) {
+            if self.links.later_task_took_effect(task, Link::SameKeyAndPayload) {
+                return self.explain_same_key_and_payload(task);
+            }
+            if self.links.later_task_took_effect(task, Link::SameCallerAndKey) {
+                return Absence::Unknown(Doubt::PossibleRetry);
+            }
+        }
+
+        let got_other_tasks_response = self.got_other_tasks_response(task);
+        let got_only_replays = self.has_outcome(task, Outcome::Replay) && !self.has_outcome(task, Outcome::Success);
+        let looks_deduplicated = got_only_replays || got_other_tasks_response;
+        if self.has_uncounted_endpoint(task) && !looks_deduplicated {
+            return Absence::Uncounted;
+        }
+
+        // If each effect is reported with its call, none can have been overlooked.
+        let shares_key = self.ledger.tasks.shares_key(task);
+        if self.ledger.counting == Counting::PerCall {
+            return if shares_key { Absence::MistakenForOtherTask } else { Absence::Missing };
+        }
+
+        let count_is_known_to_work = !self.ledger.writing_endpoints.is_empty();
+        if count_is_known_to_work && (shares_key || got_other_tasks_response) {
+            return self.explain_replay_of_other_task(task);
+        }
+
+        if got_only_replays {
+            if self.is_rerun_of_task_with_effect(task) {
+                return Absence::Unknown(Doubt::PossibleRepeat);
+            }
+            let original_may_be_from_this_run = shares_key && self.has_original_response;
+            if !original_may_be_from_this_run {
+                return Absence::Unknown(Doubt::StaleKey);
+            }
+        }
+
+        // Nothing else explains the success, so the count may have missed the write.
+        Absence::Unknown(Doubt::CountIncomplete)
+    }
+
+    /// A task that the service took for another one is lost, unless the two really are one task.
+    fn explain_replay_of_other_task(&self, index: usize) -> Absence {
+        let task = &self.ledger.tasks.all[index];
+        let has_failed = self.ledger.failed_for_client(index);
+        // Without a name, nothing tells a task from the retry of any failed task.
+        let may_be_attempt = if task.identity.name.is_some() {
+            self.links.failed_task_took_effect(index, Link::SameName)
+                || (has_failed && self.links.later_task_took_effect(index, Link::SameName))
+        } else {
+            task.follows_failure
+                || self.links.failed_task_took_effect(index, Link::AnyTask)
+                || (has_failed && self.links.may_have_been_retried(index))
+        };
+        if may_be_attempt {
+            return Absence::Unknown(Doubt::PossibleRetry);
+        }
+
+        let may_be_repeat = self.is_rerun_of_task_with_effect(index)
+            || task.identity.keyed_payload().is_some_and(|payload| self.keyed_payloads_with_effect.contains(&payload));
+        if may_be_repeat { Absence::Unknown(Doubt::PossibleRepeat) } else { Absence::MistakenForOtherTask }
+    }
+
+    /// The same key and payload under other credentials may be a retry with a refreshed token, or another user whose
+    /// key collides. Only a name from `--key` proves the retry.
+    fn explain_same_key_and_payload(&self, task: usize) -> Absence {
+        let is_named = self.ledger.identity(task).is_named_by_user();
+        if is_named { Absence::Retried } else { Absence::Unknown(Doubt::PossibleRetry) }
+    }
+
+    /// Whether a task's endpoint succeeds without changing the count while other requests write, as a login does.
+    fn has_uncounted_endpoint(&self, task: usize) -> bool {
+        let ledger = self.ledger;
+        if ledger.counting != Counting::Total || ledger.endpoint_writes(task) {
+            return false;
+        }
+        // Even if nothing has changed the count, the field of `--key` shows which requests are the writes.
+        let only_others_have_names = self.has_named_task && !ledger.identity(task).is_named_by_user();
+        let other_requests_write = !ledger.writing_endpoints.is_empty() || only_others_have_names;
+        other_requests_write && self.successful_endpoints.contains(&ledger.endpoint(task))
+    }
+
+    /// Whether a later request supplied the credentials or the input that the service asked for, and took effect.
+    fn was_resent_after_challenge(&self, task: usize) -> bool {
+        // Other credentials are another user's, unless the client received the rejection that told it to change them.
+        let may_change_credentials = self.ledger.tasks.all[task].was_rejected();
+        let link = if may_change_credentials { Link::SameRequest } else { Link::SameCallerAndPayload };
+        self.was_challenged(task) && self.links.later_task_took_effect(task, link)
+    }
+
+    /// Whether the service's last response asked for credentials or input.
+    pub(super) fn was_challenged(&self, task: usize) -> bool {
+        self.deliveries(task).last().is_some_and(|last| {
+            last.response.outcome == Outcome::Interim || matches!(last.response.status, Some(401 | 403))
+        })
+    }
+
+    /// A doubt if an [`Absence::Uncounted`] task may be a write that was lost or repeated.
+    pub(super) fn doubt_about_uncounted(&self, task: usize) -> Option<Doubt> {
+        // A request that reuses an earlier task's key may have received that task's response.
+        let is_doubtful =
+            self.ledger.tasks.reuses_key(task) || self.coverage.may_be_lost_or_repeated_write(self.ledger, task);
+        is_doubtful.then_some(Doubt::UncountedWrite)
+    }
+
+    /// The tasks without an effect, apart from certain retries and harmless requests such as a login.
+    pub(super) fn writes_without_effect(&self) -> impl Iterator<Item = usize> {
+        let without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
+        without_effect.filter(|task| match self.explain_absence(*task) {
+            Absence::Retried => false,
+            Absence::Uncounted => self.doubt_about_uncounted(*task).is_some(),
+            Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => true,
+        })
+    }
+}

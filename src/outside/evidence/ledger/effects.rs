@@ -1,0 +1,113 @@
+//! Adds an effect to its task's account, and decides whether the effect is a duplicate.
+//!
+//! A task's second effect is a duplicate, unless it may be a further item of a *bulk request*, which writes several
+//! rows. For example, one request with `{"items": ["book", "lamp"]}` may raise the service's count by two.
+//!
+//! A *delivery* is one arrival of a request at the service. A *batch* is the deliveries between two counts of an idle
+//! service. An effect is *guessed* if the count rose when another task could have caused that too.
+
+use super::{Counting, Delivery, DeliveryId, Effect, Ledger, ReturnedObject};
+use crate::evidence::{Doubt, Expectation, Outcome};
+
+/// What caused an effect that is credited to a delivery.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cause {
+    ThisDelivery,
+    /// The delivery only revealed the effect, by receiving a replay.
+    EarlierRequest,
+}
+
+impl Ledger {
+    /// Records an effect that is known to belong to a call.
+    pub fn record_effect(&mut self, call: usize) {
+        self.mark_duplicate_if_task_has_effect(call);
+        self.add_effect(call);
+    }
+
+    /// Credits a delivery with one effect that a count or a response has shown.
+    pub(super) fn credit_effect(&mut self, id: DeliveryId, cause: Cause) {
+        let Delivery { call, task, .. } = self.deliveries[id];
+        let is_item = self.may_be_further_bulk_item(id);
+        if is_item {
+            self.doubts.insert(Doubt::SeveralEffects);
+        } else {
+            self.mark_duplicate_if_task_has_effect(call);
+        }
+
+        self.has_bulk_effect |= self.longest_list_len(task) > 1;
+        self.deliveries[id].effects += 1;
+        self.accounts[task].first_effect.get_or_insert(id);
+        self.add_effect(call);
+        self.writing_endpoints.insert(self.endpoint(task));
+        self.new_effects.push(Effect { delivery: id, is_earlier: cause == Cause::EarlierRequest, is_item });
+    }
+
+    fn mark_duplicate_if_task_has_effect(&mut self, call: usize) {
+        let task = self.tasks.calls[call].task;
+        if self.has_effect(task) {
+            let repeats_call_or_key = self.calls_with_effect.contains(&call) || self.key_has_effect(call);
+            self.accounts[task].is_duplicated = true;
+            self.accounts[task].has_duplicate_under_one_call_or_key |= repeats_call_or_key;
+        }
+    }
+
+    fn add_effect(&mut self, call: usize) {
+        let task = self.tasks.calls[call].task;
+        self.calls_with_effect.insert(call);
+        if let Some(key) = self.tasks.calls[call].key {
+            self.keys_with_effect.insert((task, key));
+        }
+        self.accounts[task].effects += 1;
+        self.total_effects += 1;
+    }
+
+    /// Whether a call has a key under which its task has taken effect.
+    pub(super) fn key_has_effect(&self, call: usize) -> bool {
+        let call = &self.tasks.calls[call];
+        call.key.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
+    }
+
+    /// Whether a delivery's next effect may be a further item of a bulk request, rather than a duplicate.
+    fn may_be_further_bulk_item(&self, id: DeliveryId) -> bool {
+        // Only a count of the service's rows shows the items of a request one by one.
+        if self.counting != Counting::Total {
+            return false;
+        }
+        let delivery = &self.deliveries[id];
+        let account = &self.accounts[delivery.task];
+        let Some(first_write) = account.first_effect.map(|first| &self.deliveries[first]) else { return false };
+
+        // A single delivery cannot duplicate itself.
+        if delivery.effects > 0 {
+            return true;
+        }
+
+        // A response with a second object suggests a duplicate. But without `--expect`, nothing rules out that the
+        // effect is an item of an overlapping task.
+        let list_len = self.longest_list_len(delivery.task);
+        let has_list = list_len > 1;
+        if delivery.returned_object == ReturnedObject::New {
+            return self.attribution.batch_has_several_tasks && has_list && !self.has_stated_total();
+        }
+
+        // If the run shows any sign of bulk requests, a guessed effect may be an item of another task.
+        let has_seen_bulk_item = self.doubts.contains(&Doubt::SeveralEffects);
+        let items_may_come_late =
+            self.has_bulk_effect && self.attribution.service_writes_late && !self.has_stated_total();
+        if account.has_guessed_effect && (has_list || has_seen_bulk_item || items_may_come_late) {
+            return true;
+        }
+
+        // A later delivery can only add items if the first one failed part-way through its list.
+        let has_items_left = (account.effects as usize) < list_len;
+        if first_write.batch != delivery.batch {
+            return has_items_left && first_write.response.outcome != Outcome::Success;
+        }
+
+        // The count cannot tell simultaneous deliveries apart, so one of them may have written all the rows.
+        let user_expects_more =
+            matches!(self.expectation, Some(Expectation::Stated(total)) if self.total_effects < total);
+        let got_same_object = delivery.response.same_object(&first_write.response) == Some(true);
+        has_items_left || user_expects_more || got_same_object || has_seen_bulk_item
+    }
+}
