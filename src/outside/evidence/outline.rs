@@ -1,4 +1,11 @@
-//! The coarse features of a request. They can make two requests look related, which only ever raises a doubt.
+//! Hashes of a request that leave out more and more detail, for finding requests that may be repeats of each other.
+//!
+//! For example, a job runs twice, and sends `{"amount": 20, "run_id": UUID}` with a new UUID each time. The requests
+//! differ in [`Outline::content`], but agree in [`Outline::without_run_ids`]. Such a likeness can put a verdict in
+//! doubt, but never proves one.
+//!
+//! A *volatile* field, such as `attempt`, is known by its name to change with each attempt. A *clock reading* is a
+//! value that equals the time of sending, in a field of any name.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -32,24 +39,27 @@ pub(super) struct Outline {
 }
 
 impl Outline {
-    /// With `now_unix_s`, a value near that time counts as a clock reading, whatever its field is called.
+    /// `route` is like `POST /orders?draft=1`, or a tool's name. Without `now_unix_s`, no value is a clock reading.
     pub(super) fn of(route: &str, payload: &Value, now_unix_s: Option<u64>) -> Self {
         let (path, query) = route.split_once('?').unwrap_or((route, ""));
-        let mut reader = Reader { now_unix_s, ..Reader::default() };
-        path.hash(&mut reader.other_values);
+        let mut hashers = Hashers { now_unix_s, ..Hashers::default() };
+        path.hash(&mut hashers.other_values);
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
-            reader.add_field(&name, &value.into());
+            hashers.add_field(&name, &value.into());
         }
-        reader.add("", payload);
-        let without_uuids = Fingerprint::of(reader.other_values.finish());
-        let without_run_ids = Fingerprint::of((without_uuids, reader.references.finish()));
+        hashers.add("", payload);
+
+        let method = path.split(' ').next();
+        let last_segment = path.rsplit('/').next();
+        let without_uuids = Fingerprint::of(hashers.other_values.finish());
+        let without_run_ids = Fingerprint::of((without_uuids, hashers.other_uuids.finish()));
         Self {
-            content: Fingerprint::of((without_run_ids, reader.run_ids.finish())),
+            content: Fingerprint::of((without_run_ids, hashers.run_ids.finish())),
             without_run_ids,
             without_uuids,
             shape: shape(payload),
-            resource: Fingerprint::of((path.split(' ').next(), path.rsplit('/').next())),
-            items: reader.items,
+            resource: Fingerprint::of((method, last_segment)),
+            items: hashers.longest_list,
         }
     }
 }
@@ -60,19 +70,21 @@ pub(super) fn shape(value: &Value) -> Option<Fingerprint> {
     Some(Fingerprint::of(object.keys().collect::<Vec<_>>()))
 }
 
+/// Sorts the values of a request into three hashes.
 #[derive(Default)]
-struct Reader {
+struct Hashers {
     /// The UUIDs that name an order, a customer or the like.
-    references: DefaultHasher,
+    other_uuids: DefaultHasher,
     run_ids: DefaultHasher,
     other_values: DefaultHasher,
-    items: usize,
+    longest_list: usize,
     now_unix_s: Option<u64>,
 }
 
-impl Reader {
+impl Hashers {
     fn add_field(&mut self, name: &str, value: &Value) {
-        // A step that runs again reuses its card token. Another token is another payer.
+        // A card token is volatile, but counts here: a job that runs again reuses its token, and a different token
+        // means a different payer.
         let is_ignored = matches!(fields::role(name), Role::Key | Role::Volatile) && !fields::is_card_token(name);
         if !is_ignored {
             name.hash(&mut self.other_values);
@@ -80,19 +92,30 @@ impl Reader {
         }
     }
 
+    /// `name` is the field that holds the value, and is empty for the payload itself.
     fn add(&mut self, name: &str, value: &Value) {
         match value {
             Value::Object(object) => object.iter().for_each(|(name, field)| self.add_field(name, field)),
             Value::Array(items) => {
-                self.items = self.items.max(items.len());
+                self.longest_list = self.longest_list.max(items.len());
                 for item in items {
                     self.add(name, item);
                 }
             }
-            scalar if self.now_unix_s.is_some_and(|now| is_clock_reading(scalar, now)) => {}
-            scalar if !is_uuid(scalar) => scalar.hash(&mut self.other_values),
-            uuid if !names_run(name) => uuid.hash(&mut self.references),
-            uuid => uuid.hash(&mut self.run_ids),
+            scalar => self.add_scalar(name, scalar),
+        }
+    }
+
+    fn add_scalar(&mut self, name: &str, scalar: &Value) {
+        if self.now_unix_s.is_some_and(|now| is_clock_reading(scalar, now)) {
+            return;
+        }
+        if !is_uuid(scalar) {
+            scalar.hash(&mut self.other_values);
+        } else if names_run(name) {
+            scalar.hash(&mut self.run_ids);
+        } else {
+            scalar.hash(&mut self.other_uuids);
         }
     }
 }
@@ -100,32 +123,42 @@ impl Reader {
 /// Whether a value is the present time: as Unix time in any unit down to nanoseconds, in ISO 8601 or as an HTTP date.
 fn is_clock_reading(value: &Value, now_unix_s: u64) -> bool {
     match value {
-        Value::Number(number) => is_unix_time(&number.to_string(), now_unix_s),
+        Value::Number(number) => is_present_unix_time(&number.to_string(), now_unix_s),
         Value::String(text) => {
-            let dated = DateTime::parse_from_rfc3339(text).or_else(|_| DateTime::parse_from_rfc2822(text));
-            match dated.map(|time| u64::try_from(time.timestamp())) {
-                Ok(unix_s) => unix_s.is_ok_and(|unix_s| unix_s.abs_diff(now_unix_s) <= CLOCK_SKEW_S),
-                Err(_) => is_unix_time(text, now_unix_s) || is_local_time(text, now_unix_s),
+            match DateTime::parse_from_rfc3339(text).or_else(|_| DateTime::parse_from_rfc2822(text)) {
+                Ok(time) => u64::try_from(time.timestamp()).is_ok_and(|unix_s| is_within_skew(unix_s, now_unix_s)),
+                Err(_) => is_present_unix_time(text, now_unix_s) || is_present_local_time(text, now_unix_s),
             }
         }
         _ => false,
     }
 }
 
-fn is_unix_time(text: &str, now_unix_s: u64) -> bool {
-    let whole = text.split('.').next().and_then(|digits| digits.parse::<u64>().ok());
-    let is_now = |whole: u64, per_second: u64| (whole / per_second).abs_diff(now_unix_s) <= CLOCK_SKEW_S;
-    whole.is_some_and(|whole| [1, 1_000, 1_000_000, 1_000_000_000].into_iter().any(|unit| is_now(whole, unit)))
+const fn is_within_skew(unix_s: u64, now_unix_s: u64) -> bool {
+    unix_s.abs_diff(now_unix_s) <= CLOCK_SKEW_S
 }
 
-/// Many clients omit the offset, so any time zone will do. A whole minute is an appointment, not a reading.
-fn is_local_time(text: &str, now_unix_s: u64) -> bool {
+fn is_present_unix_time(text: &str, now_unix_s: u64) -> bool {
+    const TICKS_PER_SECOND: [u64; 4] = [1, 1_000, 1_000_000, 1_000_000_000];
+    let whole_part = text.split('.').next().unwrap_or_default();
+    let Ok(ticks) = whole_part.parse::<u64>() else { return false };
+    TICKS_PER_SECOND.into_iter().any(|per_second| is_within_skew(ticks / per_second, now_unix_s))
+}
+
+/// Whether a time without an offset is the present in some time zone, as 17:36:59 is at 12:07 UTC.
+fn is_present_local_time(text: &str, now_unix_s: u64) -> bool {
     let parse = |format| NaiveDateTime::parse_and_remainder(text, format).ok();
     let Some((time, _)) = parse("%Y-%m-%dT%H:%M:%S").or_else(|| parse("%Y-%m-%d %H:%M:%S")) else { return false };
     let Ok(unix_s) = u64::try_from(time.and_utc().timestamp()) else { return false };
-    // Adding the skew turns "within the skew on either side of a zone's offset" into one range of remainders.
-    let distance = unix_s.abs_diff(now_unix_s) + CLOCK_SKEW_S;
-    unix_s % 60 != 0 && distance <= ZONE_OFFSET_MAX_S + 2 * CLOCK_SKEW_S && distance % ZONE_STEP_S <= 2 * CLOCK_SKEW_S
+    // A whole minute, such as 14:00:00, is taken for an appointment.
+    if unix_s % 60 == 0 {
+        return false;
+    }
+
+    let offset_s = unix_s.abs_diff(now_unix_s);
+    let past_zone_s = offset_s % ZONE_STEP_S;
+    let to_nearest_zone_s = past_zone_s.min(ZONE_STEP_S - past_zone_s);
+    offset_s <= ZONE_OFFSET_MAX_S + CLOCK_SKEW_S && to_nearest_zone_s <= CLOCK_SKEW_S
 }
 
 #[cfg(test)]

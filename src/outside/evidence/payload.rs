@@ -34,7 +34,8 @@ pub fn parse(body: &[u8]) -> Option<Value> {
 
 /// Like [`parse`], for a caller that has limited the body's length.
 pub(crate) fn parse_any_size(body: &[u8]) -> Option<Value> {
-    let mut value = serde_json::from_slice(body.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(body)).ok()?;
+    const BYTE_ORDER_MARK: &[u8] = b"\xEF\xBB\xBF";
+    let mut value = serde_json::from_slice(body.strip_prefix(BYTE_ORDER_MARK).unwrap_or(body)).ok()?;
     let messages = match &mut value {
         Value::Array(batch) => batch.as_mut_slice(),
         single => std::slice::from_mut(single),
@@ -54,24 +55,37 @@ pub(crate) fn repair_unicode(bytes: &[u8]) -> String {
         text.push_str(chunk.valid());
         text.extend(chunk.invalid().iter().copied().map(from_windows_1252));
     }
+    replace_lone_surrogates(&text)
+}
 
-    // The UTF-16 code unit of an escape such as `\uD83D`, which is 6 bytes long.
-    let unit = |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
-    let mut repaired = text.clone();
-    let mut next = 0;
-    for (at, _) in text.match_indices('\\') {
-        if at < next {
+/// The length of an escape such as `\uD83D`.
+const UNICODE_ESCAPE_BYTES: usize = 6;
+
+/// Keeps a pair such as `\uD83D\uDE00`, and replaces either half on its own with `\uFFFD`.
+fn replace_lone_surrogates(json: &str) -> String {
+    let mut repaired = json.to_owned();
+    let mut read_until = 0;
+    for (start, _) in json.match_indices('\\') {
+        if start < read_until {
             continue;
         }
-        // Skip the escaped character, which may be a backslash itself.
-        next = at + 2;
-        match (unit(at), unit(at + 6)) {
-            (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => next = at + 12,
-            (Some(0xD800..=0xDFFF), _) => repaired.replace_range(at..at + 6, "\\uFFFD"),
+        let end = start + UNICODE_ESCAPE_BYTES;
+        // Skip the backslash and the escaped character, which may be a backslash itself.
+        read_until = start + 2;
+        match (escaped_code_unit(json, start), escaped_code_unit(json, end)) {
+            // A high surrogate and a low surrogate are a valid pair.
+            (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => read_until = end + UNICODE_ESCAPE_BYTES,
+            (Some(0xD800..=0xDFFF), _) => repaired.replace_range(start..end, "\\uFFFD"),
             _ => {}
         }
     }
     repaired
+}
+
+/// The UTF-16 code unit of the `\u` escape at `start`, if there is one.
+fn escaped_code_unit(json: &str, start: usize) -> Option<u16> {
+    let digits = json.get(start..start + UNICODE_ESCAPE_BYTES)?.strip_prefix("\\u")?;
+    u16::from_str_radix(digits, 16).ok()
 }
 
 /// A payload's fingerprints, from the strictest to the most tolerant. All ignore field order and idempotency keys.
@@ -92,27 +106,34 @@ pub fn fingerprints(payload: &Value) -> Fingerprints {
     Fingerprints { exact, stable, essential }
 }
 
-/// `hashers` are those for `exact`, `stable` and `essential`. A less important field reaches only the first few.
+/// Computes all fingerprints in one walk. `hashers` starts as `[exact, stable, essential]`, and is cut short inside a
+/// field that the more tolerant fingerprints ignore.
 fn hash_value(value: &Value, hashers: &mut [DefaultHasher]) {
+    const NONE: usize = 0;
+    const ONLY_EXACT: usize = 1;
+    const EXACT_AND_STABLE: usize = 2;
+    const ALL: usize = 3;
+
     fn feed(part: impl Hash, hashers: &mut [DefaultHasher]) {
         for hasher in hashers {
             part.hash(hasher);
         }
     }
+
     feed(std::mem::discriminant(value), hashers);
     match value {
         // `serde_json` keeps fields sorted by name.
         Value::Object(object) => {
             for (name, field) in object {
-                let affected = match fields::role(name) {
-                    Role::Key => 0,
-                    Role::Volatile => 1,
-                    Role::FreeText if field.is_string() => 2,
-                    Role::FreeText | Role::Argument => 3,
+                let hasher_count = match fields::role(name) {
+                    Role::Key => NONE,
+                    Role::Volatile => ONLY_EXACT,
+                    Role::FreeText if field.is_string() => EXACT_AND_STABLE,
+                    Role::FreeText | Role::Argument => ALL,
                 };
-                let affected = affected.min(hashers.len());
-                feed(name, &mut hashers[..affected]);
-                hash_value(field, &mut hashers[..affected]);
+                let hasher_count = hasher_count.min(hashers.len());
+                feed(name, &mut hashers[..hasher_count]);
+                hash_value(field, &mut hashers[..hasher_count]);
             }
             feed(b'}', hashers);
         }
@@ -165,26 +186,36 @@ pub fn changed_paths(first: &Value, second: &Value) -> Vec<String> {
 
 /// The idempotency key in a payload, at any depth.
 pub fn find_key(payload: &Value) -> Option<String> {
-    find_outermost(payload, |value| child(value, fields::is_key)).map(plain)
+    find_outermost(payload, |value| non_empty_field(value, fields::is_key)).map(plain)
 }
 
 /// The value of the field that `--key` names, at any depth and in any letter case. `name` may be a path:
 /// `metadata[order]`, `metadata.order` or `/metadata/order`. A path may leave out the index of a list.
 pub fn find_field(payload: &Value, name: &str) -> Option<String> {
-    fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
-        child(value, |field| field.eq_ignore_ascii_case(name)).or_else(|| value.get(name.parse::<usize>().ok()?))
-    }
-    fn step_through_lists<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
-        step(value, name).or_else(|| value.as_array()?.iter().find_map(|item| step_through_lists(item, name)))
-    }
     let path: Vec<&str> = name.split(['[', ']', '.', '/']).filter(|part| !part.is_empty()).collect();
-    let (first, rest) = path.split_first()?;
-    let follow_path = |value| rest.iter().copied().try_fold(step(value, first)?, step_through_lists);
-    find_outermost(payload, |value| step(value, name).or_else(|| follow_path(value))).map(plain)
+    let (first_step, later_steps) = path.split_first()?;
+    let field = find_outermost(payload, |value| {
+        // A field may be called `metadata[order]` literally, as in a form.
+        if let Some(field) = field_or_item(value, name) {
+            return Some(field);
+        }
+        later_steps.iter().copied().try_fold(field_or_item(value, first_step)?, field_through_lists)
+    });
+    field.map(plain)
+}
+
+/// Follows one step of a path, which is the name of a field or the index of an item.
+fn field_or_item<'a>(value: &'a Value, step: &str) -> Option<&'a Value> {
+    non_empty_field(value, |name| name.eq_ignore_ascii_case(step)).or_else(|| value.get(step.parse::<usize>().ok()?))
+}
+
+/// Like [`field_or_item`], and also tries each item of a list, so that `items.sku` finds `items[0].sku`.
+fn field_through_lists<'a>(value: &'a Value, step: &str) -> Option<&'a Value> {
+    field_or_item(value, step).or_else(|| value.as_array()?.iter().find_map(|item| field_through_lists(item, step)))
 }
 
 /// The first non-empty field of an object whose name matches.
-fn child(value: &Value, matches: impl Fn(&str) -> bool) -> Option<&Value> {
+fn non_empty_field(value: &Value, matches: impl Fn(&str) -> bool) -> Option<&Value> {
     let found = value.as_object()?.iter().find(|(name, field)| matches(name) && !field.is_null() && *field != "");
     found.map(|(_, field)| field)
 }

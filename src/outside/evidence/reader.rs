@@ -1,8 +1,12 @@
 //! The one reader of responses. The lab, the probe, the guard and the importer all call [`read`], and differ only in
 //! what they do with each [`Kind`].
 //!
+//! [`read`] returns a [`Reading`]: the [`Rule`] that fits the response, and that rule's kind. For example, status 200
+//! with the body `{"error": "timed out"}` fits `Rule::Timeout`, whose kind is `AmbiguousError`.
+//!
 //! - `http` and `rpc` read what the protocols define: statuses, error codes and the wording of the official SDKs.
-//! - `json` removes `wrappers` and looks for members that report a failure.
+//! - `content` removes the `wrappers` around a body or a tool's result, and passes the inside to `json` or `text`.
+//! - `json` looks for members that report a failure.
 //! - `text` decides whether a message reports an error, and `error` decides which kind.
 //! - `page` reads the title and the first heading of an HTML page.
 //! - `lines` and `arguments` remove the words that say nothing about the outcome.
@@ -11,6 +15,7 @@
 //! Time and memory grow in proportion to the input. A response beyond a limit is ambiguous, and never a success.
 
 mod arguments;
+mod content;
 mod error;
 mod http;
 mod json;
@@ -26,11 +31,33 @@ mod wrappers;
 use serde_json::Value;
 
 use self::arguments::Arguments;
+use self::content::{ContentReader, Origin};
 pub(crate) use self::http::{mentions_progress, reports_completion};
-use self::json::Content;
 pub(crate) use self::rpc::{INVALID_PARAMS, task_id};
 
-/// A response, in the form in which a tool meets it.
+/// Decides what a response says about the outcome of its call.
+pub(crate) fn read(input: Input<'_>, call: Call<'_>) -> Reading {
+    let arguments = Arguments::new(call.arguments);
+    let origin = match input {
+        Input::Http { .. } | Input::Rpc(_) => Origin::Service,
+        Input::Logged { .. } | Input::ClientError(_) => Origin::Log,
+    };
+    let reader = ContentReader::new(call.tool, &arguments, origin);
+
+    match input {
+        Input::Http { status, body } => http::read(status, body, reader),
+        Input::Rpc(response) => rpc::read(response, reader),
+        Input::Logged { text, is_error } => reader.inside_error_if(is_error).read_text(text),
+        Input::ClientError(message) => {
+            let reading = reader.inside_error().read_text(message);
+            // "Connection refused" from a tool may follow an earlier step that had an effect. From the client itself,
+            // it proves that the request was never sent.
+            if reading.rule == Rule::RelayedNotSent { Rule::NotSent.into() } else { reading }
+        }
+    }
+}
+
+/// A response to be read.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Input<'a> {
     /// `body` is JSON, or a string for other text. It is `None` if it could not be decoded.
@@ -41,6 +68,13 @@ pub(crate) enum Input<'a> {
     Logged { text: &'a str, is_error: bool },
     /// The error of a client library that got no response to its own request.
     ClientError(&'a str),
+}
+
+impl Input<'_> {
+    /// An HTTP response of which only the status is known.
+    pub(crate) const fn status(status: u16) -> Self {
+        Self::Http { status, body: Some(&Value::Null) }
+    }
 }
 
 /// What is known about the call. All of it is optional.
@@ -60,10 +94,33 @@ pub(crate) struct Reading {
     pub(crate) rule: Rule,
 }
 
-/// Why a response counts as an ambiguous error.
+impl Reading {
+    /// Whether it is an ambiguous error although nothing reports a lost outcome.
+    pub(crate) fn is_guess(self) -> bool {
+        self.basis == Basis::Guess
+    }
+
+    /// Marks an ambiguous error as a guess. A reading of another kind is unchanged.
+    fn into_guess(self) -> Self {
+        if self.kind == Kind::AmbiguousError { Self { basis: Basis::Guess, ..self } } else { self }
+    }
+
+    fn into_guess_unless(self, is_reported: bool) -> Self {
+        if is_reported { self } else { self.into_guess() }
+    }
+}
+
+impl From<Rule> for Reading {
+    fn from(rule: Rule) -> Self {
+        let basis = if rule == Rule::HiddenCause { Basis::Guess } else { Basis::Report };
+        Self { kind: rule.kind(), basis, rule }
+    }
+}
+
+/// Why a response counts as an ambiguous error. Every other kind of reading has the basis `Report`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Basis {
-    /// It only reads like one and may be stored data, or it is an error that hides its cause.
+    /// The words may be stored data, as in "Closed issue #12: Login timed out", or an error hides its cause.
     Guess,
     /// The protocol flags an error, the text starts like one, or the JSON has a failure at the top level.
     Report,
@@ -84,6 +141,14 @@ pub(crate) enum Kind {
     AmbiguousError,
 }
 
+impl Kind {
+    pub(crate) const fn is_error(self) -> bool {
+        !matches!(self, Self::Success | Self::Pending)
+    }
+}
+
+/// The reason for a reading. The variants are grouped by [`Kind`].
+///
 /// The order matters if the parts of a response disagree, such as two members of its JSON: within a kind, a later rule
 /// is more specific or more doubtful, and wins. The precedence within one error message is stated in [`error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -96,6 +161,7 @@ pub(crate) enum Rule {
 
     /// Status 202.
     Accepted,
+    /// An MCP server returned the id of a background task instead of a result.
     TaskHandle,
     StillRunning,
     /// Status 409, 423 or 425. This request added no effect, but another with its key may be running.
@@ -145,24 +211,6 @@ pub(crate) enum Rule {
     ServerError(u16),
 }
 
-impl Reading {
-    /// Whether it is an ambiguous error although nothing reports a lost outcome.
-    pub(crate) fn is_guess(self) -> bool {
-        self.basis == Basis::Guess
-    }
-
-    fn guessed_if(self, is_guess: bool) -> Self {
-        if is_guess && self.kind == Kind::AmbiguousError { Self { basis: Basis::Guess, ..self } } else { self }
-    }
-}
-
-impl From<Rule> for Reading {
-    fn from(rule: Rule) -> Self {
-        let basis = if rule == Rule::HiddenCause { Basis::Guess } else { Basis::Report };
-        Self { kind: rule.kind(), basis, rule }
-    }
-}
-
 impl Rule {
     const fn is_ambiguous(self) -> bool {
         matches!(self.kind(), Kind::AmbiguousError)
@@ -195,43 +243,4 @@ impl Rule {
             | Self::ServerError(_) => Kind::AmbiguousError,
         }
     }
-}
-
-impl Kind {
-    pub(crate) const fn is_error(self) -> bool {
-        !matches!(self, Self::Success | Self::Pending)
-    }
-}
-
-impl Input<'_> {
-    /// An HTTP response of which only the status is known.
-    pub(crate) const fn status(status: u16) -> Self {
-        Self::Http { status, body: Some(&Value::Null) }
-    }
-}
-
-pub(crate) fn read(input: Input<'_>, call: Call<'_>) -> Reading {
-    let arguments = Arguments::new(call.arguments);
-    let from = |origin| Content::new(call.tool, &arguments, origin);
-    match input {
-        Input::Http { status, body } => http::read(status, body, from(Origin::Service)),
-        Input::Rpc(response) => rpc::read(response, from(Origin::Service)),
-        Input::Logged { text, is_error } => from(Origin::Log).flagged(is_error).read_text(text),
-        Input::ClientError(message) => match from(Origin::Log).flagged(true).read_text(message) {
-            // The client's own connection failed. Unlike in a tool, no earlier step can have had an effect.
-            reading if reading.rule == Rule::RelayedNotSent => Rule::NotSent.into(),
-            reading => reading,
-        },
-    }
-}
-
-/// Who may have written a text. "Invalid arguments for tool pay" proves that the tool never ran if it comes from an SDK
-/// or the *harness*, the program that runs an agent's tools. From a tool it proves nothing: the tool may have had an
-/// effect, and then passed on the error of another tool that it called.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Origin {
-    /// A service or a tool.
-    Service,
-    /// A text in a log, which the harness or its SDK may have written too.
-    Log,
 }

@@ -1,4 +1,8 @@
 //! The evidence that a response gives about effects.
+//!
+//! A [`Response`] keeps an [`Outcome`], and *fingerprints* (hashes) of the object that the service returned.
+//! [`estimate`] counts effects from those. For example, the successes `{"id": 1}` and `{"id": 2}` prove two effects,
+//! while status 504 followed by `{"id": 1}` means one or two.
 
 use std::collections::HashSet;
 
@@ -35,7 +39,7 @@ impl Outcome {
         match (reading.kind, reading.rule) {
             (_, Rule::InputRequired) => Self::Interim,
             (_, Rule::Unreadable) => Self::Unreadable,
-            // The request that holds the key has a response of its own.
+            // If the key is in use, any effect belongs to the other request with that key, and is counted there.
             (Kind::Rejection, _) | (_, Rule::KeyInUse) => Self::Rejected,
             (Kind::Success, _) => Self::Success,
             (Kind::Pending, _) => Self::Accepted,
@@ -59,17 +63,19 @@ pub struct Response {
     pub retry_after_s: Option<u16>,
     id: Option<Fingerprint>,
     location: Option<Fingerprint>,
-    body: Option<Body>,
-    /// Whether an identical unkeyed success counts as another effect.
+    body: Option<BodyFingerprints>,
+    /// Whether each success without an idempotency key is a new effect, even if the results are identical.
     pub(super) is_execution: bool,
-    /// Whether it is a rejection only if another request for the same operation holds the key.
+    /// Whether it seems to say that the key is in use, as status 409 does. Its outcome is then `Rejected`, which is
+    /// only right if another request may really hold that key.
     pub(super) is_conflict: bool,
     /// Whether the connection ended within the body.
     pub(crate) is_broken: bool,
 }
 
+/// "Created order 1" and "Created order 2" have the same `wording` and different `numbers`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Body {
+struct BodyFingerprints {
     /// The words that contain a digit.
     numbers: Fingerprint,
     /// All other words.
@@ -100,7 +106,7 @@ impl Response {
 
     /// Adds the object id and fingerprint of a body. The outcome does not change.
     pub fn with_body(self, body: &Value) -> Self {
-        Self { id: object_id(body).map(Fingerprint::of), body: Some(Body::of(body)), ..self }
+        Self { id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
     }
 
     /// Counts each unkeyed success as an effect even if the results are identical, for tools whose executions are
@@ -111,32 +117,37 @@ impl Response {
 
     /// Classifies an HTTP response. `body` is decompressed, or `None` if it could not be read.
     pub fn http<'a>(status: u16, headers: impl IntoIterator<Item = (&'a str, &'a str)>, body: Option<&[u8]>) -> Self {
-        let mut response = Self { status: Some(status), ..Self::new(Outcome::Rejected) };
+        let mut location = None;
+        let mut retry_after_s = None;
         let mut is_replay = false;
         let mut is_json = false;
         for (name, value) in headers {
             match name.to_ascii_lowercase().as_str() {
-                "location" => response.location = Some(Fingerprint::of(value)),
-                "retry-after" => response.retry_after_s = value.trim().parse().ok(),
+                "location" => location = Some(Fingerprint::of(value)),
+                "retry-after" => retry_after_s = value.trim().parse().ok(),
                 "content-type" => is_json = value.to_ascii_lowercase().contains("json"),
                 _ => is_replay |= fields::marks_replay(name, value),
             }
         }
 
-        let body = body.and_then(|body| read_body(body, is_json));
+        let body = body.and_then(|body| parse_body(body, is_json));
         let reading = reader::read(Input::Http { status, body: body.as_ref() }, Call::default());
-        response.is_conflict = reading.rule == Rule::KeyInUse;
-        response.outcome = match Outcome::of(reading) {
+        let is_conflict = reading.rule == Rule::KeyInUse;
+        let outcome = match Outcome::of(reading) {
             Outcome::Success | Outcome::Accepted if is_replay => Outcome::Replay,
             outcome => outcome,
         };
+        let response = Self { status: Some(status), retry_after_s, location, is_conflict, ..Self::new(outcome) };
         body.map_or(response, |body| response.with_body(&body))
     }
 
     /// Whether two responses name the same object, by id or else by `Location`. `None` unless both name one in the same
     /// way.
     pub fn same_object(&self, other: &Self) -> Option<bool> {
-        self.id.zip(other.id).or(self.location.zip(other.location)).map(|(own, other)| own == other)
+        if let (Some(id), Some(other_id)) = (self.id, other.id) {
+            return Some(id == other_id);
+        }
+        Some(self.location? == other.location?)
     }
 
     /// Whether the bodies are equal apart from volatile fields and timestamps.
@@ -172,10 +183,9 @@ impl Response {
     /// Whether the service or a gateway stopped waiting for the handler, or never responded in full.
     pub(super) fn is_timeout(&self) -> bool {
         // An ambiguous response with nothing else set stands for one that never arrived.
+        let never_arrived = *self == Self::new(Outcome::Ambiguous);
         let by_status = self.status.map(|status| reader::read(Input::status(status), Call::default()).rule);
-        self.is_broken
-            || *self == Self::new(Outcome::Ambiguous)
-            || matches!(by_status, Some(Rule::Timeout | Rule::ServerError(504)))
+        self.is_broken || never_arrived || matches!(by_status, Some(Rule::Timeout | Rule::ServerError(504)))
     }
 
     /// Id and body together, if there is an id.
@@ -185,7 +195,7 @@ impl Response {
 }
 
 /// JSON, or else text. `None` for broken JSON and for binary data, which may hide an error.
-fn read_body(body: &[u8], is_json: bool) -> Option<Value> {
+fn parse_body(body: &[u8], is_json: bool) -> Option<Value> {
     if let Some(value) = payload::parse(body) {
         return Some(value);
     }
@@ -196,7 +206,7 @@ fn read_body(body: &[u8], is_json: bool) -> Option<Value> {
     (!is_broken_json && !is_binary).then(|| text.into())
 }
 
-impl Body {
+impl BodyFingerprints {
     fn of(value: &Value) -> Self {
         let mut body = Self { numbers: Fingerprint::of(()), wording: Fingerprint::of(()), shape: None };
         body.add(value);
@@ -233,16 +243,16 @@ pub fn object_id(body: &Value) -> Option<String> {
         if let Some((_, id)) = present().find(|(name, _)| name.eq_ignore_ascii_case("id")) {
             return Some(plain(id));
         }
-        present().find(|(name, _)| names_object(name)).map(|(_, id)| plain(id))
+        present().find(|(name, _)| is_object_id_field(name)).map(|(_, id)| plain(id))
     })
 }
 
-/// Whether a field holds an object's id. The owner's id is the same for different objects, so it cannot tell them
-/// apart.
-pub(super) fn names_object(name: &str) -> bool {
-    let others = ["request", "trace", "correlation", "span", "user", "customer", "account", "tenant"];
+/// Whether a field holds the id of the returned object, as `orderId` does. `request_id` changes although the object is
+/// the same, and `customer_id` is the same for different objects, so neither counts.
+pub(super) fn is_object_id_field(name: &str) -> bool {
+    let other_subjects = ["request", "trace", "correlation", "span", "user", "customer", "account", "tenant"];
     let is_id = name == "id" || ["Id", "ID", "_id", "uid"].iter().any(|ending| name.ends_with(ending));
-    is_id && !others.iter().any(|prefix| name.to_lowercase().starts_with(prefix))
+    is_id && !other_subjects.iter().any(|prefix| name.to_lowercase().starts_with(prefix))
 }
 
 /// Whether a body, or any item of a batch, reports an error, as GraphQL and JSON-RPC do under status 200.
@@ -277,7 +287,10 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
             Outcome::Success => {
                 let is_distinct = first_success.is_none_or(|first| response.is_distinct_from(first));
                 first_success.get_or_insert(response);
-                range.min += u32::from(is_distinct && objects.insert(response.object()));
+                // Any success may be an effect, but only a new object proves one.
+                if is_distinct && objects.insert(response.object()) {
+                    range.min += 1;
+                }
                 range.max += 1;
             }
             // A replayed 202 only shows that the work was queued.
@@ -288,6 +301,5 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
     }
 
     // A replay shows that some earlier request took effect.
-    let floor = u32::from(was_replayed);
-    EffectRange { min: range.min.max(floor), max: range.max.max(floor) }
+    if was_replayed { EffectRange { min: range.min.max(1), max: range.max.max(1) } } else { range }
 }

@@ -18,25 +18,25 @@ mod shapes;
 use std::collections::HashMap;
 
 pub(crate) use self::declared::Declared;
-use self::echoes::Echoes;
+use self::echoes::KnownSecrets;
 pub(crate) use self::names::is_secret;
 pub(crate) use self::pass::Pass;
 use super::Fingerprint;
 
 const MASK_START: &str = "[secret-";
 /// The mask of a strict masker.
-const PLAIN_MASK: &str = "[redacted]";
+const UNNUMBERED_MASK: &str = "[redacted]";
 
-/// Gives each secret a number of its own, so that two masked values are equal only if the originals are.
+/// Gives each secret its own mask, such as `[secret-1]`, so that masked values are equal only if the originals are.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Masker {
     numbers: HashMap<Fingerprint, usize>,
-    /// Only a strict masker has them.
+    /// The credentials that the user passed in options. `Some` makes the masker [strict](Masker::strict).
     declared: Option<Declared>,
     /// The secrets of the earlier inputs of [`Masker::mask_next`].
-    remembered: Echoes,
-    /// How many of them were known at the first input about each subject.
-    remembered_counts: HashMap<Fingerprint, usize>,
+    remembered: KnownSecrets,
+    /// How many secrets had been remembered at the first input with each idempotency key.
+    remembered_count_by_key: HashMap<Fingerprint, usize>,
 }
 
 pub(crate) fn mask_text(text: &str) -> String {
@@ -49,8 +49,9 @@ pub(crate) fn mask_text(text: &str) -> String {
 pub(crate) fn is_redacted(text: &str) -> bool {
     const WORDS: [&str; 7] = ["redacted", "filtered", "masked", "hidden", "removed", "scrubbed", "sanitized"];
     let word = text.trim_matches(|letter: char| !letter.is_alphanumeric());
-    let is_masked = text.contains("***") || (word.len() != 1 && word.chars().all(|letter| "xX".contains(letter)));
-    is_masked || WORDS.iter().any(|placeholder| word.eq_ignore_ascii_case(placeholder))
+    // This holds for `xxxx`, and for a text without letters or digits, such as `---`. A single `x` is a real value.
+    let is_crossed_out = word.len() != 1 && word.chars().all(|letter| "xX".contains(letter));
+    text.contains("***") || is_crossed_out || WORDS.iter().any(|placeholder| word.eq_ignore_ascii_case(placeholder))
 }
 
 impl Masker {
@@ -62,37 +63,46 @@ impl Masker {
         Self { declared: Some(declared), ..Self::default() }
     }
 
-    /// Masks an input, whose parts `visit` hands to a pass. Returns false if the input has no secret, and is unchanged.
+    const fn is_strict(&self) -> bool {
+        self.declared.is_some()
+    }
+
+    /// Masks an input in place. `visit` is called for each pass, and must hand it every part of the input.
+    ///
+    /// Returns whether the input may have changed.
     pub(crate) fn mask(&mut self, mut visit: impl FnMut(&mut Pass<'_>)) -> bool {
-        let echoes = Pass::collect(self, &mut visit);
-        self.replace(&echoes, &mut visit)
+        let secrets = Pass::collect(self, &mut visit);
+        self.replace(&secrets, &mut visit)
     }
 
     /// Like [`Self::mask`], and also masks the echoes of secrets from earlier inputs.
     ///
-    /// Equal inputs about one `subject` get equal masks, whatever secrets have become known in between.
-    pub(crate) fn mask_next(&mut self, subject: Option<Fingerprint>, mut visit: impl FnMut(&mut Pass<'_>)) -> bool {
-        let mut echoes = Pass::collect(self, &mut visit);
-        self.remembered.remember(&echoes);
+    /// Inputs with the same idempotency `key` use only the secrets that were remembered at the first of them. Otherwise
+    /// a secret found between two attempts could make an identical retry look like a changed request.
+    pub(crate) fn mask_next(&mut self, key: Option<Fingerprint>, mut visit: impl FnMut(&mut Pass<'_>)) -> bool {
+        let mut secrets = Pass::collect(self, &mut visit);
+        self.remembered.remember(&secrets);
 
-        let known = self.remembered.len();
-        let count = subject.map_or(known, |subject| *self.remembered_counts.entry(subject).or_insert(known));
-        echoes.recall(&self.remembered, count);
-        self.replace(&echoes, &mut visit)
+        let usable_count = match key {
+            Some(key) => *self.remembered_count_by_key.entry(key).or_insert(self.remembered.len()),
+            None => self.remembered.len(),
+        };
+        secrets.add_oldest(&self.remembered, usable_count);
+        self.replace(&secrets, &mut visit)
     }
 
-    fn replace(&mut self, echoes: &Echoes, visit: &mut dyn FnMut(&mut Pass<'_>)) -> bool {
-        let may_have_secret = echoes.len() > 0 || self.declared.is_some();
+    fn replace(&mut self, secrets: &KnownSecrets, visit: &mut dyn FnMut(&mut Pass<'_>)) -> bool {
+        let may_have_secret = secrets.len() > 0 || self.is_strict();
         if may_have_secret {
-            Pass::replace(self, echoes, visit);
+            Pass::replace(self, secrets, visit);
         }
         may_have_secret
     }
 
     /// The mask for the secret with this fingerprint.
     fn mask_of(&mut self, secret: Fingerprint) -> String {
-        if self.declared.is_some() {
-            return PLAIN_MASK.to_owned();
+        if self.is_strict() {
+            return UNNUMBERED_MASK.to_owned();
         }
         let next = self.numbers.len() + 1;
         format!("{MASK_START}{}]", self.numbers.entry(secret).or_insert(next))

@@ -2,17 +2,24 @@
 //!
 //! A call joins an earlier task of the same caller and operation if:
 //!
-//! 1. both have the same task name (`--key`, or the mock's customer); or, without a name,
+//! 1. both have the same task name; or, without a name,
 //! 2. key, route and payload are the same, volatile fields aside; or
 //! 3. route and payload are exactly the same, whatever the key; or
 //! 4. only free text differs under the same key, and the client has had no success yet.
 //!
-//! Anything else starts a new task. This is the likeliest grouping. Each call records how firm its [`Bond`] is, so that
-//! the assessment can also judge a finer and a coarser one.
+//! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
+//! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
+//! records how firm its [`Bond`] is, and the assessment can also judge a finer and a coarser grouping.
 //!
-//! An *operation* here is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one. *Volatile* fields,
-//! such as `timestamp`, change with each attempt. *Free text*, such as `note`, may be reworded. Of a payload's
-//! fingerprints, `exact` includes both, `stable` omits volatile fields, and `essential` omits both.
+//! | Term | Meaning |
+//! |---|---|
+//! | Task | Something that must happen once. Each *call* is one attempt at it. |
+//! | Key | The idempotency key |
+//! | Task name | The value of the field that the user chose with `--key`, or the customer in the mock payment API |
+//! | Operation | A route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one |
+//! | `payload.exact` | A hash of the payload without its key |
+//! | `payload.stable` | The same without *volatile* fields, which change with each attempt, such as `timestamp` |
+//! | `essence()` | A hash of the route and the stable payload without *free text*, such as a `note` |
 
 use std::collections::HashMap;
 
@@ -38,7 +45,7 @@ pub(super) struct Task {
     pub is_repeated_after_success: bool,
     /// Whether it began while another task was waiting for a retry.
     pub follows_failure: bool,
-    /// Whether the last call that had ended under its key, when it began, had failed.
+    /// Whether it began after a call with the same key had failed, with no success under that key in between.
     pub follows_failure_under_key: bool,
 }
 
@@ -49,7 +56,15 @@ enum Failure {
     Ambiguous,
 }
 
+/// How a call ended for its client.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ending {
+    Success,
+    Failure(Failure),
+}
+
 impl Task {
+    /// Whether the client has received a success.
     pub(super) const fn is_acknowledged(&self) -> bool {
         self.successes > 0
     }
@@ -68,23 +83,28 @@ impl Task {
         let has_same_key = call.key.is_some() && call.key == first.key;
         let has_new_key = call.key.is_some() && first.key.is_some() && !has_same_key;
         let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
+
+        // The user may have chosen a field that two tasks share, so a changed request weakens the bond of the name.
         if call.is_named_by_user() {
+            if has_new_key && !is_identical {
+                return Bond::Weak;
+            }
+            // Without a new key, a change in volatile fields is harmless. So is a change in the time of sending, which
+            // `outline.content` leaves out.
             let is_changed = call.route != first.route || call.payload.stable != first.payload.stable;
-            // The user may have named a field that two tasks share, so a change needs the key to vouch for it too.
-            let has_other_content = call.outline.content != first.outline.content;
-            let is_doubtful = (has_new_key && !is_identical) || (is_changed && !has_same_key && has_other_content);
-            return if is_doubtful { Bond::Weak } else { Bond::Firm };
+            let has_other_content = is_changed && call.outline.content != first.outline.content;
+            return if has_other_content && !has_same_key { Bond::Weak } else { Bond::Firm };
         }
 
-        // A new key is the right response to a rejection.
-        // Any name here is the mock's customer, which ties the calls together whatever their keys.
-        let explains_new_key = call.name.is_some() || (self.was_rejected() && self.awaits_retry());
-        match (is_identical, has_same_key) {
-            (true, _) if has_new_key && !explains_new_key => Bond::Weak,
-            (true, _) => Bond::Firm,
-            (false, true) => Bond::Key,
-            (false, false) => Bond::Guess,
+        if !is_identical {
+            return if has_same_key { Bond::Key } else { Bond::Guess };
         }
+
+        // An identical request under a new key may be a second order. But the mock's customer ties calls together
+        // whatever their keys, and a new key is the right way to retry after a rejection.
+        let is_named_by_customer = call.name.is_some();
+        let retries_rejection = self.was_rejected() && self.awaits_retry();
+        if has_new_key && !is_named_by_customer && !retries_rejection { Bond::Weak } else { Bond::Firm }
     }
 }
 
@@ -97,7 +117,7 @@ pub(super) enum Bond {
     Key,
     /// The same payload under a new idempotency key, or the same name with a changed payload and no shared key.
     Weak,
-    /// Only the mock's customer.
+    /// The same customer of the mock payment API, with a changed request and no shared key.
     Guess,
 }
 
@@ -105,6 +125,7 @@ pub(super) enum Bond {
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Call {
     pub task: usize,
+    /// Its idempotency key, or else the user's name for its task.
     pub key: Option<Fingerprint>,
     pub bond: Bond,
     /// Whether it carries the idempotency key of its task's first call.
@@ -121,24 +142,25 @@ pub(super) struct Call {
 pub(super) struct Tasks {
     pub all: Vec<Task>,
     pub calls: Vec<Call>,
-    /// Whether any call had neither a name nor a key, or joined a task by rule 3 or 4.
+    /// Whether the grouping rests on inference: some call has no name from the user, and does not carry both the key
+    /// and the payload of its task.
     pub is_inferred: bool,
     /// Whether the user has said that there are several tasks. They may then be identical, or for one customer, so only
     /// a key, the user's name or a failure joins calls.
     pub may_be_identical: bool,
     /// The number of tasks that are waiting for a retry.
-    awaiting_retry: usize,
-    index: HashMap<Fingerprint, usize>,
-    /// The first task that used each key, and whether another has used it since.
+    awaiting_retry_count: usize,
+    /// The index of a task, by the hash of the parts that one of the four rules compares.
+    task_by_hash: HashMap<Fingerprint, usize>,
     keys: HashMap<Fingerprint, KeyUse>,
 }
 
 #[derive(Debug)]
 struct KeyUse {
     first_task: usize,
+    /// Whether another task has used the key since.
     is_shared: bool,
-    /// Whether the last call that ended under it failed.
-    has_failed: bool,
+    has_last_call_failed: bool,
 }
 
 impl Tasks {
@@ -146,7 +168,8 @@ impl Tasks {
     pub(super) fn add_call(&mut self, identity: &Identity) -> usize {
         let index = self.find_or_reserve(identity);
         let key = identity.deduplication_key();
-        if index == self.all.len() {
+        let is_new_task = index == self.all.len();
+        if is_new_task {
             self.all.push(Task {
                 identity: *identity,
                 first_call: self.calls.len(),
@@ -156,8 +179,10 @@ impl Tasks {
                 calls_before_failure: None,
                 is_tested: false,
                 is_repeated_after_success: false,
-                follows_failure: self.awaiting_retry > 0,
-                follows_failure_under_key: key.and_then(|key| self.keys.get(&key)).is_some_and(|key| key.has_failed),
+                follows_failure: self.awaiting_retry_count > 0,
+                follows_failure_under_key: key
+                    .and_then(|key| self.keys.get(&key))
+                    .is_some_and(|key| key.has_last_call_failed),
             });
         }
 
@@ -167,12 +192,16 @@ impl Tasks {
         let is_linked = has_same_key || identity.is_named_by_user();
         task.is_repeated_after_success |= task.is_acknowledged() && !is_linked;
         let has_same_payload = identity.payload.stable == task.identity.payload.stable;
-        self.is_inferred |= !(identity.is_named_by_user() || (has_same_key && has_same_payload));
+        let is_task_certain = identity.is_named_by_user() || (has_same_key && has_same_payload);
+        self.is_inferred |= !is_task_certain;
 
         let is_changed = identity.essence() != task.identity.essence();
         if let Some(key) = key {
-            let usage =
-                self.keys.entry(key).or_insert(KeyUse { first_task: index, is_shared: false, has_failed: false });
+            let usage = self.keys.entry(key).or_insert(KeyUse {
+                first_task: index,
+                is_shared: false,
+                has_last_call_failed: false,
+            });
             usage.is_shared |= usage.first_task != index;
         }
         self.calls.push(Call {
@@ -190,10 +219,12 @@ impl Tasks {
 
     /// The index of a call's task under the four rules above. A new task gets the next free index.
     fn find_or_reserve(&mut self, identity: &Identity) -> usize {
-        let next = self.all.len();
+        let new_task = self.all.len();
         let Identity { caller, route, operation, key, name, payload, .. } = identity;
+
+        // Rule 1. A customer counts as a name only if that customer cannot have several tasks.
         if identity.is_named_by_user() || (name.is_some() && !self.may_be_identical) {
-            return *self.index.entry(Fingerprint::of(("name", caller, operation, name))).or_insert(next);
+            return *self.task_by_hash.entry(Fingerprint::of(("name", caller, operation, name))).or_insert(new_task);
         }
 
         let by_request = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
@@ -201,63 +232,74 @@ impl Tasks {
         let by_key = key.map(|key| Fingerprint::of(("key", caller, key, identity.essence())));
 
         let task = if let Some(entry) = by_request
-            && let Some(&task) = self.index.get(&entry)
+            && let Some(&task) = self.task_by_hash.get(&entry)
         {
+            // Rule 2.
             task
-        } else if let Some(&task) = self.index.get(&by_payload)
+        } else if let Some(&task) = self.task_by_hash.get(&by_payload)
             && (!self.may_be_identical || self.all[task].awaits_retry())
         {
+            // Rule 3. If tasks may be identical, only a failure shows that this call is a retry.
             task
         } else if let Some(entry) = by_key
-            && let Some(&task) = self.index.get(&entry)
+            && let Some(&task) = self.task_by_hash.get(&entry)
             && !self.all[task].is_acknowledged()
         {
+            // Rule 4.
             task
         } else {
-            next
+            new_task
         };
 
+        // Later calls can find the task by any of the three hashes.
         for entry in [by_request, Some(by_payload), by_key].into_iter().flatten() {
-            self.index.insert(entry, task);
+            self.task_by_hash.insert(entry, task);
         }
         task
     }
 
     /// Records how a call ended for its client. Only the first ending counts.
     pub(super) fn end_call(&mut self, call: usize, succeeded: bool) {
-        self.end(call, (!succeeded).then_some(Failure::Ambiguous));
+        self.end(call, if succeeded { Ending::Success } else { Ending::Failure(Failure::Ambiguous) });
     }
 
     /// Records that the client received a rejection.
     pub(super) fn reject_call(&mut self, call: usize) {
-        self.end(call, Some(Failure::Rejected));
+        self.end(call, Ending::Failure(Failure::Rejected));
     }
 
     /// Records that the client received a call's success after all.
     pub(super) fn acknowledge(&mut self, call: usize) {
         if !self.all[self.calls[call].task].is_acknowledged() {
+            // Reopen the call, because `end` ignores a second ending.
             self.calls[call].has_ended = false;
-            self.end(call, None);
+            self.end(call, Ending::Success);
         }
     }
 
-    /// `failure` is `None` for a success.
-    fn end(&mut self, call: usize, failure: Option<Failure>) {
+    fn end(&mut self, call: usize, ending: Ending) {
         let call_count = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
         if let Some(usage) = call.key.and_then(|key| self.keys.get_mut(&key)) {
-            usage.has_failed = failure.is_some();
+            usage.has_last_call_failed = ending != Ending::Success;
         }
 
         let task = &mut self.all[call.task];
-        self.awaiting_retry -= usize::from(task.awaits_retry());
-        task.successes += u32::from(failure.is_none());
-        if failure.is_some() {
-            task.failure = failure;
-            task.calls_before_failure = Some(call_count);
+        // Take the task out of the count while its state changes.
+        if task.awaits_retry() {
+            self.awaiting_retry_count -= 1;
         }
-        self.awaiting_retry += usize::from(task.awaits_retry());
+        match ending {
+            Ending::Success => task.successes += 1,
+            Ending::Failure(failure) => {
+                task.failure = Some(failure);
+                task.calls_before_failure = Some(call_count);
+            }
+        }
+        if task.awaits_retry() {
+            self.awaiting_retry_count += 1;
+        }
     }
 
     /// Whether a call that joined a task may be a different order.

@@ -28,17 +28,17 @@ impl<'a> Arguments<'a> {
     }
 
     /// Whether each word of `name` occurs in the name or the value of an argument.
-    pub(super) fn contain(&self, name: &str) -> bool {
-        let own = self.words.get_or_init(|| {
-            let mut own = HashSet::new();
+    pub(super) fn contain_words_of(&self, name: &str) -> bool {
+        let argument_words = self.words.get_or_init(|| {
+            let mut argument_words = HashSet::new();
             self.visit(&mut |part| match part {
-                Part::Text(text) => own.extend(words::split(text)),
-                Part::Number(number) => own.extend(words::split(&number.to_string())),
+                Part::Text(text) => argument_words.extend(words::split(text)),
+                Part::Number(number) => argument_words.extend(words::split(&number.to_string())),
             });
-            own
+            argument_words
         });
-        let name = words::split(name);
-        !name.is_empty() && name.iter().all(|word| own.contains(word))
+        let name_words = words::split(name);
+        !name_words.is_empty() && name_words.iter().all(|word| argument_words.contains(word))
     }
 
     /// Removes the phrases and compound names that `line` repeats from the arguments.
@@ -52,18 +52,20 @@ impl<'a> Arguments<'a> {
             }
             self.searched_bytes.set(searched_bytes + line.len() + 1);
             if echo.len() <= line.len() && *echo != response {
-                remove_words(&mut line, echo);
+                blank_out(&mut line, echo);
             }
         }
         line
     }
 
+    /// The texts that a response may repeat: each line and each quotation in the arguments, except single words.
     fn echoes(&self) -> &[&'a str] {
         self.echoes.get_or_init(|| {
             let mut echoes = Vec::new();
             self.visit(&mut |part| {
                 let Part::Text(text) = part else { return };
-                // A command line quotes its own arguments.
+                // The output of `git commit -m 'Fix connection reset'` repeats only the quotation. After splitting
+                // at the quotation marks, every second piece is a quotation.
                 let quotes = text.split(['\'', '"']).skip(1).step_by(2);
                 echoes.extend(text.lines().chain(quotes).map(str::trim).filter(|echo| is_compound(echo)));
             });
@@ -101,9 +103,9 @@ fn is_compound(text: &str) -> bool {
         || (text.contains(char::is_alphabetic) && (text.contains(['-', '_', '/', '.']) || is_camel_case()))
 }
 
-/// Replaces each occurrence of `echo` that does not start or end inside a word. Does not copy the line, because a
-/// long line can repeat thousands of echoes.
-fn remove_words(line: &mut String, echo: &str) {
+/// Replaces `echo` with `''`, except where it starts or ends inside a word. Does not copy the line, because a long
+/// line can repeat thousands of echoes.
+fn blank_out(line: &mut String, echo: &str) {
     let is_inside_word =
         |at: usize| line[..at].ends_with(char::is_alphanumeric) && line[at..].starts_with(char::is_alphanumeric);
     let occurrences: Vec<_> = (line.match_indices(echo))

@@ -1,37 +1,43 @@
-//! HTTP statuses, and the bodies with which a service answers a repeated request.
+//! Reads HTTP statuses, and the bodies with which a service answers a repeated request.
 
 use retryscope_core::model::json::plain;
 use serde_json::Value;
 
-use super::json::Content;
+use super::content::ContentReader;
 use super::phrases::{List, Matches};
 use super::{Kind, Reading, Rule, lines, rpc};
 
-pub(super) fn read(status: u16, body: Option<&Value>, content: Content<'_>) -> Reading {
+/// `body` is `None` if it could not be decoded.
+pub(super) fn read(status: u16, body: Option<&Value>, reader: ContentReader<'_>) -> Reading {
     match (status, body) {
         // 301 and 302 may lead to a login page.
         (301 | 302, _) | (200..=299, None) => Rule::Unreadable.into(),
-        (200..=299, Some(body)) => match read_body(body, content) {
-            reading if reading.kind.is_error() => reading,
-            _ if status == 202 => Rule::Accepted.into(),
-            // 201 says that the object exists, so "pending" is that object's state, and not the call's.
-            reading if status == 201 && reading.kind == Kind::Pending => Rule::UnfinishedObject.into(),
-            reading => reading,
-        },
+        (200..=299, Some(body)) => read_2xx(status, body, reader),
         // After 303 the client only fetches the result (RFC 9110, section 15.4.4).
         (303, _) => Rule::NoError.into(),
         // MCP 2026-07-28 sends every "invalid params" error under status 400, even one that a tool raised halfway.
-        (400, Some(body)) if body["error"]["code"] == rpc::INVALID_PARAMS => rpc::read(body, content),
+        (400, Some(body)) if body["error"]["code"] == rpc::INVALID_PARAMS => rpc::read(body, reader),
         // These statuses usually mean that another request is running, but this body says that the conflict is final.
         (409 | 423 | 425, Some(body)) if names_settled_conflict(&plain(body)) => Rule::RefusalStatus(status).into(),
         _ => read_error_status(status).into(),
     }
 }
 
-fn read_body(body: &Value, content: Content<'_>) -> Reading {
+/// A 2xx status does not prove a success, because the body may report an error.
+fn read_2xx(status: u16, body: &Value, reader: ContentReader<'_>) -> Reading {
     // JSON-RPC's own codes are negative. Other APIs put an HTTP status in the same place.
     let is_rpc_error = body["error"]["code"].as_i64().is_some_and(i64::is_negative);
-    if is_rpc_error { rpc::read(body, content) } else { content.read(body) }
+    let by_body = if is_rpc_error { rpc::read(body, reader) } else { reader.read(body) };
+    if by_body.kind.is_error() {
+        return by_body;
+    }
+
+    match status {
+        202 => Rule::Accepted.into(),
+        // 201 says that the object exists, so "pending" is that object's state, and not the call's.
+        201 if by_body.kind == Kind::Pending => Rule::UnfinishedObject.into(),
+        _ => by_body,
+    }
 }
 
 fn read_error_status(status: u16) -> Rule {
@@ -49,7 +55,8 @@ fn read_error_status(status: u16) -> Rule {
     }
 }
 
-/// An error status that a message or a JSON member names. It may be that of a later step.
+/// Reads an error status that a tool passes on, as in "Request failed with status code 404". Such a status proves no
+/// rejection, because an earlier request of the tool may have had an effect.
 pub(super) fn read_relayed_status(status: u16) -> Rule {
     match read_error_status(status) {
         Rule::RefusalStatus(_) | Rule::KeyInUse => Rule::RelayedStatus(status),
@@ -57,23 +64,25 @@ pub(super) fn read_relayed_status(status: u16) -> Rule {
     }
 }
 
+/// True for "order already exists", and false for "The key exists, try again later".
 fn names_settled_conflict(body: &str) -> bool {
-    let found = Matches::new(&lines::ends(body));
-    found.has(List::Settled) && !may_be_unfinished(&found)
+    let matches = Matches::new(&lines::without_long_middle(body));
+    matches.has(List::Settled) && !may_be_unfinished(&matches)
 }
 
-fn may_be_unfinished(found: &Matches) -> bool {
-    found.has(List::InProgress) || found.has(List::Unfinished)
+fn may_be_unfinished(matches: &Matches) -> bool {
+    matches.has(List::InProgress) || matches.has(List::Unfinished)
 }
 
 /// Whether the response to a repeated request says that the first has not finished.
 pub(crate) fn mentions_progress(body: &str) -> bool {
-    let found = Matches::new(&lines::ends(body));
-    found.has(List::InProgress) && !found.has(List::EitherState)
+    let matches = Matches::new(&lines::without_long_middle(body));
+    // "Already processed or in progress" names both states, and so says nothing.
+    matches.has(List::InProgress) && !matches.has(List::EitherState)
 }
 
 /// Whether the refusal of a repeated request says that the first has finished, and nothing to the contrary.
 pub(crate) fn reports_completion(body: &str) -> bool {
-    let found = Matches::new(&lines::ends(body));
-    found.has(List::Completed) && !may_be_unfinished(&found) && !found.words.iter().any(|word| word.text == "not")
+    let matches = Matches::new(&lines::without_long_middle(body));
+    matches.has(List::Completed) && !may_be_unfinished(&matches) && !matches.words.iter().any(|word| word.text == "not")
 }

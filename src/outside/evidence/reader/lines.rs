@@ -11,10 +11,10 @@ use super::arguments::Arguments;
 /// How much of each end of a long line is read, in bytes, unless the line reports an error.
 pub(super) const END_BYTES: usize = 500;
 
-/// The two lines that count, without names and without echoes of the call's arguments.
+/// The first and the last line of a message, without names and without the text that repeats the call's arguments.
 pub(super) struct Lines {
     pub(super) first: String,
-    /// Empty if there is only one.
+    /// Empty if the message has only one line.
     pub(super) last: String,
     /// Whether the middle of a line was left out.
     pub(super) is_cut: bool,
@@ -30,23 +30,24 @@ impl Lines {
         if label.eq_ignore_ascii_case("error") {
             first = format!("{label}: {}", lines.next().unwrap_or_default()).into();
         }
-        let last = lines.rfind(|line| !only_closes(line)).unwrap_or_default();
-        let clean = |line: &str| without_names(&arguments.remove_echoes(cut(line, end_bytes).into_owned(), text));
+        let last = lines.rfind(|line| !only_closes_brackets(line)).unwrap_or_default();
+
+        let clean = |line: &str| without_names(&arguments.remove_echoes(keep_ends(line, end_bytes).into_owned(), text));
         Self { first: clean(&first), last: clean(last), is_cut: first.len().max(last.len()) > 2 * end_bytes }
     }
 }
 
 /// Whether a line only closes brackets, and so belongs to the line before it.
-pub(super) fn only_closes(line: &str) -> bool {
+pub(super) fn only_closes_brackets(line: &str) -> bool {
     line.trim_matches([')', ']', '}', '>']).is_empty()
 }
 
-/// The start and the end of a long text.
-pub(super) fn ends(text: &str) -> Cow<'_, str> {
-    cut(text, END_BYTES)
+/// Keeps at most about [`END_BYTES`] at each end of a text.
+pub(super) fn without_long_middle(text: &str) -> Cow<'_, str> {
+    keep_ends(text, END_BYTES)
 }
 
-fn cut(text: &str, end_bytes: usize) -> Cow<'_, str> {
+fn keep_ends(text: &str, end_bytes: usize) -> Cow<'_, str> {
     if text.len() <= 2 * end_bytes {
         return text.into();
     }
@@ -56,31 +57,39 @@ fn cut(text: &str, end_bytes: usize) -> Cow<'_, str> {
 
 /// Removes paths, addresses, options and the names of tests and settings, which may contain any word.
 pub(super) fn without_names(line: &str) -> String {
-    let keep = |token: &'_ str| -> String {
-        let bare = token.trim_matches(|letter: char| "\"'`()[]{}<>,.:;".contains(letter));
-        if bare.starts_with("HTTP/") {
-            // `HTTP/1.1` looks like a path, but shows that the next number is a status.
-            "HTTP".to_owned()
-        } else if is_path(bare) || bare.starts_with("--") || bare.contains("test_") {
-            token.replacen(bare, "_", 1)
-        } else {
-            // `timeout=30` is a setting, and reports no timeout.
-            token.replace("timeout=", "")
-        }
-    };
-    line.split_whitespace().map(keep).collect::<Vec<_>>().join(" ")
+    line.split_whitespace().map(without_name).collect::<Vec<_>>().join(" ")
 }
 
-/// One slash between two words, as in `502/timeout`, may mean "or".
-fn is_path(token: &str) -> bool {
-    let extension = token.split(':').next().and_then(|file| file.rsplit_once('.')).map(|(_, extension)| extension);
-    let is_file = extension.is_some_and(|end| end.len() <= 4 && end.bytes().all(|byte| byte.is_ascii_lowercase()));
-    let has_directories = match token.split_once('/') {
-        Some((before, after)) => before.is_empty() || after.contains(['/', '.', '-', '_']),
-        None => false,
-    };
-    // Compact JSON is one token, and its other members still count.
-    is_file || ((has_directories || token.contains(['\\', '@'])) && !token.contains("\":"))
+fn without_name(token: &str) -> String {
+    let bare = token.trim_matches(|letter: char| "\"'`()[]{}<>,.:;".contains(letter));
+    if bare.starts_with("HTTP/") {
+        // `HTTP/1.1` looks like a path, but shows that the next number is a status.
+        "HTTP".to_owned()
+    } else if is_file_name(bare) || is_path_or_address(bare) || bare.starts_with("--") || bare.contains("test_") {
+        token.replacen(bare, "_", 1)
+    } else {
+        // `timeout=30` is a setting, and reports no timeout.
+        token.replace("timeout=", "")
+    }
+}
+
+/// True for `timeout.py` and `timeout.py:12`, and false for `asyncio.TimeoutError`.
+fn is_file_name(token: &str) -> bool {
+    let without_position = token.split(':').next().unwrap_or_default();
+    let Some((_, extension)) = without_position.rsplit_once('.') else { return false };
+    extension.len() <= 4 && extension.bytes().all(|byte| byte.is_ascii_lowercase())
+}
+
+fn is_path_or_address(token: &str) -> bool {
+    // One slash between two plain words, as in `502/timeout`, may mean "or".
+    let has_directories =
+        token.split_once('/').is_some_and(|(before, after)| before.is_empty() || after.contains(['/', '.', '-', '_']));
+    // `{"url":"/v1/pay","code":"ECONNRESET"}` is one token, and its code must not be removed with its path.
+    (has_directories || token.contains(['\\', '@'])) && !is_compact_json(token)
+}
+
+fn is_compact_json(token: &str) -> bool {
+    token.contains("\":")
 }
 
 /// The quotations that [`without_quotes`] removes.
@@ -97,31 +106,39 @@ pub(super) enum Quotes<'a> {
 /// Replaces the selected quotations with `_`, and drops the quotation marks of the others. The name of a JSON member
 /// always stays.
 pub(super) fn without_quotes(line: &str, selected: Quotes<'_>) -> String {
-    let mut is_in_object = false;
+    let mut has_json_started = false;
     let mut kept = String::new();
-    let mut rest = line;
-    while let Some(start) = rest.find(['"', '\'', '`']) {
-        let (before, quoted) = rest.split_at(start);
+    let mut unread = line;
+    while let Some(start) = unread.find(['"', '\'', '`']) {
+        let (before, quoted) = unread.split_at(start);
         let (mark, after_mark) = quoted.split_at(1);
         kept.push_str(before);
-        is_in_object |= before.contains('{');
+        has_json_started |= before.contains('{');
+
         // An apostrophe, or a mark that nothing closes, starts no quotation.
         let is_apostrophe = mark == "'" && kept.ends_with(char::is_alphanumeric);
-        let Some((quote, after)) = (if is_apostrophe { None } else { after_mark.split_once(mark) }) else {
+        let closed_quotation = if is_apostrophe { None } else { after_mark.split_once(mark) };
+        let Some((quotation, after)) = closed_quotation else {
             kept.push_str(mark);
-            rest = after_mark;
+            unread = after_mark;
             continue;
         };
+
         let is_member_name = after.starts_with(':') && before.trim_end().ends_with(['{', ',']);
-        let is_member_value = is_in_object && before.trim_end().ends_with(':');
+        let is_member_value = has_json_started && before.trim_end().ends_with(':');
         let is_removed = match selected {
-            _ if is_member_name => false,
-            Quotes::All => true,
-            Quotes::Names(is_selected) => !is_member_value && !quote.contains(' ') && is_selected(quote),
+            Quotes::All => !is_member_name,
+            Quotes::Names(is_selected) => {
+                !is_member_name && !is_member_value && !quotation.contains(' ') && is_selected(quotation)
+            }
         };
-        is_in_object |= !is_removed && quote.contains('{');
-        kept.push_str(if is_removed { "_" } else { quote });
-        rest = after;
+        if is_removed {
+            kept.push('_');
+        } else {
+            kept.push_str(quotation);
+            has_json_started |= quotation.contains('{');
+        }
+        unread = after;
     }
-    kept + rest
+    kept + unread
 }

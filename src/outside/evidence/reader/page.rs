@@ -1,12 +1,12 @@
 //! HTML pages, such as a gateway's error page. Only the title and the first heading say what happened.
 
 use super::arguments::Arguments;
-use super::lines::ends;
+use super::lines::without_long_middle;
 use super::phrases::{self, List, Matches};
-use super::{Kind, Rule, error};
+use super::{Rule, error};
 
 /// Whether the whole text is a page.
-pub(super) fn is_page(text: &str) -> bool {
+pub(super) fn is_html(text: &str) -> bool {
     text.get(..5).is_some_and(|start| start.eq_ignore_ascii_case("<!doc") || start.eq_ignore_ascii_case("<html"))
 }
 
@@ -17,11 +17,11 @@ pub(super) fn headlines(text: &str) -> Vec<String> {
     [element_text(text, is_title), element_text(text, is_heading)].into_iter().flatten().collect()
 }
 
-/// The 5xx status of a page that an error quotes. A page from the call's own arguments is only an echo.
+/// The 5xx status of a page that an error quotes. A headline from the call's own arguments does not count.
 pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rule> {
     for headline in headlines(error) {
         if let Some(rule) = read_headline(&headline)
-            && !arguments.contain(&headline)
+            && !arguments.contain_words_of(&headline)
         {
             return Some(rule);
         }
@@ -31,26 +31,36 @@ pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rul
 
 /// Reads "502 Bad Gateway", "shop.test | 524: A timeout occurred" or "Service Unavailable", but not "Top 500 songs".
 fn read_headline(headline: &str) -> Option<Rule> {
-    let found = Matches::new(&headline.replace(['|', '-'], ":"));
-    let status = found.words.iter().filter_map(|word| phrases::error_status(&word.text)).find(|status| *status >= 500);
-    match error::read_named(&Matches::new(headline)) {
-        Some(Rule::ServerError(named)) => Some(Rule::ServerError(status.unwrap_or(named))),
-        Some(rule) if rule.kind() == Kind::AmbiguousError => status.map(Rule::ServerError),
-        _ if found.has(List::StatusNumber) => status.map(Rule::ServerError),
-        _ => None,
+    // In a title, `|` and `-` separate clauses, as a colon does.
+    let matches = Matches::new(&headline.replace(['|', '-'], ":"));
+    let number =
+        matches.words.iter().filter_map(|word| phrases::error_status(&word.text)).find(|number| *number >= 500);
+    let failure = error::explicit_failure(&Matches::new(headline));
+
+    // A reason phrase such as "Service Unavailable" is enough, even without a number.
+    if let Some(Rule::ServerError(status)) = failure {
+        return Some(Rule::ServerError(number.unwrap_or(status)));
     }
+    // Otherwise the number needs words about a lost outcome, or the place of a status, as in "503 Back soon".
+    let is_status = failure.is_some_and(Rule::is_ambiguous) || matches.has(List::StatusNumber);
+    if is_status { number.map(Rule::ServerError) } else { None }
 }
 
 /// The text of the first element whose name `is_wanted` selects, without the tags inside it.
-fn element_text(text: &str, is_wanted: impl Fn(&str) -> bool) -> Option<String> {
-    fn name(tag: &str) -> &str {
-        tag.split(|letter: char| letter == '>' || letter.is_whitespace()).next().unwrap_or_default()
-    }
-    // Each piece is a tag and the text after it.
-    let mut pieces = text.split('<').skip(1).skip_while(|piece| !is_wanted(name(piece))).peekable();
-    pieces.peek()?;
-    let inside = pieces.take_while(|piece| !name(piece).strip_prefix('/').is_some_and(&is_wanted));
-    let words: Vec<_> =
-        inside.filter_map(|piece| piece.split_once('>')).flat_map(|(_, text)| text.split_whitespace()).collect();
-    Some(ends(&words.join(" ")).into_owned())
+fn element_text(html: &str, is_wanted: impl Fn(&str) -> bool) -> Option<String> {
+    // Each piece is a tag and the text after it: `<h1>Bad <b>news` has the pieces `h1>Bad ` and `b>news`.
+    let mut pieces = html.split('<').skip(1);
+    let opening_piece = pieces.find(|piece| is_wanted(tag_name(piece)))?;
+    let until_closing_tag = pieces.take_while(|piece| !tag_name(piece).strip_prefix('/').is_some_and(&is_wanted));
+
+    let words: Vec<_> = std::iter::once(opening_piece)
+        .chain(until_closing_tag)
+        .filter_map(|piece| piece.split_once('>'))
+        .flat_map(|(_tag, text)| text.split_whitespace())
+        .collect();
+    Some(without_long_middle(&words.join(" ")).into_owned())
+}
+
+fn tag_name(piece: &str) -> &str {
+    piece.split(|letter: char| letter == '>' || letter.is_whitespace()).next().unwrap_or_default()
 }

@@ -1,7 +1,18 @@
-//! Finds the phrases of `assets/phrases.txt` in a text. That file describes their syntax.
+//! Finds the phrases of `assets/phrases.txt` in a text.
 //!
 //! A text is split into *clauses* at its punctuation, and then into lower-case words. A *phrase* is a sequence of
 //! patterns for such words, and belongs to one [`List`]. Positions are indices of words, not of bytes.
+//!
+//! | In a phrase | Matches |
+//! |---|---|
+//! | `^` and `$` | The start and the end of a clause |
+//! | `$$` | The end of the text |
+//! | `*` | Any letters at the start or the end of a word |
+//! | `..` | Up to four more words of the same clause |
+//! | `4xx`, `5xx` | An HTTP status of that class |
+//!
+//! For example, the section `[server-error]` has the phrase `service .. unavailable`. So
+//! `Matches::new("The service is unavailable").has(List::ServerError)` is true.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
@@ -16,10 +27,11 @@ const DATA: &str = include_str!("../../assets/phrases.txt");
 const GAP_MAX: usize = 4;
 const CLAUSE_ENDS: [char; 13] = [':', ';', ',', '.', '!', '?', '(', ')', '[', ']', '{', '}', '\n'];
 
-/// A section of the data file.
+/// A section of the data file, which explains it and has an example for each phrase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString)]
 #[strum(serialize_all = "kebab-case")]
 pub(super) enum List {
+    // Ambiguous errors.
     Timeout,
     BareTimeout,
     TimeoutWord,
@@ -37,16 +49,24 @@ pub(super) enum List {
     UnknownOutcome,
     Uncertainty,
     InvalidOutput,
+
+    // Wrappers that hide the cause of an error.
     BareWrapper,
     BodyWrapper,
+
+    // Words that only resemble a failure, such as "timeout set", "line 502" and "no error".
     Setting,
     Position,
     Denial,
+
+    // Texts without an error flag.
     ErrorOpening,
     Confirmation,
     Negation,
     Running,
     RunningProcess,
+
+    // Ordinary errors and rejections.
     ConnectTimeout,
     NotConnected,
     RateLimit,
@@ -58,11 +78,15 @@ pub(super) enum List {
     OwnStep,
     Sequence,
     NotRun,
+
+    // Responses to a repeated request.
     InProgress,
     EitherState,
     Unfinished,
     Completed,
     Settled,
+
+    // The names and values of JSON members.
     ErrorMember,
     FailureFlag,
     RunningFlag,
@@ -75,14 +99,89 @@ pub(super) enum List {
     MessageMember,
 }
 
+/// A text, and the phrases in it.
+#[derive(Debug)]
+pub(super) struct Matches {
+    pub(super) words: Vec<Word>,
+    /// The list and the word positions of each phrase, in the order of the text.
+    occurrences: Vec<(List, Range<usize>)>,
+}
+
+impl Matches {
+    pub(super) fn new(text: &str) -> Self {
+        let words = split(text);
+        let mut occurrences = Vec::new();
+        for (start, word) in words.iter().enumerate() {
+            let candidates = INDEX.by_first_word.get(word.text.as_str()).into_iter().flatten().chain(&INDEX.others);
+            occurrences.extend(candidates.filter_map(|phrase| Some((phrase.list, phrase.find_at(&words, start)?))));
+        }
+
+        let mut matches = Self { words, occurrences };
+        // The more specific phrase wins. "No error" is no error, "connect timeout" is no timeout of the request, and
+        // "line 502" is no status.
+        matches.remove_overlaps(
+            List::Denial,
+            &[List::Timeout, List::BareTimeout, List::TimeoutWord, List::ErrorOpening, List::FailedState],
+        );
+        matches.remove_overlaps(List::ConnectTimeout, &[List::Timeout, List::BareTimeout, List::TimeoutWord]);
+        matches.remove_overlaps(List::Position, &[List::StatusNumber]);
+        matches
+    }
+
+    /// Drops the phrases of the `weaker` lists that share a word with a phrase of the `stronger` list.
+    pub(super) fn remove_overlaps(&mut self, stronger: List, weaker: &[List]) {
+        if self.has(stronger) {
+            let taken: HashSet<usize> = self.ranges(stronger).flatten().collect();
+            self.occurrences
+                .retain(|(list, at)| !weaker.contains(list) || !at.clone().any(|word| taken.contains(&word)));
+        }
+    }
+
+    pub(super) fn has(&self, list: List) -> bool {
+        self.ranges(list).next().is_some()
+    }
+
+    /// The word positions of each phrase of a list.
+    pub(super) fn ranges(&self, list: List) -> impl Iterator<Item = Range<usize>> {
+        self.occurrences.iter().filter(move |(its_list, _)| *its_list == list).map(|(_, at)| at.clone())
+    }
+
+    /// The clause in which each phrase of a list starts.
+    pub(super) fn clauses(&self, list: List) -> impl Iterator<Item = usize> {
+        self.ranges(list).map(|at| self.words[at.start].clause)
+    }
+
+    /// Whether one clause has a phrase of each list.
+    pub(super) fn share_clause(&self, first: List, second: List) -> bool {
+        let clauses: HashSet<usize> = self.clauses(first).collect();
+        self.clauses(second).any(|clause| clauses.contains(&clause))
+    }
+
+    pub(super) fn starts_clause(&self, word: usize) -> bool {
+        is_clause_boundary(&self.words, word)
+    }
+
+    /// The HTTP error statuses that the text names.
+    pub(super) fn statuses(&self) -> impl Iterator<Item = u16> {
+        self.ranges(List::Status).filter_map(|at| self.words[at].iter().find_map(|word| error_status(&word.text)))
+    }
+}
+
 /// A line of the data file.
 #[derive(Debug)]
 pub(super) struct Phrase {
     pub(super) list: List,
     patterns: Vec<&'static str>,
     opens_clause: bool,
-    closes_clause: bool,
-    closes_text: bool,
+    end: PhraseEnd,
+}
+
+/// Where a match of a phrase must end.
+#[derive(Clone, Copy, Debug)]
+enum PhraseEnd {
+    Anywhere,
+    EndOfClause,
+    EndOfText,
 }
 
 /// Each phrase with its example.
@@ -94,15 +193,7 @@ pub(super) fn entries() -> impl Iterator<Item = (Phrase, &'static str)> {
             return None;
         }
         let (phrase, example) = line.split_once(" | ").expect("each phrase has an example");
-        let phrase = phrase.trim();
-        let phrase = Phrase {
-            list: list.expect("each phrase is in a section"),
-            patterns: phrase.trim_matches(['^', '$']).split(' ').collect(),
-            opens_clause: phrase.starts_with('^'),
-            closes_clause: phrase.ends_with('$'),
-            closes_text: phrase.ends_with("$$"),
-        };
-        Some((phrase, example))
+        Some((Phrase::parse(list.expect("each phrase is in a section"), phrase.trim()), example))
     })
 }
 
@@ -136,34 +227,49 @@ pub(super) fn split(text: &str) -> Vec<Word> {
 }
 
 impl Phrase {
+    fn parse(list: List, text: &'static str) -> Self {
+        let end = if text.ends_with("$$") {
+            PhraseEnd::EndOfText
+        } else if text.ends_with('$') {
+            PhraseEnd::EndOfClause
+        } else {
+            PhraseEnd::Anywhere
+        };
+        let patterns = text.trim_matches(['^', '$']).split(' ').collect();
+        Self { list, patterns, opens_clause: text.starts_with('^'), end }
+    }
+
     /// The words of the shortest match that begins at `start`.
     pub(super) fn find_at(&self, words: &[Word], start: usize) -> Option<Range<usize>> {
-        if self.opens_clause && !is_boundary(words, start) {
+        if self.opens_clause && !is_clause_boundary(words, start) {
             return None;
         }
-        let end = self.end(&self.patterns, words, start)?;
+        let end = self.match_end(&self.patterns, words, start)?;
         Some(start..end)
     }
 
     /// Matches the remaining `patterns` from the word `at` on, and returns the position after the match.
-    fn end(&self, patterns: &[&str], words: &[Word], at: usize) -> Option<usize> {
+    fn match_end(&self, patterns: &[&str], words: &[Word], at: usize) -> Option<usize> {
         let Some((&pattern, rest)) = patterns.split_first() else {
-            let may_end_here =
-                if self.closes_text { at == words.len() } else { !self.closes_clause || is_boundary(words, at) };
+            let may_end_here = match self.end {
+                PhraseEnd::Anywhere => true,
+                PhraseEnd::EndOfClause => is_clause_boundary(words, at),
+                PhraseEnd::EndOfText => at == words.len(),
+            };
             return may_end_here.then_some(at);
         };
 
         // A gap skips as few words as it can, and stays within its clause.
         if pattern == ".." {
-            let mut starts = (at..=at + GAP_MAX).take_while(|next| !is_boundary(words, *next));
-            return starts.find_map(|next| self.end(rest, words, next));
+            let mut starts = (at..=at + GAP_MAX).take_while(|next| !is_clause_boundary(words, *next));
+            return starts.find_map(|next| self.match_end(rest, words, next));
         }
-        if fits(pattern, &words.get(at)?.text) { self.end(rest, words, at + 1) } else { None }
+        if fits(pattern, &words.get(at)?.text) { self.match_end(rest, words, at + 1) } else { None }
     }
 }
 
 /// Whether a clause starts or ends before this word.
-fn is_boundary(words: &[Word], at: usize) -> bool {
+fn is_clause_boundary(words: &[Word], at: usize) -> bool {
     at == 0 || words.get(at).is_none_or(|word| word.clause != words[at - 1].clause)
 }
 
@@ -176,71 +282,7 @@ fn fits(pattern: &str, word: &str) -> bool {
     }
 }
 
-/// No HTTP status is above 530, but SMTP's refusals are.
+/// Parses an HTTP error status. The range ends at 530, so that an SMTP refusal such as 550 does not count.
 pub(super) fn error_status(word: &str) -> Option<u16> {
     word.parse().ok().filter(|status| (400..=530).contains(status))
-}
-
-/// A text, and the phrases in it.
-#[derive(Debug)]
-pub(super) struct Matches {
-    pub(super) words: Vec<Word>,
-    /// In the order of the text.
-    found: Vec<(List, Range<usize>)>,
-}
-
-impl Matches {
-    pub(super) fn new(text: &str) -> Self {
-        let words = split(text);
-        let mut found = Vec::new();
-        for (start, word) in words.iter().enumerate() {
-            let candidates = INDEX.by_first_word.get(word.text.as_str()).into_iter().flatten().chain(&INDEX.others);
-            found.extend(candidates.filter_map(|phrase| Some((phrase.list, phrase.find_at(&words, start)?))));
-        }
-
-        let mut matches = Self { words, found };
-        let [timeout, bare, word] = [List::Timeout, List::BareTimeout, List::TimeoutWord];
-        // The more specific phrase wins: a timeout while connecting must not also count as a timeout of the request.
-        matches.remove_overlaps(List::Denial, &[timeout, bare, word, List::ErrorOpening, List::FailedState]);
-        matches.remove_overlaps(List::ConnectTimeout, &[timeout, bare, word]);
-        matches.remove_overlaps(List::Position, &[List::StatusNumber]);
-        matches
-    }
-
-    /// Drops the phrases of `weaker` that share a word with a phrase of `list`.
-    pub(super) fn remove_overlaps(&mut self, list: List, weaker: &[List]) {
-        if self.has(list) {
-            let taken: HashSet<usize> = self.all(list).flatten().collect();
-            self.found.retain(|(list, at)| !weaker.contains(list) || !at.clone().any(|word| taken.contains(&word)));
-        }
-    }
-
-    pub(super) fn has(&self, list: List) -> bool {
-        self.all(list).next().is_some()
-    }
-
-    /// The words of each phrase of a list.
-    pub(super) fn all(&self, list: List) -> impl Iterator<Item = Range<usize>> {
-        self.found.iter().filter(move |(found, _)| *found == list).map(|(_, at)| at.clone())
-    }
-
-    /// The clause in which each phrase of a list starts.
-    pub(super) fn clauses(&self, list: List) -> impl Iterator<Item = usize> {
-        self.all(list).map(|at| self.words[at.start].clause)
-    }
-
-    /// Whether one clause has a phrase of each list.
-    pub(super) fn share_clause(&self, first: List, second: List) -> bool {
-        let clauses: HashSet<usize> = self.clauses(first).collect();
-        self.clauses(second).any(|clause| clauses.contains(&clause))
-    }
-
-    pub(super) fn starts_clause(&self, word: usize) -> bool {
-        is_boundary(&self.words, word)
-    }
-
-    /// The HTTP error statuses that the text names.
-    pub(super) fn statuses(&self) -> impl Iterator<Item = u16> {
-        self.all(List::Status).filter_map(|at| self.words[at].iter().find_map(|word| error_status(&word.text)))
-    }
 }

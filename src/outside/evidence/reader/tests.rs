@@ -1,99 +1,120 @@
+//! Each `read_*` helper puts a text into one form of response, and returns the rule by which it is read.
+
 mod doubts;
 mod limits;
 mod wrapped;
 
 use serde_json::json;
 
+use self::ErrorFlag::{Flagged, Unflagged};
 use super::phrases::{self, List};
 use super::*;
 
 const PAY: Call<'static> = Call { tool: Some("pay"), arguments: None };
 
-fn tool_result(text: &str, is_error: bool) -> Value {
-    json!({ "result": { "content": [{ "type": "text", "text": text }], "isError": is_error } })
+/// Whether the protocol or the log marks a result as an error, as MCP's `isError` does.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ErrorFlag {
+    Flagged,
+    Unflagged,
 }
 
-fn flagged(text: &str) -> Rule {
-    read(Input::Rpc(&tool_result(text, true)), PAY).rule
+fn tool_result(text: &str, flag: ErrorFlag) -> Value {
+    json!({ "result": { "content": [{ "type": "text", "text": text }], "isError": flag == Flagged } })
 }
 
-fn unflagged(text: &str) -> Rule {
-    read(Input::Rpc(&tool_result(text, false)), PAY).rule
+fn read_flagged(text: &str) -> Rule {
+    read(Input::Rpc(&tool_result(text, Flagged)), PAY).rule
 }
 
-fn logged(text: &str, is_error: bool) -> Rule {
-    read(Input::Logged { text, is_error }, PAY).rule
+fn read_unflagged(text: &str) -> Rule {
+    read(Input::Rpc(&tool_result(text, Unflagged)), PAY).rule
 }
 
-fn rpc_error(code: i64, message: &str) -> Rule {
+fn read_logged(text: &str, flag: ErrorFlag) -> Rule {
+    read(Input::Logged { text, is_error: flag == Flagged }, PAY).rule
+}
+
+fn read_rpc_error(code: i64, message: &str) -> Rule {
     read(Input::Rpc(&json!({ "error": { "code": code, "message": message } })), PAY).rule
 }
 
-fn http(status: u16, body: &str) -> Rule {
+fn read_http(status: u16, body: &str) -> Rule {
     let body = serde_json::from_str(body).unwrap_or_else(|_| body.into());
     read(Input::Http { status, body: Some(&body) }, Call::default()).rule
 }
 
-/// Whether an example is read as its list promises.
+/// Whether an example from `assets/phrases.txt` is read as the name of its section promises.
 fn is_read_as(list: List, example: &str) -> bool {
-    let always = |rule| flagged(example) == rule && unflagged(example) == rule;
+    let with_or_without_flag = |rule| read_flagged(example) == rule && read_unflagged(example) == rule;
     match list {
-        List::Timeout | List::BareTimeout => always(Rule::Timeout),
-        List::Wait | List::TimeoutWord => flagged(example) == Rule::Timeout,
-        List::Disconnect => always(Rule::Disconnect),
-        List::Aborted => flagged(example) == Rule::Aborted,
-        List::Network | List::Channel | List::Break => flagged(example) == Rule::Disconnect,
-        List::Status => matches!(unflagged(example), Rule::RelayedStatus(_) | Rule::ServerError(_)),
-        List::StatusNumber => matches!(flagged(example), Rule::ServerError(_)),
-        List::ServerError => always(Rule::ServerError(500)),
-        List::GatewayTimeout => always(Rule::ServerError(504)),
-        List::Killed => always(Rule::Killed),
-        List::UnknownOutcome => always(Rule::UnknownOutcome),
-        List::Uncertainty => flagged(example) == Rule::UnknownOutcome,
-        List::UnknownState => unflagged(example).kind() == Kind::AmbiguousError,
-        List::InvalidOutput => flagged(example) == Rule::InvalidOutput,
-        List::BareWrapper | List::BodyWrapper => flagged(example) == Rule::HiddenCause,
-        List::ErrorDetail => unflagged(example) == Rule::Timeout,
-        List::Input | List::Position => flagged(example).kind() == Kind::OrdinaryError,
-        List::Denial | List::Setting => unflagged(example).kind() == Kind::Success,
-        List::ErrorOpening => unflagged(example).kind() == Kind::OrdinaryError,
-        List::Confirmation => unflagged(example) == Rule::Confirmed,
-        List::Negation => flagged(example) < Rule::PartialFailure,
-        List::Running | List::RunningProcess | List::RunningFlag => unflagged(example) == Rule::StillRunning,
-        List::ConnectTimeout | List::NotConnected | List::OwnStep => flagged(example) == Rule::RelayedNotSent,
-        List::RateLimit => flagged(example) == Rule::RateLimit,
-        List::NotStarted => flagged(example) == Rule::NotStarted,
-        List::Refusal | List::Attempt | List::Sequence => flagged(example) == Rule::WordedRefusal,
-        List::LateFailure => flagged(example) == Rule::OtherError,
-        List::NotRun => logged(example, true) == Rule::NotRun && flagged(example).kind() == Kind::OrdinaryError,
+        List::Timeout | List::BareTimeout => with_or_without_flag(Rule::Timeout),
+        List::Wait | List::TimeoutWord => read_flagged(example) == Rule::Timeout,
+        List::Disconnect => with_or_without_flag(Rule::Disconnect),
+        List::Aborted => read_flagged(example) == Rule::Aborted,
+        List::Network | List::Channel | List::Break => read_flagged(example) == Rule::Disconnect,
+        List::Status => matches!(read_unflagged(example), Rule::RelayedStatus(_) | Rule::ServerError(_)),
+        List::StatusNumber => matches!(read_flagged(example), Rule::ServerError(_)),
+        List::ServerError => with_or_without_flag(Rule::ServerError(500)),
+        List::GatewayTimeout => with_or_without_flag(Rule::ServerError(504)),
+        List::Killed => with_or_without_flag(Rule::Killed),
+        List::UnknownOutcome => with_or_without_flag(Rule::UnknownOutcome),
+        List::Uncertainty => read_flagged(example) == Rule::UnknownOutcome,
+        List::UnknownState => read_unflagged(example).kind() == Kind::AmbiguousError,
+        List::InvalidOutput => read_flagged(example) == Rule::InvalidOutput,
+        List::BareWrapper | List::BodyWrapper => read_flagged(example) == Rule::HiddenCause,
+        List::ErrorDetail => read_unflagged(example) == Rule::Timeout,
+        List::Input | List::Position => read_flagged(example).kind() == Kind::OrdinaryError,
+        List::Denial | List::Setting => read_unflagged(example).kind() == Kind::Success,
+        List::ErrorOpening => read_unflagged(example).kind() == Kind::OrdinaryError,
+        List::Confirmation => read_unflagged(example) == Rule::Confirmed,
+        List::Negation => read_flagged(example) < Rule::PartialFailure,
+        List::Running | List::RunningProcess | List::RunningFlag => read_unflagged(example) == Rule::StillRunning,
+        List::ConnectTimeout | List::NotConnected | List::OwnStep => read_flagged(example) == Rule::RelayedNotSent,
+        List::RateLimit => read_flagged(example) == Rule::RateLimit,
+        List::NotStarted => read_flagged(example) == Rule::NotStarted,
+        List::Refusal | List::Attempt | List::Sequence => read_flagged(example) == Rule::WordedRefusal,
+        List::LateFailure => read_flagged(example) == Rule::OtherError,
+        List::NotRun => {
+            read_logged(example, Flagged) == Rule::NotRun && read_flagged(example).kind() == Kind::OrdinaryError
+        }
         List::InProgress => mentions_progress(example),
         List::EitherState => !mentions_progress(example),
-        List::Unfinished => http(409, example) == Rule::KeyInUse && !reports_completion(example),
+        List::Unfinished => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
         List::Completed => reports_completion(example),
-        List::Settled => http(409, example) == Rule::RefusalStatus(409),
+        List::Settled => read_http(409, example) == Rule::RefusalStatus(409),
         List::ErrorMember
         | List::FailureFlag
         | List::SuccessFlag
         | List::ExitCodeMember
         | List::StatusMember
         | List::FailedState
-        | List::MessageMember => unflagged(example).kind().is_error() && http(200, example) == unflagged(example),
+        | List::MessageMember => {
+            read_unflagged(example).kind().is_error() && read_http(200, example) == read_unflagged(example)
+        }
     }
+}
+
+fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
+    // The reader matches each name and string of JSON by itself. Colons make each of them a clause here.
+    let words = phrases::split(&text.replace('"', ":"));
+    (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
 }
 
 #[test]
 fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
-    let is_wrong = |(phrase, example): &(phrases::Phrase, &str)| {
-        let occurs_in = |text: &str| {
-            let words = phrases::split(&text.replace('"', ":"));
-            (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
-        };
-        !(occurs_in(example) || occurs_in(&lines::without_names(example))) || !is_read_as(phrase.list, example)
-    };
-    let describe = |(phrase, example): (phrases::Phrase, &str)| {
-        format!("{:?}: {example}: {:?}, {:?}", phrase.list, flagged(example), unflagged(example))
-    };
-    let wrong: Vec<_> = phrases::entries().filter(is_wrong).map(describe).collect();
+    let mut wrong = Vec::new();
+    for (phrase, example) in phrases::entries() {
+        let occurs = occurs_in(&phrase, example) || occurs_in(&phrase, &lines::without_names(example));
+        if !occurs || !is_read_as(phrase.list, example) {
+            wrong.push(format!(
+                "{:?}: {example}: {:?}, {:?}",
+                phrase.list,
+                read_flagged(example),
+                read_unflagged(example)
+            ));
+        }
+    }
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
@@ -119,7 +140,7 @@ fn a_status_is_a_rejection_only_if_it_is_defined_as_one() {
         (503, "invalid", Rule::ServerError(503)),
         (102, "", Rule::OtherError),
     ] {
-        assert_eq!(http(status, body), expected, "{status} {body}");
+        assert_eq!(read_http(status, body), expected, "{status} {body}");
     }
 }
 
@@ -134,7 +155,7 @@ fn the_input_errors_of_both_sdks_are_rejections() {
         "Input validation error: 'timeout of' is not a number",
         "Unknown tool: pay",
     ] {
-        for rule in [flagged(message), rpc_error(INVALID_PARAMS, message), logged(message, true)] {
+        for rule in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message), read_logged(message, Flagged)] {
             assert_eq!(rule, Rule::InvalidRequest, "{message}");
         }
     }
@@ -154,7 +175,7 @@ fn no_error_that_can_follow_the_tool_is_a_rejection() {
         "Request failed with status code 404",
         r#"{"error":{"code":-32601,"message":"Unknown tool: pay"}}"#,
     ] {
-        for rule in [flagged(message), rpc_error(INVALID_PARAMS, message)] {
+        for rule in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message)] {
             assert!(rule.kind() >= Kind::OrdinaryError, "{message}: {rule:?}");
         }
     }
@@ -172,7 +193,7 @@ fn a_protocol_error_is_read_by_its_code_and_then_by_its_message() {
         (-32_001, "Request timed out", Rule::Timeout),
         (408, "", Rule::Timeout),
     ] {
-        assert_eq!(rpc_error(code, message), expected, "{code} {message}");
+        assert_eq!(read_rpc_error(code, message), expected, "{code} {message}");
     }
 }
 
@@ -197,7 +218,7 @@ fn an_error_that_only_mentions_a_lost_outcome_is_ordinary() {
         r#"{"ok":false,"error":"no match","title":"Login timed out","timed_out":false}"#,
         "\u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}",
     ] {
-        assert_eq!(flagged(message).kind(), Kind::OrdinaryError, "{message}");
+        assert_eq!(read_flagged(message).kind(), Kind::OrdinaryError, "{message}");
     }
 }
 
@@ -220,7 +241,7 @@ fn a_lost_outcome_needs_no_flag() {
         ("{'success': False, 'error': 'Request timed out'}", Rule::Timeout),
         (r#"{"exit_code":137,"stdout":""}"#, Rule::Killed),
     ] {
-        assert_eq!(unflagged(message), expected, "{message}");
+        assert_eq!(read_unflagged(message), expected, "{message}");
     }
 }
 
@@ -243,39 +264,39 @@ fn a_success_may_mention_a_failure() {
         r#"{"jobs":[{"id":1,"status":"failed","error":"timed out"}]}"#,
         r#"{"data":{"orderCreate":{"order":{"id":1},"userErrors":[]}}}"#,
     ] {
-        assert_eq!(unflagged(message).kind(), Kind::Success, "{message}");
+        assert_eq!(read_unflagged(message).kind(), Kind::Success, "{message}");
     }
 }
 
 #[test]
 fn words_from_the_calls_own_arguments_are_only_quoted() {
     let arguments = json!({ "title": "Login timed out", "command": "git commit -m 'Fix connection reset'", "edits": [{ "old": "try:\n    raise TimeoutError(url)" }] });
-    for (text, is_error, expected) in [
-        ("[main 1a2b] Fix connection reset", false, Kind::Success),
-        ("Filed 12: Login timed out", false, Kind::Success),
-        ("Could not find exact match for edit:\ntry:\n    raise TimeoutError(url)", true, Kind::OrdinaryError),
-        ("Could not file Login timed out: socket hang up", true, Kind::AmbiguousError),
-        ("Login timed out", false, Kind::AmbiguousError),
+    for (text, flag, expected) in [
+        ("[main 1a2b] Fix connection reset", Unflagged, Kind::Success),
+        ("Filed 12: Login timed out", Unflagged, Kind::Success),
+        ("Could not find exact match for edit:\ntry:\n    raise TimeoutError(url)", Flagged, Kind::OrdinaryError),
+        ("Could not file Login timed out: socket hang up", Flagged, Kind::AmbiguousError),
+        ("Login timed out", Unflagged, Kind::AmbiguousError),
     ] {
         let call = Call { arguments: Some(&arguments), ..PAY };
-        assert_eq!(read(Input::Rpc(&tool_result(text, is_error)), call).kind, expected, "{text}");
+        assert_eq!(read(Input::Rpc(&tool_result(text, flag)), call).kind, expected, "{text}");
     }
 }
 
 #[test]
 fn wrappers_are_removed_also_from_strings() {
     let block = |text: &str| json!({ "type": "text", "text": text, "annotations": null }).to_string();
-    let result = |text: &str, is_error| tool_result(text, is_error)["result"].to_string();
+    let result = |text: &str, flag| tool_result(text, flag)["result"].to_string();
     for (text, expected) in [
         (block("Error: timed out after 45 seconds"), Rule::Timeout),
         (format!("[{}]", block("socket hang up")), Rule::Disconnect),
-        (block(&result("no such table", true)), Rule::WordedRefusal),
-        (block(&result(r#"{"status":400,"object":"error"}"#, false)), Rule::RelayedStatus(400)),
-        (block(&result(r#"{"id":"m2"}"#, false)), Rule::Confirmed),
+        (block(&result("no such table", Flagged)), Rule::WordedRefusal),
+        (block(&result(r#"{"status":400,"object":"error"}"#, Unflagged)), Rule::RelayedStatus(400)),
+        (block(&result(r#"{"id":"m2"}"#, Unflagged)), Rule::Confirmed),
         (block("Error: MCP error -32602: Invalid arguments for tool pay: []"), Rule::InvalidRequest),
         (json!({ "result": "Request timed out" }).to_string(), Rule::Timeout),
     ] {
-        assert_eq!(logged(&text, false), expected, "{text}");
+        assert_eq!(read_logged(&text, Unflagged), expected, "{text}");
     }
 }
 
@@ -291,7 +312,7 @@ fn the_states_in_a_to_do_list_are_not_the_state_of_the_call() {
         ("Payment 7 (pending)", Kind::Pending),
         ("Status: pending", Kind::Pending),
     ] {
-        assert_eq!(logged(text, false).kind(), expected, "{text}");
+        assert_eq!(read_logged(text, Unflagged).kind(), expected, "{text}");
     }
 }
 
@@ -299,7 +320,7 @@ fn the_states_in_a_to_do_list_are_not_the_state_of_the_call() {
 fn only_the_clients_own_failure_to_connect_is_a_rejection() {
     let message = "connect ECONNREFUSED 127.0.0.1:80";
     assert_eq!(read(Input::ClientError(message), Call::default()).kind, Kind::Rejection);
-    assert_eq!(logged(message, true).kind(), Kind::OrdinaryError);
+    assert_eq!(read_logged(message, Flagged).kind(), Kind::OrdinaryError);
 }
 
 #[test]

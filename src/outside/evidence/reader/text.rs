@@ -1,158 +1,196 @@
-//! Messages in free text. Only the first and the last line count, so that a log that mentions a timeout is not one.
+//! Reads a response in free text. Only its first and last lines can report a failure, so a timeout in the middle of a
+//! returned log does not count.
 //!
-//! An error is *reported* if the protocol flags it or its text starts like one, as "Error: timed out" does. In any
-//! other text, a timeout is only a *guess*, because it may be stored data.
+//! An error is *reported* if the protocol flags it, or if the text opens like an error. In any other text, a timeout is
+//! only a *guess*, because the words may be stored data.
+//!
+//! | Text without an error flag | [`Opening`] | Reading |
+//! |---|---|---|
+//! | "Error: timed out" | `Error` | A reported timeout |
+//! | "Payment API timed out" | `Neutral` | A guessed timeout |
+//! | "Created ticket: Login timed out" | `Confirmation` | A success |
 
-use super::json::Content;
-use super::lines::{END_BYTES, Lines, Quotes, only_closes, without_quotes};
+use super::content::ContentReader;
+use super::lines::{END_BYTES, Lines, Quotes, only_closes_brackets, without_quotes};
 use super::phrases::{List, Matches};
-use super::{Kind, Reading, Rule, error, page};
+use super::{Reading, Rule, error, page};
 use crate::evidence::words;
 
 /// How many words at the start of a text may label it as an error or a confirmation.
 const OPENING_WORDS: usize = 4;
-/// After the first sentence, one with more words than this is data that the tool returned, and not its status.
+/// A longer sentence is taken for data that the tool returned, and not for the tool's status.
 const STATUS_WORDS_MAX: usize = 8;
 /// How many lines at each end of a result may give the state of a process.
 const STATE_LINES: usize = 3;
 /// How a heading, a comment, or a line of a list, a table or a diff starts.
 const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
 
-pub(super) fn read(text: &str, content: Content<'_>) -> Reading {
-    if !page::is_page(text) {
-        return read_message(text, content);
+/// What the first words of a line announce.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Opening {
+    Error,
+    Confirmation,
+    Neutral,
+}
+
+pub(super) fn read(text: &str, reader: ContentReader<'_>) -> Reading {
+    if !page::is_html(text) {
+        return read_message(text, reader);
     }
-    // The rest of a page is content.
+    // An HTML page is read by its title. If that reports an error, the title or the heading may add a 5xx status.
     let title = page::headlines(text).into_iter().next().unwrap_or_default();
-    let by_title = read_message(&title, content);
-    match page::server_error(text, content.arguments) {
-        Some(rule) if is_reported(&title, content) => by_title.max(rule.into()),
+    let by_title = read_message(&title, reader);
+    match page::server_error(text, reader.arguments) {
+        Some(rule) if reports_error(&title, reader) => by_title.max(rule.into()),
         _ => by_title,
     }
 }
 
-fn read_message(text: &str, content: Content<'_>) -> Reading {
-    if content.is_error {
-        return error::read(text, content).into();
+fn read_message(text: &str, reader: ContentReader<'_>) -> Reading {
+    if reader.is_inside_error {
+        return error::read(text, reader).into();
     }
-    let lines = Lines::new(text, content.arguments, END_BYTES);
-    if opening(&lines.first) == Some(List::ErrorOpening) {
-        return Reading::from(error::read(text, content)).guessed_if(is_row(&lines.first));
+    let lines = Lines::new(text, reader.arguments, END_BYTES);
+    if opening(&lines.first) == Opening::Error {
+        let reading = Reading::from(error::read(text, reader));
+        // The table heading `id,status,error` only seems to open like an error.
+        return if is_data_row(&lines.first) { reading.into_guess() } else { reading };
     }
-    let may_be_stored_data = true;
-    Reading::from(read_unreported(text, &lines, content)).guessed_if(may_be_stored_data)
+    Reading::from(read_unreported(text, &lines, reader)).into_guess()
 }
 
 /// Whether a text is flagged as an error, or starts like one.
-pub(super) fn is_reported(text: &str, content: Content<'_>) -> bool {
-    if content.is_error {
+pub(super) fn reports_error(text: &str, reader: ContentReader<'_>) -> bool {
+    if reader.is_inside_error {
         return true;
     }
-    let first = Lines::new(text, content.arguments, END_BYTES).first;
-    opening(&first) == Some(List::ErrorOpening) && !is_row(&first)
+    let first = Lines::new(text, reader.arguments, END_BYTES).first;
+    opening(&first) == Opening::Error && !is_data_row(&first)
 }
 
 /// Whether a line starts like a table, a list of records or a log with timestamps, whose fields may be any word.
-fn is_row(line: &str) -> bool {
-    let label = line.split(": ").next().unwrap_or_default();
+fn is_data_row(line: &str) -> bool {
+    let label = before_colon(line);
     let has_columns = label.contains('|') || (label.contains(',') && !label.contains(' '));
-    has_columns || label.starts_with("[{") || label.starts_with("[(") || has_timestamp(label.trim_start_matches('['))
+    has_columns
+        || label.starts_with("[{")
+        || label.starts_with("[(")
+        || starts_with_timestamp(label.trim_start_matches('['))
 }
 
 /// Whether a line starts with a year or a Unix time. It looks at four digits, so `503 Unavailable` does not count.
-fn has_timestamp(line: &str) -> bool {
+fn starts_with_timestamp(line: &str) -> bool {
     line.bytes().take(4).all(|byte| byte.is_ascii_digit())
 }
 
 /// Reads a text that nothing marks as an error.
-fn read_unreported(text: &str, lines: &Lines, content: Content<'_>) -> Rule {
-    let (sentence, rest) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
-    let ends_with_content = text.lines().next_back().is_some_and(|line| is_content(line) || only_closes(line));
-    let last = if ends_with_content { "" } else { &lines.last };
+fn read_unreported(text: &str, lines: &Lines, reader: ContentReader<'_>) -> Rule {
+    let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
+    let ends_with_data =
+        text.lines().next_back().is_some_and(|line| is_listing_or_log(line) || only_closes_brackets(line));
+    let last_line = if ends_with_data { "" } else { &lines.last };
 
-    // The first sentence always counts. The rest of its line, and the last line, count if they may be a status.
-    let later = [rest, last].into_iter().filter(|text| is_short(text) || opening(text) == Some(List::ErrorOpening));
-    if let Some(failure) = later.chain([sentence]).filter_map(read_statement).max() {
-        return if failure.kind() == Kind::AmbiguousError { failure } else { error::read(text, content) };
+    // The first sentence always counts. Later text counts if it may be a status: "Message saved. Delivery timed out."
+    let later_statuses =
+        [after_first_sentence, last_line].into_iter().filter(|text| is_short(text) || opening(text) == Opening::Error);
+    let worst_failure = later_statuses.chain([first_sentence]).filter_map(stated_failure).max();
+    if let Some(failure) = worst_failure {
+        // A failure such as "HTTP 404" shows that the text is an error after all, so the rules for errors apply.
+        return if failure.is_ambiguous() { failure } else { error::read(text, reader) };
     }
 
-    let says_running = is_short(sentence) && Matches::new(sentence).has(List::Running) && !is_checklist(lines);
-    if says_running || has_running_process(text, content) {
+    let says_running =
+        is_short(first_sentence) && Matches::new(first_sentence).has(List::Running) && !is_checklist(lines);
+    if says_running || has_running_process(text, reader) {
         return Rule::StillRunning;
     }
-    if opening(&lines.first) == Some(List::Confirmation) { Rule::Confirmed } else { Rule::NoError }
+    if opening(&lines.first) == Opening::Confirmation { Rule::Confirmed } else { Rule::NoError }
 }
 
 fn is_short(sentence: &str) -> bool {
     sentence.split_whitespace().nth(STATUS_WORDS_MAX).is_none()
 }
 
-/// An indented line, or one with a timestamp, is part of a listing or a log.
-fn is_content(line: &str) -> bool {
-    line.starts_with(char::is_whitespace) || has_timestamp(line)
+fn is_listing_or_log(line: &str) -> bool {
+    line.starts_with(char::is_whitespace) || starts_with_timestamp(line)
 }
 
 /// Whether a line near the start or the end says that the tool's process has not finished.
-fn has_running_process(text: &str, content: Content<'_>) -> bool {
+fn has_running_process(text: &str, reader: ContentReader<'_>) -> bool {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let start: Vec<&str> = lines.by_ref().take(STATE_LINES).collect();
     let outer_lines = start.into_iter().chain(lines.rev().take(STATE_LINES));
 
-    outer_lines.filter(|line| !is_content(line) && !line.starts_with(MARKUP)).any(|line| {
-        let line = Lines::new(line, content.arguments, END_BYTES).first;
+    outer_lines.filter(|line| !is_listing_or_log(line) && !line.starts_with(MARKUP)).any(|line| {
+        let line = Lines::new(line, reader.arguments, END_BYTES).first;
         // "Created ticket: Backup job still running" describes the ticket.
-        let describes_object = opening(&line) == Some(List::Confirmation);
-        let statement = if describes_object { line.split(": ").next().unwrap_or_default() } else { &line };
-        let found = Matches::new(&without_quotes(statement, Quotes::All));
-        found.has(List::RunningProcess) && !found.share_clause(List::RunningProcess, List::Negation)
+        let describes_object = opening(&line) == Opening::Confirmation;
+        let statement = if describes_object { before_colon(&line) } else { &line };
+        let matches = Matches::new(&without_quotes(statement, Quotes::All));
+        matches.has(List::RunningProcess) && !matches.share_clause(List::RunningProcess, List::Negation)
     })
 }
 
 /// Whether a text lists items with their states, as in `#1 [pending] Paint the fence`. Those are not the call's state.
 fn is_checklist(lines: &Lines) -> bool {
     let Some((before, _)) = lines.first.split_once(['[', '(']) else { return false };
+    // `#1` marks an item, but `# ` starts a heading.
     let starts_with_marker = before.starts_with(['#', '-', '*', '+', '•']) && !before.starts_with("# ");
     let is_numbered =
         before.starts_with(|letter: char| letter.is_ascii_digit()) && !before.contains(char::is_alphabetic);
-    starts_with_marker || is_numbered || (lines.first.contains('[') && lines.last.contains('['))
+    let has_several_states = lines.first.contains('[') && lines.last.contains('[');
+    starts_with_marker || is_numbered || has_several_states
 }
 
 /// The failure that a sentence names outright, although nothing flags it as an error.
-fn read_statement(sentence: &str) -> Option<Rule> {
+fn stated_failure(sentence: &str) -> Option<Rule> {
     if sentence.starts_with(MARKUP) {
         return None;
     }
     // "Created ticket: Login timed out" is a success, but "Sent, but the request timed out" is not.
-    let statement = match opening(sentence) {
-        Some(List::Confirmation) => sentence.split(": ").next()?.split_once([',', ';'])?.1,
-        _ => sentence,
+    let statement = if opening(sentence) == Opening::Confirmation {
+        let (_confirmation, later_clauses) = before_colon(sentence).split_once([',', ';'])?;
+        later_clauses
+    } else {
+        sentence
     };
-    let mut found = Matches::new(&without_quotes(statement, Quotes::All));
-    found.remove_overlaps(List::Setting, &[List::Timeout, List::BareTimeout]);
-    error::read_named(&found).max(found.has(List::BareTimeout).then_some(Rule::Timeout))
+
+    let mut matches = Matches::new(&without_quotes(statement, Quotes::All));
+    // "Request timeout set to 30" reports no timeout.
+    matches.remove_overlaps(List::Setting, &[List::Timeout, List::BareTimeout]);
+    let explicit = error::explicit_failure(&matches);
+    let bare_timeout = matches.has(List::BareTimeout).then_some(Rule::Timeout);
+    [explicit, bare_timeout].into_iter().flatten().max()
 }
 
-/// [`List::ErrorOpening`] or [`List::Confirmation`], whichever comes first in the first words before a colon.
-fn opening(line: &str) -> Option<List> {
+/// Reads the *label* of a line: its first few words, up to a colon.
+fn opening(line: &str) -> Opening {
     let line = without_quotes(line, Quotes::All);
-    let label_words =
-        line.split(": ").next()?.split_whitespace().take(OPENING_WORDS).map(|word| words::split(word).len());
-    let length: usize = label_words.sum();
-    // The words after the label may deny it, as in `error: null`.
-    let found = Matches::new(&line);
-    let first = |list| found.all(list).next().map(|at| at.start).filter(|start| *start < length);
+    // Positions in `Matches` count `RuntimeException` as two words.
+    let label = before_colon(&line).split_whitespace().take(OPENING_WORDS);
+    let label_end: usize = label.map(|word| words::split(word).len()).sum();
+
+    // The whole line is matched, because later words may deny the label, as in `error: null`.
+    let matches = Matches::new(&line);
+    let position_in_label = |list| matches.ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_end);
+    let error_at = position_in_label(List::ErrorOpening);
     // "Not created" confirms nothing.
-    let confirmation = first(List::Confirmation).filter(|at| first(List::Negation).is_none_or(|not| not > *at));
-    match (first(List::ErrorOpening), confirmation) {
+    let confirmation_at = position_in_label(List::Confirmation)
+        .filter(|at| position_in_label(List::Negation).is_none_or(|negation_at| negation_at > *at));
+
+    match (error_at, confirmation_at) {
+        (None, None) => Opening::Neutral,
+        (Some(_), None) => Opening::Error,
+        (None, Some(_)) => Opening::Confirmation,
         // "Created error report" is a confirmation, but "Created, but failed" is an error.
-        (Some(error), Some(confirmation)) if confirmation < error && !is_later_clause(&found, confirmation, error) => {
-            Some(List::Confirmation)
+        (Some(error_at), Some(confirmation_at)) => {
+            let share_clause = matches.words[confirmation_at].clause == matches.words[error_at].clause;
+            if confirmation_at < error_at && share_clause { Opening::Confirmation } else { Opening::Error }
         }
-        (Some(_), _) => Some(List::ErrorOpening),
-        (None, confirmation) => confirmation.map(|_| List::Confirmation),
     }
 }
 
-fn is_later_clause(found: &Matches, earlier: usize, later: usize) -> bool {
-    found.words[earlier].clause < found.words[later].clause
+/// The text before the first `: `, or the whole line if it has none.
+fn before_colon(line: &str) -> &str {
+    line.split(": ").next().unwrap_or_default()
 }

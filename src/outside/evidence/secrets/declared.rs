@@ -48,7 +48,7 @@ impl Declared {
 
     /// Adds every value in the query of a URL.
     pub(crate) fn add_query(&mut self, url: &str) {
-        let query = url.split_once('?').unwrap_or_default().1;
+        let Some((_, query)) = url.split_once('?') else { return };
         pairs(query).for_each(|(_, value)| self.add(value));
     }
 
@@ -57,7 +57,8 @@ impl Declared {
         pairs(form).filter(|(name, _)| may_be_secret(name)).for_each(|(_, value)| self.add(value));
     }
 
-    /// The same for JSON. `is_secret` says that a name marks the whole value as a secret.
+    /// Adds the strings and numbers at any depth below a member that is named like a secret. `is_secret` says whether
+    /// `value` is already below such a member, so it is false for a whole body.
     pub(crate) fn add_json(&mut self, value: &Value, is_secret: bool) {
         match value {
             Value::Object(members) => {
@@ -74,7 +75,7 @@ impl Declared {
     }
 }
 
-/// The strict rule for the name of a field.
+/// Whether a field is named like a secret, or only has a word such as `auth` or `token` anywhere in its name.
 pub(super) fn may_be_secret(name: &str) -> bool {
     names::is_secret(name) || fields::is_credential(name)
 }

@@ -9,9 +9,12 @@ use crate::evidence::Fingerprint;
 
 /// How many secrets are collected from one input, and remembered from earlier ones. This keeps the time linear.
 const SECRETS_MAX: usize = 64;
+/// How many parts of one secret, such as the cookies in a header, are looked for.
 const PARTS_MAX: usize = 8;
 /// A shorter secret is masked only in its place, because the same letters may be in any text.
 const PART_BYTES_MIN: usize = 6;
+/// A shorter word in lower case is taken for ordinary English.
+const LOWERCASE_PART_BYTES_MIN: usize = 8;
 /// A longer secret is not remembered, so that it does not slow down every later input.
 const REMEMBERED_BYTES_MAX: usize = 4 * 1024;
 /// The shortest start of a secret that is masked where a text was cut off, as in `hun...`.
@@ -19,15 +22,16 @@ const CUT_BYTES_MIN: usize = 3;
 
 /// Secrets in the order in which they were found.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Echoes(Vec<String>);
+pub(super) struct KnownSecrets(Vec<String>);
 
-/// What a text may quote of a secret.
+/// A secret, or a part of one, that a text may quote.
 pub(super) struct Echo {
     part: String,
+    /// The hash of the whole secret, so that all its parts get the same mask.
     pub(super) secret: Fingerprint,
 }
 
-impl Echoes {
+impl KnownSecrets {
     pub(super) const fn len(&self) -> usize {
         self.0.len()
     }
@@ -44,16 +48,16 @@ impl Echoes {
     }
 
     /// Adds the first `count` of the remembered secrets.
-    pub(super) fn recall(&mut self, remembered: &Self, count: usize) {
+    pub(super) fn add_oldest(&mut self, remembered: &Self, count: usize) {
         self.0.extend_from_slice(&remembered.0[..count]);
     }
 
     /// The longest comes first, because masking a part first would leave the rest of a longer secret.
-    pub(super) fn in_masking_order(&self) -> Vec<Echo> {
+    pub(super) fn echoes_longest_first(&self) -> Vec<Echo> {
         let mut echoes = Vec::new();
         for secret in &self.0 {
             let fingerprint = Fingerprint::of(secret);
-            echoes.extend(parts(secret).map(|part| Echo { part: part.to_owned(), secret: fingerprint }));
+            echoes.extend(quotable_parts(secret).map(|part| Echo { part: part.to_owned(), secret: fingerprint }));
         }
         echoes.sort_by_key(|echo| Reverse(echo.part.len()));
         echoes
@@ -61,14 +65,17 @@ impl Echoes {
 }
 
 /// What a result or a message may quote of a secret: all of it, the password of a login, or the value of a cookie.
-fn parts(secret: &str) -> impl Iterator<Item = &str> {
+fn quotable_parts(secret: &str) -> impl Iterator<Item = &str> {
     let password = secret.split_once(':').map(|(_, password)| password);
     let pieces = secret.split([':', ';', '=', ',', ' ', '"', '\'']).filter(|piece| shapes::looks_random(piece));
-    // An error such as `Invalid token: expired` looks like a name and its secret.
-    let is_short_word = |part: &str| part.len() < 8 && part.bytes().all(|byte| byte.is_ascii_lowercase());
-    let all = [secret].into_iter().chain(password).chain(pieces).take(PARTS_MAX);
+    [secret].into_iter().chain(password).chain(pieces).take(PARTS_MAX).filter(|part| can_be_masked_everywhere(part))
+}
+
+fn can_be_masked_everywhere(part: &str) -> bool {
+    // In `Invalid token: expired`, "expired" is mistaken for a secret. The word must stay readable elsewhere.
+    let is_ordinary_word = part.len() < LOWERCASE_PART_BYTES_MIN && part.bytes().all(|byte| byte.is_ascii_lowercase());
     // Masking the password `secret` everywhere would garble the masks themselves, such as `[secret-1]`.
-    all.filter(move |part| part.len() >= PART_BYTES_MIN && !is_short_word(part) && !MASK_START.contains(part))
+    part.len() >= PART_BYTES_MIN && !is_ordinary_word && !MASK_START.contains(part)
 }
 
 impl Echo {
@@ -78,10 +85,11 @@ impl Echo {
             *text = text.replace(&self.part, &mask());
         }
 
-        let Some(kept) = text.strip_suffix("...") else { return };
-        let lengths = (CUT_BYTES_MIN..=self.part.len().min(kept.len())).rev();
-        if let Some(before) = lengths.filter_map(|length| self.part.get(..length)).find_map(|it| kept.strip_suffix(it))
-        {
+        // For the secret `hunter22`, "it is hunt..." becomes "it is [secret-1]...".
+        let Some(cut_text) = text.strip_suffix("...") else { return };
+        let lengths = CUT_BYTES_MIN..=self.part.len().min(cut_text.len());
+        let mut prefixes_longest_first = lengths.rev().filter_map(|length| self.part.get(..length));
+        if let Some(before) = prefixes_longest_first.find_map(|prefix| cut_text.strip_suffix(prefix)) {
             *text = format!("{before}{}...", mask());
         }
     }

@@ -1,10 +1,13 @@
 //! The names of fields, variables and options that hold a secret.
+//!
+//! [`secrecy`] splits a name into lower-case words, and looks them up in the lists below. For example, `apiKey` always
+//! holds a secret, `sort_key` never does, and `stripe_key` does if its value looks generated.
 
 use super::shapes;
 use crate::evidence::{fields, words};
 
 /// These may end a longer word, as in `PGPASSWORD`.
-const ENDINGS: [&str; 13] = [
+const SECRET_ENDINGS: [&str; 13] = [
     "password",
     "passwd",
     "passphrase",
@@ -19,10 +22,11 @@ const ENDINGS: [&str; 13] = [
     "sessionid",
     "sshpass",
 ];
-const WORDS: &str = "pass pwd pw passcode passcodes auth credential credentials creds bearer jwt jwts signature sig pin otp \
+/// These count only as whole words, so `pin` does not match `spin`.
+const SECRET_WORDS: &str = "pass pwd pw passcode passcodes auth credential credentials creds bearer jwt jwts signature sig pin otp \
     otps totp pat cvc cvv mnemonic hmac";
 /// Two words that name a secret together.
-const PAIRS: [(&str, &str); 9] = [
+const SECRET_PAIRS: [(&str, &str); 9] = [
     ("webhook", "url"),
     ("card", "number"),
     ("magic", "link"),
@@ -37,7 +41,7 @@ const PAIRS: [(&str, &str); 9] = [
 const CREDENTIAL_KINDS: &str = "api access private secret signing encryption master license subscription account app \
     application client service role functions admin consumer refresh session ssh deploy";
 /// The words before `key` that make it the name of a record or a request.
-const RECORD_KINDS: &str = "idempotence idempotent dedup dedupe deduplication retry request unique operation partition \
+const PUBLIC_KEY_KINDS: &str = "idempotence idempotent dedup dedupe deduplication retry request unique operation partition \
     sort primary foreign row cache object issue project public publishable";
 /// The words before `code` that make it a one-time password.
 const CODE_KINDS: &str = "recovery backup verification security access device mfa reset login invite";
@@ -45,7 +49,7 @@ const CODE_KINDS: &str = "recovery backup verification security access device mf
 const DESCRIPTIONS: &str = "name type count file path url stdin";
 /// The query parameters that grant access to a session, without their punctuation.
 const SESSION_PARAMETERS: &str = "sessionid sessioncrd tempauth";
-/// The programs with an option for a password that is not named like one.
+/// Programs, and the option through which they take a secret although its name does not say so.
 const PASSWORD_OPTIONS: [(&str, &str); 5] = [
     ("mysql mariadb mysqldump mysqladmin sshpass mongo mongosh login", "-p"),
     ("sqlcmd mosquitto_pub", "-P"),
@@ -55,11 +59,11 @@ const PASSWORD_OPTIONS: [(&str, &str); 5] = [
     ("secret", "--body"),
 ];
 
-/// What a name says about its value.
+/// Whether a name marks its value as a secret. The variants are ordered, so `max` picks the stricter one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Secrecy {
     None,
-    /// The name has two meanings: `stripe_key` holds a credential, and `sort_key` or `max_tokens` does not.
+    /// The value is a secret if it looks generated. `stripe_key` holds a credential, but `max_tokens` does not.
     IfGenerated,
     Always,
 }
@@ -82,34 +86,51 @@ pub(crate) fn is_secret(name: &str) -> bool {
 pub(super) fn secrecy(name: &str) -> Secrecy {
     let words = words::split(name);
     let Some(last) = words.last() else { return Secrecy::None };
-    let pairs = || words.windows(2).map(|pair| (pair[0].as_str(), singular(&pair[1])));
-    if pairs().any(|pair| PAIRS.contains(&pair)) {
+    if adjacent_pairs(&words).any(|pair| SECRET_PAIRS.contains(&pair)) {
         return Secrecy::Always;
     }
 
-    let is_key = singular(last) == "key";
-    let names_record = is_key && pairs().next_back().is_some_and(|(kind, _)| words::lists(RECORD_KINDS, kind));
+    // These hold no secret, whatever their other words are: `sort_key`, "Please enter your password" and `token_type`.
+    let ends_with_key = singular(last) == "key";
+    let is_public_key = ends_with_key
+        && adjacent_pairs(&words).next_back().is_some_and(|(kind, _)| words::lists(PUBLIC_KEY_KINDS, kind));
     let is_sentence = name.contains(' ') && words.len() > 3;
-    if names_record || is_sentence || words::lists(DESCRIPTIONS, last) {
+    if is_public_key || is_sentence || words::lists(DESCRIPTIONS, last) {
         return Secrecy::None;
     }
 
-    // An environment variable, a header or an option, but not a field such as `issue_key`.
-    let is_setting = last == "session" || name.ends_with("KEY") || (last == "key" && name.contains('-'));
-    let is_credential = |(kind, noun): (&str, &str)| match noun {
-        "key" | "token" => words::lists(CREDENTIAL_KINDS, kind),
-        "code" => words::lists(CODE_KINDS, kind),
-        _ => false,
-    };
-    let by_words = if is_setting || words.iter().any(|word| is_secret_word(word)) || pairs().any(is_credential) {
+    // A key is a secret in a variable (`STRIPE_KEY`), a header or an option (`--stripe-key`).
+    // In a field such as `stripe_key`, the value decides.
+    let is_configured_key = name.ends_with("KEY") || (last == "key" && name.contains('-'));
+    let is_qualified_key = ends_with_key && words.len() > 1;
+    let names_secret = is_configured_key
+        || last == "session"
+        || words.iter().any(|word| is_secret_word(word))
+        || adjacent_pairs(&words).any(|(kind, noun)| is_credential_pair(kind, noun));
+    let by_words = if names_secret {
         Secrecy::Always
-    } else if (is_key && words.len() > 1) || words::lists("keys tokens assertion", last) || is_upload_session(&words) {
+    } else if is_qualified_key || words::lists("keys tokens assertion", last) || is_upload_session(&words) {
         Secrecy::IfGenerated
     } else {
         return Secrecy::None;
     };
+
     // An idempotency key is no secret, even if it is named like one, as `clientToken` is.
     if fields::is_key(singular(name)) { Secrecy::None } else { by_words }
+}
+
+/// Each word with the singular of the next: `my_api_keys` has `("my", "api")` and `("api", "key")`.
+fn adjacent_pairs(words: &[String]) -> impl DoubleEndedIterator<Item = (&str, &str)> {
+    words.iter().zip(words.iter().skip(1)).map(|(word, next)| (word.as_str(), singular(next)))
+}
+
+/// True for "api key" and "recovery code".
+fn is_credential_pair(kind: &str, noun: &str) -> bool {
+    match noun {
+        "key" | "token" => words::lists(CREDENTIAL_KINDS, kind),
+        "code" => words::lists(CODE_KINDS, kind),
+        _ => false,
+    }
 }
 
 /// Whoever knows the ID of a resumable upload can write to it, often without any other credential.
@@ -127,11 +148,12 @@ pub(super) fn is_secret_parameter(name: &str) -> bool {
 fn is_secret_word(word: &str) -> bool {
     // A sign-up form may have `password1` and `password2`.
     let stem = word.trim_end_matches(|letter: char| letter.is_ascii_digit());
-    // Language models count `tokens`.
-    let is_listed = |ending: &&str| singular(stem).ends_with(ending) && stem != "tokens";
-    words::lists(WORDS, word) || ENDINGS.iter().any(is_listed)
+    // The plural `tokens` is usually a language model's count, as in `max_tokens`.
+    words::lists(SECRET_WORDS, word)
+        || (stem != "tokens" && SECRET_ENDINGS.iter().any(|ending| singular(stem).ends_with(ending)))
 }
 
+/// Removes the `s` of `keys`, but not that of `pass`.
 fn singular(word: &str) -> &str {
     word.strip_suffix('s').filter(|stem| !stem.ends_with('s')).unwrap_or(word)
 }
@@ -141,32 +163,35 @@ pub(super) fn is_card(name: &str) -> bool {
     words::split(name).last().is_some_and(|last| last == "card")
 }
 
-/// Whether an option of curl or `HTTPie` takes `user:password`. For other programs, it takes a value without a colon.
+/// Whether an option of curl or `HTTPie` takes `user:password`. Other programs use the same letters, so the caller
+/// must check that the value has a colon.
 pub(super) fn takes_login(option: &str) -> bool {
     // `-u` alone, or as the last of several short options, as in `-sSu`.
     let is_cluster = option.len() <= 6 && option.starts_with('-') && !option.starts_with("--") && option.ends_with('u');
     is_cluster || matches!(option, "-U" | "-a" | "--user" | "--proxy-user")
 }
 
-/// Knows the options of the latest program in a command line.
+/// Follows a command line word by word, to know which options take a secret.
 #[derive(Debug, Default)]
-pub(super) struct Options {
-    password: Option<&'static str>,
+pub(super) struct CommandOptions {
+    /// The option of the latest program that [`PASSWORD_OPTIONS`] lists, such as `-p` after `mysql`.
+    password_option: Option<&'static str>,
 }
 
-impl Options {
+impl CommandOptions {
     pub(super) fn note_program(&mut self, word: &str) {
-        let listed = PASSWORD_OPTIONS.iter().find(|(programs, _)| words::lists(programs, word));
-        self.password = listed.map(|(_, option)| *option).or(self.password);
+        if let Some((_, option)) = PASSWORD_OPTIONS.iter().find(|(programs, _)| words::lists(programs, word)) {
+            self.password_option = Some(option);
+        }
     }
 
-    /// Whether the next word is a secret.
+    /// Whether `word` is an option that a secret follows, such as `--token`.
     pub(super) fn takes_secret(&self, word: &str) -> bool {
-        self.password == Some(word) || (word.starts_with('-') && is_secret(word) && !word.contains('='))
+        self.password_option == Some(word) || (word.starts_with('-') && is_secret(word) && !word.contains('='))
     }
 
     /// The password in a word such as `-psecret`.
     pub(super) fn attached_password<'a>(&self, word: &'a str) -> Option<&'a str> {
-        word.strip_prefix(self.password?).filter(|password| !password.is_empty() && !word.starts_with("--"))
+        word.strip_prefix(self.password_option?).filter(|password| !password.is_empty() && !word.starts_with("--"))
     }
 }

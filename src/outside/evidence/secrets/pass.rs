@@ -1,4 +1,8 @@
-//! One reading of a masker's input. The first collects the secrets and changes nothing, and the second replaces them.
+//! One of the two passes over a masker's input. The caller hands each part of the input to the method for its form:
+//! text, key, form or JSON value. In the first pass, these methods only collect secrets. In the second, they mask them.
+//!
+//! For example, the first pass over `{"hint": "it is hunter22", "password": "hunter22"}` collects `hunter22`, and the
+//! second replaces both occurrences with `[secret-1]`.
 //!
 //! An *echo* is a known secret in a place where nothing marks it, such as a password that an error quotes. *Declared*
 //! secrets are those that the user passed in options. Only a *strict* masker has them, and it masks more readily.
@@ -6,9 +10,9 @@
 use retryscope_core::model::json::plain;
 use serde_json::{Map, Value};
 
-use super::echoes::{Echo, Echoes};
+use super::echoes::{Echo, KnownSecrets};
 use super::names::{self, Secrecy};
-use super::{Masker, PLAIN_MASK, declared, scan, shapes};
+use super::{Masker, UNNUMBERED_MASK, declared, scan, shapes};
 use crate::evidence::{Fingerprint, fields};
 
 /// The limits on the idempotency keys that are recognised where a text quotes them.
@@ -18,117 +22,125 @@ const KEY_BYTES_MAX: usize = 255;
 pub(crate) struct Pass<'a> {
     masker: &'a mut Masker,
     stage: Stage,
-    keys: Vec<String>,
+    /// The keys visited so far. They stay readable where a later text quotes them.
+    idempotency_keys: Vec<String>,
 }
 
 enum Stage {
-    Collecting(Echoes),
+    Collecting(KnownSecrets),
     Replacing(Vec<Echo>),
 }
 
 impl<'a> Pass<'a> {
-    pub(super) fn collect(masker: &'a mut Masker, visit: &mut dyn FnMut(&mut Pass<'_>)) -> Echoes {
-        let mut pass = Self { masker, stage: Stage::Collecting(Echoes::default()), keys: Vec::new() };
+    pub(super) fn collect(masker: &'a mut Masker, visit: &mut dyn FnMut(&mut Pass<'_>)) -> KnownSecrets {
+        let mut pass = Self { masker, stage: Stage::Collecting(KnownSecrets::default()), idempotency_keys: Vec::new() };
         visit(&mut pass);
         match pass.stage {
-            Stage::Collecting(echoes) => echoes,
+            Stage::Collecting(secrets) => secrets,
             Stage::Replacing(_) => unreachable!("a pass keeps its stage"),
         }
     }
 
-    pub(super) fn replace(masker: &'a mut Masker, echoes: &Echoes, visit: &mut dyn FnMut(&mut Pass<'_>)) {
-        visit(&mut Self { masker, stage: Stage::Replacing(echoes.in_masking_order()), keys: Vec::new() });
+    pub(super) fn replace(masker: &'a mut Masker, secrets: &KnownSecrets, visit: &mut dyn FnMut(&mut Pass<'_>)) {
+        visit(&mut Self {
+            masker,
+            stage: Stage::Replacing(secrets.echoes_longest_first()),
+            idempotency_keys: Vec::new(),
+        });
     }
 
-    /// Any text: a command, a URL, code or a message.
+    /// Masks the secrets in any text: a command, a URL, code or a message.
     pub(crate) fn text(&mut self, text: &mut String) {
         // Declared secrets come first, because the scanner might mask only a part of one.
         self.declared(text);
         let mut secrets = scan::secrets(text);
-        secrets.retain(|secret| !self.is_inside_key(text, secret));
-        if let Some(masked) = self.hide_all(text, secrets) {
+        secrets.retain(|secret| !self.is_inside_idempotency_key(text, secret));
+        if let Some(masked) = self.mask_slices(text, secrets) {
             *text = masked;
         }
-        self.echoes(text);
+        self.mask_echoes(text);
     }
 
-    /// An idempotency key. People need it to find a request, so it loses only a well-known token or an echo.
+    /// Masks as little of an idempotency key as possible, because people need it to find a request: only known secrets
+    /// and tokens such as `sk_live_…`.
     ///
     /// Visit the keys first, so that they also stay readable where a text quotes them.
     pub(crate) fn key(&mut self, key: &mut String) {
         let tokens = scan::well_known_tokens(key);
-        if tokens.is_empty() && self.keys.len() < KEYS_MAX && key.len() <= KEY_BYTES_MAX && !self.keys.contains(key) {
-            self.keys.push(key.clone());
+        let is_within_limits = self.idempotency_keys.len() < KEYS_MAX && key.len() <= KEY_BYTES_MAX;
+        if tokens.is_empty() && is_within_limits && !self.idempotency_keys.contains(key) {
+            self.idempotency_keys.push(key.clone());
         }
-        if let Some(masked) = self.hide_all(key, tokens) {
+        if let Some(masked) = self.mask_slices(key, tokens) {
             *key = masked;
         }
         self.declared(key);
-        self.echoes(key);
+        self.mask_echoes(key);
     }
 
-    /// A text that is a secret as a whole.
+    /// Masks a text that is a secret as a whole.
     pub(crate) fn secret(&mut self, secret: &mut String) {
-        if let Some(mask) = self.hide(secret) {
+        if let Some(mask) = self.collect_or_mask(secret) {
             *secret = mask;
         }
     }
 
-    /// The value of a header that is not shown, but whose credential may have echoes.
+    /// Collects the credential in a header that is never shown, so that its echoes are masked.
     pub(crate) fn hidden_credential(&mut self, value: &str) {
-        // A signature lists parts that are no secrets, such as the path in a Digest header.
+        // A value with several parts is skipped, because some are no secrets, such as the path in a Digest header.
         let secret = scan::credential(value).filter(|secret| !secret.contains([' ', ',']));
-        if let (Stage::Collecting(echoes), Some(secret)) = (&mut self.stage, secret) {
-            echoes.add(secret);
+        if let (Stage::Collecting(secrets), Some(secret)) = (&mut self.stage, secret) {
+            secrets.add(secret);
         }
     }
 
-    /// A text that may be a form, in which a value ends only at the next `&`.
+    /// Masks a text that may be a form, in which a value ends only at the next `&`.
     pub(crate) fn form(&mut self, form: &mut String) {
         let pairs = form.split('&').filter_map(|pair| pair.split_once('='));
-        let secrets = pairs.filter(|(name, value)| self.secrecy(name).covers(value)).map(|(_, value)| value).collect();
-        if let Some(masked) = self.hide_all(form, secrets) {
+        let secrets =
+            pairs.filter(|(name, value)| self.secrecy_of_name(name).covers(value)).map(|(_, value)| value).collect();
+        if let Some(masked) = self.mask_slices(form, secrets) {
             *form = masked;
         }
         self.text(form);
     }
 
     pub(crate) fn value(&mut self, value: &mut Value) {
-        self.named_value(value, Secrecy::None);
+        self.mask_nested_value(value, Secrecy::None);
     }
 
     /// Masks only the declared secrets.
     pub(crate) fn declared(&mut self, text: &mut String) {
         if let (Stage::Replacing(_), Some(declared)) = (&self.stage, &self.masker.declared) {
-            *text = declared.replace(text, PLAIN_MASK);
+            *text = declared.replace(text, UNNUMBERED_MASK);
         }
     }
 
-    /// `secrecy` is what the names above the value say about it.
-    fn named_value(&mut self, value: &mut Value, secrecy: Secrecy) {
+    /// `secrecy` comes from the names of the enclosing members. For example, everything inside `credentials` is secret.
+    fn mask_nested_value(&mut self, value: &mut Value, secrecy: Secrecy) {
         match value {
-            Value::String(text) if secrecy.covers(text) => self.named_secret(text),
+            Value::String(text) if secrecy.covers(text) => self.mask_credential(text),
             Value::String(text) => self.text(text),
             Value::Number(_) if secrecy == Secrecy::Always => {
-                if let Some(mask) = self.hide(&plain(value)) {
+                if let Some(mask) = self.collect_or_mask(&plain(value)) {
                     *value = mask.into();
                 }
             }
-            Value::Array(items) => self.items(items, secrecy),
-            Value::Object(members) => self.members(members, secrecy),
+            Value::Array(items) => self.mask_items(items, secrecy),
+            Value::Object(members) => self.mask_members(members, secrecy),
             Value::Null | Value::Bool(_) | Value::Number(_) => {}
         }
     }
 
     /// Keeps a scheme such as `Bearer` and a placeholder, unless the masker is strict.
-    fn named_secret(&mut self, text: &mut String) {
-        let secret = if self.masker.declared.is_some() { Some(text.as_str()) } else { scan::credential(text) };
-        if let Some(masked) = self.hide_all(text, Vec::from_iter(secret)) {
+    fn mask_credential(&mut self, text: &mut String) {
+        let secret = if self.masker.is_strict() { Some(text.as_str()) } else { scan::credential(text) };
+        if let Some(masked) = self.mask_slices(text, Vec::from_iter(secret)) {
             *text = masked;
         }
     }
 
-    fn members(&mut self, members: &mut Map<String, Value>, outer: Secrecy) {
+    fn mask_members(&mut self, members: &mut Map<String, Value>, inherited: Secrecy) {
         // A header or a variable may be given as `{"name": "API_TOKEN", "value": "..."}`.
         let labels = ["name", "key", "Name", "Key"].iter().filter_map(|label| members.get(*label)?.as_str());
         let by_label = labels.map(names::secrecy).max().unwrap_or(Secrecy::None);
@@ -137,13 +149,15 @@ impl<'a> Pass<'a> {
 
         let mut renamed = Vec::new();
         for (name, member) in members.iter_mut() {
-            let mut secrecy = outer.max(self.secrecy(name));
-            if name.eq_ignore_ascii_case("value") {
-                secrecy = secrecy.max(by_label);
+            let by_siblings = if name.eq_ignore_ascii_case("value") {
+                by_label
             } else if is_grant && name == "code" {
-                secrecy = Secrecy::Always;
-            }
-            self.member(name, member, secrecy);
+                Secrecy::Always
+            } else {
+                Secrecy::None
+            };
+            let secrecy = inherited.max(self.secrecy_of_name(name)).max(by_siblings);
+            self.mask_member(name, member, secrecy);
 
             // A name can hold a secret too, as in a map from tokens to users.
             let mut shown_name = name.clone();
@@ -158,29 +172,30 @@ impl<'a> Pass<'a> {
         }
     }
 
-    fn member(&mut self, name: &str, member: &mut Value, secrecy: Secrecy) {
-        // The other details of a card, such as its expiry date, are no secret.
+    fn mask_member(&mut self, name: &str, member: &mut Value, secrecy: Secrecy) {
+        // In `"card": {"number": …, "exp_year": …}`, only the number is a secret.
         if let Some(number) = member.get_mut("number")
             && names::is_card(name)
         {
-            self.named_value(number, Secrecy::Always);
+            self.mask_nested_value(number, Secrecy::Always);
         }
         match member {
             Value::String(key) if secrecy == Secrecy::None && fields::is_key(name) => self.key(key),
-            _ => self.named_value(member, secrecy),
+            _ => self.mask_nested_value(member, secrecy),
         }
     }
 
-    /// A list may be a program with its arguments, or the name and value of a header.
-    fn items(&mut self, items: &mut [Value], outer: Secrecy) {
+    /// An item may mark the next as a secret, in a command (`["tool", "--token", "abc"]`) or in a header
+    /// (`["Authorization", "abc"]`).
+    fn mask_items(&mut self, items: &mut [Value], inherited: Secrecy) {
         let is_pair = items.len() == 2;
-        let mut options = names::Options::default();
+        let mut options = names::CommandOptions::default();
         let mut previous = String::new();
         for item in items {
             let word = item.as_str().unwrap_or_default().to_owned();
             options.note_program(&word);
             if let Some(password) = options.attached_password(&word) {
-                if let Some(masked) = self.hide_all(&word, vec![password]) {
+                if let Some(masked) = self.mask_slices(&word, vec![password]) {
                     *item = masked.into();
                 }
             } else {
@@ -189,35 +204,32 @@ impl<'a> Pass<'a> {
                 let is_script = previous.contains(['/', '\\']) || shapes::is_file_name(&previous);
                 let is_header = is_pair && !is_script && names::is_secret(&previous);
                 let is_secret = is_login || is_header || options.takes_secret(&previous);
-                self.named_value(item, if is_secret { Secrecy::Always } else { outer });
+                self.mask_nested_value(item, if is_secret { Secrecy::Always } else { inherited });
             }
             previous = word;
         }
     }
 
-    fn secrecy(&self, name: &str) -> Secrecy {
-        if self.masker.declared.is_some() && declared::may_be_secret(name) {
-            Secrecy::Always
-        } else {
-            names::secrecy(name)
-        }
+    fn secrecy_of_name(&self, name: &str) -> Secrecy {
+        if self.masker.is_strict() && declared::may_be_secret(name) { Secrecy::Always } else { names::secrecy(name) }
     }
 
     /// Whether a slice of `text` is only a part of a quoted idempotency key, as `welcome:ann` is of
     /// `welcome:ann@shop.test`.
-    fn is_inside_key(&self, text: &str, part: &str) -> bool {
+    fn is_inside_idempotency_key(&self, text: &str, part: &str) -> bool {
         let start = scan::offset(text, part);
-        self.keys.iter().filter(|key| key.len() > part.len()).any(|key| {
-            let key_start = key.find(part).and_then(|at| start.checked_sub(at));
-            key_start.and_then(|at| text.get(at..)).is_some_and(|rest| rest.starts_with(key.as_str()))
+        self.idempotency_keys.iter().filter(|key| key.len() > part.len()).any(|key| {
+            let Some(offset_in_key) = key.find(part) else { return false };
+            let Some(key_start) = start.checked_sub(offset_in_key) else { return false };
+            text.get(key_start..).is_some_and(|from_key| from_key.starts_with(key.as_str()))
         })
     }
 
-    /// Collects a secret, or returns its mask.
-    fn hide(&mut self, secret: &str) -> Option<String> {
+    /// The first pass collects the secret and returns `None`. The second returns its mask.
+    fn collect_or_mask(&mut self, secret: &str) -> Option<String> {
         match &mut self.stage {
-            Stage::Collecting(echoes) => {
-                echoes.add(secret);
+            Stage::Collecting(secrets) => {
+                secrets.add(secret);
                 None
             }
             Stage::Replacing(_) => Some(self.masker.mask_of(Fingerprint::of(secret))),
@@ -225,19 +237,19 @@ impl<'a> Pass<'a> {
     }
 
     /// `secrets` are slices of `text`, in order. Returns `None` if the text stays as it is.
-    fn hide_all(&mut self, text: &str, secrets: Vec<&str>) -> Option<String> {
+    fn mask_slices(&mut self, text: &str, secrets: Vec<&str>) -> Option<String> {
         let mut masked = String::new();
         let mut end = 0;
         for secret in secrets {
-            let Some(mask) = self.hide(secret) else { continue };
+            let Some(mask) = self.collect_or_mask(secret) else { continue };
             let start = scan::offset(text, secret);
             masked.extend([&text[end..start], &mask]);
             end = start + secret.len();
         }
-        (!masked.is_empty()).then(|| masked + &text[end..])
+        if masked.is_empty() { None } else { Some(masked + &text[end..]) }
     }
 
-    fn echoes(&mut self, text: &mut String) {
+    fn mask_echoes(&mut self, text: &mut String) {
         let Stage::Replacing(echoes) = &self.stage else { return };
         for echo in echoes {
             echo.replace(text, || self.masker.mask_of(echo.secret));

@@ -6,11 +6,13 @@
 //!
 //! In `curl -H "Authorization: Bearer abc" /orders`, the word `Authorization` names a secret, its value is
 //! `Bearer abc`, and the credential in that value is `abc`.
+//!
+//! Throughout, `before` and `after` are the whole text on each side of the current word.
 
 mod values;
 
-use self::values::{bare_word, named_value, quoted, until, value};
-use super::names::{self, Options, Secrecy};
+use self::values::{leading_quotation, leading_value, leading_word, until, value_after_name};
+use super::names::{self, CommandOptions, Secrecy};
 use super::shapes;
 use super::{MASK_START, is_redacted};
 use crate::evidence::{fields, words};
@@ -34,16 +36,16 @@ pub(super) fn secrets(text: &str) -> Vec<&str> {
     }
 
     let pipes_password = text.contains("--password-stdin") || text.contains("--with-token");
-    let mut scanner = Scanner { text, options: Options::default(), follows_access_word: false, pipes_password };
-    let mut found = Vec::new();
+    let mut scanner = Scanner { text, options: CommandOptions::default(), is_in_access_path: false, pipes_password };
+    let mut secrets = Vec::new();
     let mut end = 0;
     while let Some(word) = scanner.next_word(end) {
         let secret = scanner.secret_at(word).and_then(credential);
         let consumed = secret.unwrap_or(word);
         end = offset(text, consumed) + consumed.len();
-        found.extend(secret);
+        secrets.extend(secret);
     }
-    found
+    secrets
 }
 
 /// The tokens in a text that their prefix alone gives away, as slices of it in order.
@@ -53,12 +55,17 @@ pub(super) fn well_known_tokens(text: &str) -> Vec<&str> {
 
 /// The secret in a value: what follows a scheme such as `Bearer`. `None` for a variable or a placeholder.
 pub(super) fn credential(value: &str) -> Option<&str> {
-    let secret = value.split_once(' ').filter(|(scheme, _)| is_scheme(scheme)).map_or(value, |(_, secret)| secret);
+    let secret = match value.split_once(' ') {
+        Some((scheme, secret)) if is_scheme(scheme) => secret,
+        _ => value,
+    };
+
+    // `$API_TOKEN` and `${API_TOKEN}` only refer to a secret.
     let name = secret.strip_prefix('$').map(|name| name.trim_matches(['{', '}']));
     let is_variable = name.is_some_and(|name| name.chars().all(|letter| letter.is_ascii_uppercase() || letter == '_'));
     let is_placeholder =
         is_redacted(secret) || secret.starts_with(MASK_START) || words::lists("true false null None", secret);
-    (!is_variable && !is_placeholder).then_some(secret)
+    if is_variable || is_placeholder { None } else { Some(secret) }
 }
 
 /// Where `part`, which is a slice of `text`, starts.
@@ -72,22 +79,27 @@ const fn is_word_letter(letter: char) -> bool {
 
 struct Scanner<'a> {
     text: &'a str,
-    options: Options,
-    /// Whether an earlier part of the current URL says that its path holds a credential, as a webhook's does.
-    follows_access_word: bool,
+    options: CommandOptions,
+    /// Whether the current word is in a path that may hold a credential, such as `/hooks/…` or `/reset-password/…`.
+    is_in_access_path: bool,
     /// Whether a program in the text reads a password from its standard input.
     pipes_password: bool,
 }
 
 impl<'a> Scanner<'a> {
     fn next_word(&mut self, from: usize) -> Option<&'a str> {
-        let rest = &self.text[from..];
-        let (gap, rest) = rest.split_at(rest.find(is_word_letter)?);
-        let word = until(rest, |letter| !is_word_letter(letter));
-        // An escaped line break is not a part of the word after it.
-        let word = word.strip_prefix('n').filter(|word| gap.ends_with('\\') && !word.is_empty()).unwrap_or(word);
-        self.follows_access_word =
-            gap == "/" && (self.follows_access_word || opens_access_path(&self.text[..from], rest));
+        let unread = &self.text[from..];
+        let (gap, from_word) = unread.split_at(unread.find(is_word_letter)?);
+        let letters = until(from_word, |letter| !is_word_letter(letter));
+        // In `\npassword`, the `n` belongs to an escaped line break.
+        let word = match letters.strip_prefix('n') {
+            Some(word) if gap.ends_with('\\') && !word.is_empty() => word,
+            _ => letters,
+        };
+
+        let continues_path = gap == "/";
+        self.is_in_access_path =
+            continues_path && (self.is_in_access_path || opens_access_path(&self.text[..from], from_word));
         self.options.note_program(word);
         Some(word)
     }
@@ -96,55 +108,64 @@ impl<'a> Scanner<'a> {
     fn secret_at(&self, word: &'a str) -> Option<&'a str> {
         let (before, from_word) = self.text.split_at(offset(self.text, word));
         let after = &from_word[word.len()..];
-        if (self.follows_access_word && is_path_token(word)) || has_token_prefix(word) {
+        if (self.is_in_access_path && is_path_token(word)) || has_token_prefix(word) {
             Some(word.trim_end_matches('.'))
         } else if word == "-----BEGIN" {
             private_key(after)
         } else if let Some(address) = after.strip_prefix("://") {
-            user_information(address)
+            login_in_url(address)
         } else if word.starts_with('-') {
             self.option_value(word, from_word)
         } else if is_telegram_bot(word) {
             Some(until(after.strip_prefix(':')?, |letter| letter == '/' || letter.is_whitespace()))
         } else if word == "Bearer" {
-            // A shell may join the token from another quotation.
-            Some(bare_word(after.strip_prefix(' ')?.trim_start_matches(QUOTES)))
+            // The token may be in a quotation of its own, as in the shell's `'Bearer '"abc"`.
+            Some(leading_word(after.strip_prefix(' ')?.trim_start_matches(QUOTES)))
         } else if let Some(secret) = named_secret(before, word, after) {
             Some(secret)
         } else if word == "echo" && self.pipes_password {
-            value(after.trim_start_matches(" -n").trim_start())
+            // `echo -n PASSWORD | docker login --password-stdin`.
+            leading_value(after.trim_start_matches(" -n").trim_start())
         } else if may_be_user_name(before, after) {
             login_without_scheme(word, from_word)
         } else if word.eq_ignore_ascii_case("identified") {
             // MySQL's `IDENTIFIED BY 'password'`.
-            quoted(after.get(" BY ".len()..)?)
+            leading_quotation(after.get(" BY ".len()..)?)
         } else {
             None
         }
     }
 
-    /// The secret in `--password VALUE`, `-pVALUE`, `--user NAME:VALUE` or `-uNAME:VALUE`.
+    /// The secret that an option takes. `from_option` is the text from the start of the option on.
     fn option_value(&self, option: &'a str, from_option: &'a str) -> Option<&'a str> {
-        let next = || {
-            value(from_option[option.len()..].trim_start_matches([' ', '=']).trim_start_matches("\\\n").trim_start())
-        };
+        let after = &from_option[option.len()..];
         if self.options.takes_secret(option) {
-            next().filter(|value| !value.starts_with("--"))
+            // `--password VALUE`, unless another option follows instead.
+            next_argument(after).filter(|value| !value.starts_with("--"))
         } else if self.options.attached_password(option).is_some() {
-            value(&from_option["-p".len()..])
+            // `-pVALUE`.
+            leading_value(&from_option["-p".len()..])
         } else if names::takes_login(option) {
-            next().filter(|login| login.contains(':'))
+            // `--user NAME:VALUE`.
+            next_argument(after).filter(|login| login.contains(':'))
         } else {
-            value(from_option.strip_prefix("-u")?).filter(|login| login.contains(':'))
+            // `-uNAME:VALUE`.
+            leading_value(from_option.strip_prefix("-u")?).filter(|login| login.contains(':'))
         }
     }
 }
 
-/// Whether the last word of `before` makes a token in the rest of its path a credential.
-fn opens_access_path(before: &str, rest: &str) -> bool {
-    let word = before.rsplit(|letter| !is_word_letter(letter)).next().unwrap_or_default();
-    // Without its host, Slack's webhook is known only by the ids of its team and its bot.
-    let is_slack = word == "services" && rest.starts_with('T') && until(rest, char::is_lowercase).contains("/B");
+/// The value after an option, beyond any spaces, `=` or line continuation.
+fn next_argument(after_option: &str) -> Option<&str> {
+    leading_value(after_option.trim_start_matches([' ', '=']).trim_start_matches("\\\n").trim_start())
+}
+
+/// Whether the path segment before a slash announces a credential, as `invite` does in `/invite/TOKEN`.
+fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
+    let word = before_slash.rsplit(|letter| !is_word_letter(letter)).next().unwrap_or_default();
+    // Without its host, Slack's webhook is known only by the ids of its team and its bot: `/services/T01/B02/TOKEN`.
+    let is_slack =
+        word == "services" && after_slash.starts_with('T') && until(after_slash, char::is_lowercase).contains("/B");
     let words = words::split(word);
     is_slack || words.iter().any(|word| word.contains("hook") || words::lists(ACCESS_WORDS, word))
 }
@@ -168,19 +189,22 @@ fn named_secret<'a>(before: &str, word: &str, after: &'a str) -> Option<&'a str>
     let secrecy = if is_secret_in_context(before, word) { Secrecy::Always } else { names::secrecy(word) };
     match secrecy {
         Secrecy::None => None,
-        Secrecy::IfGenerated => named_value(before, until_token_limit(after)).filter(|value| secrecy.covers(value)),
-        Secrecy::Always => named_value(before, after),
+        Secrecy::IfGenerated => {
+            value_after_name(before, until_token_limit(after)).filter(|value| secrecy.covers(value))
+        }
+        Secrecy::Always => value_after_name(before, after),
     }
 }
 
-/// A value that turns out to be no secret is scanned again, so only a bounded part of it may be read.
+/// Cuts a text to the length of the longest token. A value that turns out to be no secret is scanned again word by
+/// word, so reading all of it each time could take quadratic time.
 fn until_token_limit(text: &str) -> &str {
     const TOKEN_BYTES_MAX: usize = 512;
     let end = (0..=TOKEN_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
     &text[..end.unwrap_or_default()]
 }
 
-/// Whether the word between two texts may begin `user:password@host`. A key such as `refund:ann@shop.test` does not.
+/// Whether the current word may begin `user:password@host`. In `Idempotency-Key: refund:ann@shop.test` it does not.
 fn may_be_user_name(before: &str, after: &str) -> bool {
     after.starts_with(':') && !before.ends_with([':', '/']) && !follows_key_name(before)
 }
@@ -195,7 +219,7 @@ fn is_secret_in_context(before: &str, word: &str) -> bool {
     (before.ends_with(['?', '&']) && names::is_secret_parameter(word)) || (before.ends_with("API ") && word == "key")
 }
 
-/// The start of `user:password@host`, but not of `mailto:ann@shop.test`.
+/// The `user:password` of a text that starts with `user:password@host`. `None` for `mailto:ann@shop.test`.
 fn login_without_scheme<'a>(user: &str, text: &'a str) -> Option<&'a str> {
     let login = until(text, |letter| letter.is_whitespace() || QUOTES.contains(&letter) || "@/,".contains(letter));
     (text[login.len()..].starts_with('@') && !words::lists("mailto to from cc bcc email", user)).then_some(login)
@@ -205,6 +229,7 @@ fn is_scheme(word: &str) -> bool {
     words::lists(SCHEMES, &word.to_ascii_lowercase())
 }
 
+/// Whether a word has a well-known prefix and a generated remainder. `secret_manager_name` has only the prefix.
 fn has_token_prefix(word: &str) -> bool {
     let is_mixed = |rest: &str| rest.contains(|letter: char| letter.is_ascii_digit() || letter.is_ascii_uppercase());
     let is_random = |rest: &str| is_mixed(rest) && !shapes::is_made_of_words(rest);
@@ -225,18 +250,25 @@ fn private_key(text: &str) -> Option<&str> {
 }
 
 /// The `user:password` of a URL, given the text after `://`. A user alone may be a token.
-fn user_information(address: &str) -> Option<&str> {
+fn login_in_url(address: &str) -> Option<&str> {
     const ADDRESS_BYTES_MAX: usize = 1_000;
     let length =
         address.bytes().take(ADDRESS_BYTES_MAX).position(|byte| byte.is_ascii_whitespace() || b"\"'".contains(&byte));
     let address = address.get(..length.unwrap_or(address.len().min(ADDRESS_BYTES_MAX)))?;
     let authority = until(address, |letter| "/?#".contains(letter));
-    // After a colon comes either a port or a password. A text that ends in `...` may have lost its `@`.
-    let has_password = authority.split_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_err());
-    match authority.rsplit_once('@') {
-        Some((user, _)) => Some(user),
-        // People do not always escape a `/` or a `#` in a password.
-        None if has_password => address.rsplit_once('@').map(|(user, _)| user).or_else(|| address.strip_suffix("...")),
-        None => None,
+    if let Some((login, _host)) = authority.rsplit_once('@') {
+        return Some(login);
+    }
+
+    // Without an `@`, the text after a colon should be a port. If it is not, it is the start of a password.
+    let (_, after_colon) = authority.split_once(':')?;
+    if after_colon.parse::<u16>().is_ok() {
+        return None;
+    }
+    match address.rsplit_once('@') {
+        // The password has an unescaped `/`, `?` or `#`, as in `ann:pass/word@host`.
+        Some((login, _host)) => Some(login),
+        // The text may have been cut off before the `@`, as in `ann:passw...`.
+        None => address.strip_suffix("..."),
     }
 }

@@ -1,5 +1,6 @@
 //! Tells a generated token from a name that a person chose, by its letters alone.
 
+const PASSWORD_BYTES_MIN: usize = 8;
 const TOKEN_BYTES_MIN: usize = 12;
 const WORD_LETTERS_MAX: usize = 16;
 /// A piece such as `v2`, `EU` or `ASIA` is too short to be a token.
@@ -7,27 +8,32 @@ const ABBREVIATION_BYTES_MAX: usize = 4;
 const OBJECT_ID_BYTES_MAX: usize = 32;
 const BASE64_BYTES_MIN: usize = 32;
 
+/// A loose test for a password, which `hunter22` passes: long enough, with both letters and digits.
 pub(super) fn looks_random(word: &str) -> bool {
-    word.len() >= 8 && word.contains(|letter: char| letter.is_ascii_digit()) && word.contains(char::is_alphabetic)
+    word.len() >= PASSWORD_BYTES_MIN
+        && word.contains(|letter: char| letter.is_ascii_digit())
+        && word.contains(char::is_alphabetic)
 }
 
 /// Whether a whole value looks generated, and is no name, path or sentence.
 pub(super) fn is_token(value: &str) -> bool {
-    let has_only = |marks: &str| value.chars().all(|letter| letter.is_ascii_alphanumeric() || marks.contains(letter));
-    let is_base64 = value.len() >= BASE64_BYTES_MIN && has_only("+/=") && value.contains(char::is_uppercase);
-    value.len() >= TOKEN_BYTES_MIN && (has_only("_-.:=+") || is_base64) && !is_made_of_words(value)
+    let is_alphanumeric_or =
+        |marks: &str| value.chars().all(|letter| letter.is_ascii_alphanumeric() || marks.contains(letter));
+    let is_base64 = value.len() >= BASE64_BYTES_MIN && is_alphanumeric_or("+/=") && value.contains(char::is_uppercase);
+    value.len() >= TOKEN_BYTES_MIN && (is_alphanumeric_or("_-.:=+") || is_base64) && !is_made_of_words(value)
 }
 
 /// Whether a name consists of words and numbers, as `payment-processor`, `orderCreated` and `release_2024.v2` do.
 pub(super) fn is_made_of_words(name: &str) -> bool {
-    let is_plain = |piece: &str| {
+    let is_word_or_number = |piece: &str| {
         piece.len() <= ABBREVIATION_BYTES_MAX
             || piece.bytes().all(|byte| byte.is_ascii_digit())
             || is_camel_case(piece.trim_end_matches(|letter: char| letter.is_ascii_digit()))
     };
-    name.split(|letter: char| !letter.is_ascii_alphanumeric()).all(is_plain)
+    name.split(|letter: char| !letter.is_ascii_alphanumeric()).all(is_word_or_number)
 }
 
+/// Whether lower-case letters follow each capital as in a word. True for `order` and `OrderCreated`, but not `aXbQz`.
 fn is_camel_case(piece: &str) -> bool {
     let is_word = |letters: &str| {
         (2..=WORD_LETTERS_MAX).contains(&letters.len()) && letters.bytes().all(|byte| byte.is_ascii_lowercase())

@@ -1,14 +1,15 @@
-//! A reported error errs towards doubt, and a result that only reads like a timeout is a guess.
+//! If a response reports an error, any mention of a lost outcome makes it ambiguous. If it reports none, words such as
+//! "timed out" may be stored data, so the reading is only a guess.
 
 use super::*;
 
-fn read_with(text: &str, is_error: bool, arguments: &Value) -> Reading {
-    read(Input::Rpc(&tool_result(text, is_error)), Call { arguments: Some(arguments), ..PAY })
+fn read_with_arguments(text: &str, flag: ErrorFlag, arguments: &Value) -> Reading {
+    read(Input::Rpc(&tool_result(text, flag)), Call { arguments: Some(arguments), ..PAY })
 }
 
 #[track_caller]
-fn assert_reported(text: &str, is_error: bool, arguments: &Value) {
-    let reading = read_with(text, is_error, arguments);
+fn assert_reports_lost_outcome(text: &str, flag: ErrorFlag, arguments: &Value) {
+    let reading = read_with_arguments(text, flag, arguments);
     assert!(reading.kind == Kind::AmbiguousError && !reading.is_guess(), "{text}: {reading:?}");
 }
 
@@ -38,8 +39,8 @@ fn no_other_words_cancel_the_mention_of_a_lost_outcome() {
     for arguments in [json!({}), json!({ "timeout_ms": 5, "amount": 500, "note": "d o" })] {
         for (mention, sentence) in mentions.iter().flat_map(|it| sentences.map(|sentence| (it, sentence))) {
             let text = sentence.replace("{}", mention);
-            assert_reported(&text, true, &arguments);
-            assert_reported(&format!("Failed to pay: {text}"), false, &arguments);
+            assert_reports_lost_outcome(&text, Flagged, &arguments);
+            assert_reports_lost_outcome(&format!("Failed to pay: {text}"), Unflagged, &arguments);
         }
     }
 }
@@ -47,7 +48,7 @@ fn no_other_words_cancel_the_mention_of_a_lost_outcome() {
 #[test]
 fn a_tool_with_a_timeout_argument_can_still_time_out() {
     for text in ["Timeout", "statement timeout", "Query exceeds timeout", "Invalid state: the request timed out"] {
-        assert_reported(text, true, &json!({ "timeout": 5 }));
+        assert_reports_lost_outcome(text, Flagged, &json!({ "timeout": 5 }));
     }
 }
 
@@ -65,8 +66,8 @@ fn a_name_from_the_calls_own_arguments_is_no_mention() {
         ("Cannot close issue 502", json!({ "issue": 502 })),
         ("Invalid amount: 503", json!({ "amount": 503 })),
     ] {
-        assert_eq!(read_with(text, true, &arguments).kind, Kind::OrdinaryError, "{text}");
-        assert_reported(text, true, &json!({}));
+        assert_eq!(read_with_arguments(text, Flagged, &arguments).kind, Kind::OrdinaryError, "{text}");
+        assert_reports_lost_outcome(text, Flagged, &json!({}));
     }
 }
 
@@ -81,7 +82,7 @@ fn a_number_in_an_amount_an_address_or_a_position_is_no_status() {
         "The amount must be under 500",
         "Rate limit exceeded: 500 requests per hour",
     ] {
-        assert_eq!(flagged(text).kind(), Kind::OrdinaryError, "{text}");
+        assert_eq!(read_flagged(text).kind(), Kind::OrdinaryError, "{text}");
     }
 }
 
@@ -98,7 +99,7 @@ fn a_failure_at_the_top_level_of_json_is_reported() {
         r#"{"result":"Error: timed out"}"#,
         "{'success': False, 'error': 'Request timed out'}",
     ] {
-        assert_reported(text, false, &Value::Null);
+        assert_reports_lost_outcome(text, Unflagged, &Value::Null);
     }
 }
 
@@ -120,9 +121,9 @@ fn anything_else_that_reads_like_a_timeout_is_a_guess() {
         r#"{"job":{"status":"unknown"}}"#,
         r#"{"exit_code":0,"stdout":"Error: timed out"}"#,
     ] {
-        let reading = read_with(text, false, &Value::Null);
+        let reading = read_with_arguments(text, Unflagged, &Value::Null);
         assert!(reading.is_guess(), "{text}: {reading:?}");
-        assert_reported(text, true, &Value::Null);
+        assert_reports_lost_outcome(text, Flagged, &Value::Null);
     }
     let row = json!({ "type": "text", "text": r#"{"id":4,"error":"gateway timeout"}"# });
     assert!(read(Input::Rpc(&json!({ "result": { "content": [row, row] } })), PAY).is_guess());

@@ -1,7 +1,7 @@
 //! Inputs that would take exponential time or memory without the limits. None may be read as harmless.
 
+use super::super::content::DEPTH_MAX;
 use super::super::error::LINE_BYTES_MAX;
-use super::super::json::DEPTH_MAX;
 use super::*;
 
 /// Puts a JSON text into a string, with escapes that grow by a constant at each level instead of doubling.
@@ -30,36 +30,37 @@ fn a_timeout_is_ambiguous_at_every_depth_of_nested_strings() {
         let mut text = "Error: timed out".to_owned();
         for depth in 1..=DEPTH_MAX + 1 {
             text = wrapper.replace('$', &quote(&text));
+            // A sample of the depths is read: 1, 2, 4 and so on.
             if depth.is_power_of_two() {
-                for rule in [unflagged(&text), logged(&text, true), http(200, &text)] {
+                for rule in [read_unflagged(&text), read_logged(&text, Flagged), read_http(200, &text)] {
                     assert_eq!(rule.kind(), Kind::AmbiguousError, "{wrapper} at depth {depth}");
                 }
             }
         }
-        assert_eq!(flagged(&text), Rule::OverLimit, "{wrapper}");
+        assert_eq!(read_flagged(&text), Rule::OverLimit, "{wrapper}");
     }
 }
 
 #[test]
 fn an_ordinary_error_stays_ordinary_within_the_limit() {
     let nest = |levels: usize| format!("{}\"no\"{}", r#"{"error":"#.repeat(levels), "}".repeat(levels));
-    assert_eq!(logged(&nest(DEPTH_MAX - 1), false), Rule::OtherError);
+    assert_eq!(read_logged(&nest(DEPTH_MAX - 1), Unflagged), Rule::OtherError);
     // The parser has a limit of its own.
     for levels in [DEPTH_MAX, 127, 129, 10_000] {
-        assert_eq!(logged(&nest(levels), false), Rule::OverLimit, "{levels}");
+        assert_eq!(read_logged(&nest(levels), Unflagged), Rule::OverLimit, "{levels}");
     }
 }
 
 #[test]
 fn deep_data_in_a_success_is_not_read() {
     let text = format!("{}1{}", r#"{"child":"#.repeat(100), "}".repeat(100));
-    assert_eq!(unflagged(&text), Rule::NoError);
+    assert_eq!(read_unflagged(&text), Rule::NoError);
 }
 
 #[test]
 fn the_middle_of_a_long_error_is_read_or_doubted() {
     let around = |middle: &str, bytes: usize| format!("{0}{middle} {0}", "so ".repeat(bytes / 6));
-    assert_eq!(flagged(&around("timed out", LINE_BYTES_MAX - 100)), Rule::Timeout);
-    assert_eq!(flagged(&around("wrong", LINE_BYTES_MAX - 100)), Rule::OtherError);
-    assert_eq!(flagged(&around("timed out", LINE_BYTES_MAX + 100)), Rule::OverLimit);
+    assert_eq!(read_flagged(&around("timed out", LINE_BYTES_MAX - 100)), Rule::Timeout);
+    assert_eq!(read_flagged(&around("wrong", LINE_BYTES_MAX - 100)), Rule::OtherError);
+    assert_eq!(read_flagged(&around("timed out", LINE_BYTES_MAX + 100)), Rule::OverLimit);
 }

@@ -18,10 +18,10 @@ fn a_wrapper_without_a_cause_hides_it() {
         "Error POSTing to endpoint: {\"message\":\"Invalid state\"}",
         "Error POSTing to endpoint: <html><title>Sorry</title></html>",
     ] {
-        assert_eq!(flagged(message), Rule::HiddenCause, "{message}");
-        assert_eq!(rpc_error(-32_603, message), Rule::HiddenCause, "{message}");
+        assert_eq!(read_flagged(message), Rule::HiddenCause, "{message}");
+        assert_eq!(read_rpc_error(-32_603, message), Rule::HiddenCause, "{message}");
     }
-    assert_eq!(unflagged("Error executing tool pay"), Rule::HiddenCause);
+    assert_eq!(read_unflagged("Error executing tool pay"), Rule::HiddenCause);
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn a_wrapper_with_a_cause_is_read_by_that_cause() {
         ("Error POSTing to endpoint (HTTP 502): ", Kind::AmbiguousError),
         ("Error POSTing to endpoint: {\"status\":503}", Kind::AmbiguousError),
     ] {
-        let reading = read(Input::Rpc(&tool_result(message, true)), PAY);
+        let reading = read(Input::Rpc(&tool_result(message, Flagged)), PAY);
         assert!(reading.kind == expected && !reading.is_guess(), "{message}: {reading:?}");
     }
 }
@@ -49,11 +49,11 @@ fn a_wrapper_with_a_cause_is_read_by_that_cause() {
 /// Each way in which an error can quote a page, as a JSON-RPC response.
 fn quoting(page: &str) -> Vec<Value> {
     vec![
-        tool_result(page, true),
-        tool_result(&format!("Failed to pay: {page}"), false),
-        tool_result(&format!("Request failed\n{page}\nSee the log."), true),
-        tool_result(&json!({ "status": "error", "data": page }).to_string(), false),
-        tool_result(&json!({ "ok": false, "response": { "raw": page } }).to_string(), false),
+        tool_result(page, Flagged),
+        tool_result(&format!("Failed to pay: {page}"), Unflagged),
+        tool_result(&format!("Request failed\n{page}\nSee the log."), Flagged),
+        tool_result(&json!({ "status": "error", "data": page }).to_string(), Unflagged),
+        tool_result(&json!({ "ok": false, "response": { "raw": page } }).to_string(), Unflagged),
         json!({ "error": { "code": -32_000, "message": "Request failed", "data": { "body": page } } }),
     ]
 }
@@ -87,8 +87,8 @@ fn any_other_part_of_a_page_is_content() {
         }
     }
     let page = "<html>\n<title>502 Bad Gateway</title>\n</html>";
-    assert_eq!(unflagged(&json!({ "id": 7, "data": page }).to_string()).kind(), Kind::Success);
+    assert_eq!(read_unflagged(&json!({ "id": 7, "data": page }).to_string()).kind(), Kind::Success);
     let arguments = json!({ "oldText": page });
-    let echo = tool_result(&format!("Could not find exact match for edit:\n{page}"), true);
+    let echo = tool_result(&format!("Could not find exact match for edit:\n{page}"), Flagged);
     assert_eq!(read(Input::Rpc(&echo), Call { arguments: Some(&arguments), ..PAY }).kind, Kind::OrdinaryError);
 }

@@ -4,92 +4,130 @@ use super::{QUOTES, is_scheme, is_word_letter, offset};
 use crate::evidence::secrets::MASK_START;
 use crate::evidence::secrets::shapes::looks_random;
 
-/// The value after the name of a secret: `name=value`, `"name": "value"`, `<name>value`, `("name", "value")` and
-/// others.
-pub(super) fn named_value<'a>(before: &str, after: &'a str) -> Option<&'a str> {
+/// The value that follows the name of a secret, given the text on each side of that name.
+pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Option<&'a str> {
     // Skip what closes the name, as in `"password"` or `user[password]`. `%5D` is `]` in a URL.
-    let closed = after.trim_start_matches("%5D").trim_start_matches(['\\', '"', '\'', ']']);
-    let is_quoted_name = closed.len() < after.len();
-    let rest = closed.trim_start_matches(' ');
-    // An error may say "Incorrect API key provided: VALUE".
-    if let Some(rest) = rest.trim_start_matches("provided").strip_prefix([':', '=']) {
-        let rest = rest.trim_start_matches(['=', '>']).trim_start();
+    let after_closing_marks = after_name.trim_start_matches("%5D").trim_start_matches(['\\', '"', '\'', ']']);
+    let is_quoted_name = after_closing_marks.len() < after_name.len();
+    let from_separator = after_closing_marks.trim_start_matches(' ');
+
+    // `name=VALUE`, `name: VALUE`, `name => VALUE`, or the error "Incorrect API key provided: VALUE".
+    if let Some(after_separator) = from_separator.trim_start_matches("provided").strip_prefix([':', '=']) {
+        let from_value = after_separator.trim_start_matches(['=', '>']).trim_start();
         // In `-H 'Cookie: a=1; b=2'`, the value ends with the quotation that the name is in.
-        match before.chars().next_back().filter(|quote| QUOTES.contains(quote)) {
-            Some(quote) if after.starts_with(':') => {
-                Some(until(rest, |letter| letter == quote || letter == '\n').trim_end_matches('\\'))
-            }
-            _ => value(rest),
+        if let Some(mark) = before_name.chars().next_back()
+            && QUOTES.contains(&mark)
+            && after_name.starts_with(':')
+        {
+            return Some(until(from_value, |letter| letter == mark || letter == '\n').trim_end_matches('\\'));
         }
-    } else if let Some(rest) = rest.strip_prefix("%3D") {
-        // A URL in the query of another URL.
-        Some(until(rest, |letter| !is_word_letter(letter) && letter != '%')).filter(|value| !value.is_empty())
-    } else if before.ends_with('<') {
-        Some(until(rest.strip_prefix('>')?, |letter| letter == '<'))
-    } else if is_quoted_name {
-        quoted(rest.strip_prefix(',')?.trim_start())
-    } else if after.starts_with(' ') {
-        // With only a space between them, most words after a name are prose.
-        let rest = rest.strip_prefix("is ").unwrap_or(rest);
-        quoted(rest).or_else(|| value(rest).filter(|word| looks_random(word) && !word.contains("://")))
-    } else {
-        None
+        return leading_value(from_value);
     }
+    // `name%3DVALUE`, in a URL that is in the query of another URL.
+    if let Some(from_value) = from_separator.strip_prefix("%3D") {
+        let value = until(from_value, |letter| !is_word_letter(letter) && letter != '%');
+        return (!value.is_empty()).then_some(value);
+    }
+    // `<name>VALUE</name>`.
+    if before_name.ends_with('<') {
+        return Some(until(from_separator.strip_prefix('>')?, |letter| letter == '<'));
+    }
+    // `("name", "VALUE")`.
+    if is_quoted_name {
+        return leading_quotation(from_separator.strip_prefix(',')?.trim_start());
+    }
+    // `name VALUE` or `name is VALUE`. That is usually prose, so the value must be quoted or look random.
+    if after_name.starts_with(' ') {
+        let from_value = from_separator.strip_prefix("is ").unwrap_or(from_separator);
+        return leading_quotation(from_value)
+            .or_else(|| leading_value(from_value).filter(|word| looks_random(word) && !word.contains("://")));
+    }
+    None
 }
 
-/// The quotation, list or word that a text starts with. A scheme takes the next word, and a cookie the next cookies.
-pub(super) fn value(text: &str) -> Option<&str> {
-    // The literals of Python and Bash may have a prefix.
-    if let Some(inside) = quoted(text).or_else(|| quoted(text.strip_prefix(['f', 'b', 'r', '$'])?)) {
-        // A shell joins what directly follows the closing mark, as in `"$USER":password`.
-        let from_inside = &text[offset(text, inside)..];
-        let after = from_inside.get(inside.len() + 1..).unwrap_or_default();
-        let is_joined = after.starts_with(|letter: char| letter.is_alphanumeric() || letter == ':');
-        let joined = if is_joined { 1 + until(after, char::is_whitespace).trim_end_matches(QUOTES).len() } else { 0 };
-        return Some(&from_inside[..inside.len() + joined]);
-    }
+/// The value that a text starts with: the inside of a quotation or of brackets, or else unquoted words.
+pub(super) fn leading_value(text: &str) -> Option<&str> {
+    quoted_value(text).or_else(|| bracketed_value(text)).or_else(|| unquoted_value(text))
+}
 
-    if let Some(list) = text.strip_prefix("$(").or(text.strip_prefix(['(', '[', '{']))
-        && !text.starts_with(MASK_START)
+fn quoted_value(text: &str) -> Option<&str> {
+    // The literals of Python and Bash may have a prefix, as in `f"abc"` and `$'abc'`.
+    let inside = leading_quotation(text.strip_prefix(['f', 'b', 'r', '$']).unwrap_or(text))?;
+
+    // A shell joins what directly follows the closing mark, as in `"$USER":password`.
+    let start = offset(text, inside);
+    let closing_mark_end = start + inside.len() + "\"".len();
+    let after = text.get(closing_mark_end..).unwrap_or_default();
+    if !after.starts_with(|letter: char| letter.is_alphanumeric() || letter == ':') {
+        return Some(inside);
+    }
+    let joined = until(after, char::is_whitespace).trim_end_matches(QUOTES);
+    Some(&text[start..closing_mark_end + joined.len()])
+}
+
+/// The inside of `[a, b]` or `$(echo a)`. A mask such as `[secret-1]` does not count.
+fn bracketed_value(text: &str) -> Option<&str> {
+    if text.starts_with(MASK_START) {
+        return None;
+    }
+    let from_inside = text.strip_prefix("$(").or(text.strip_prefix(['(', '[', '{']))?;
+    Some(until(from_inside, |letter| ")]}".contains(letter)))
+}
+
+fn unquoted_value(text: &str) -> Option<&str> {
+    let mut end = leading_word(text).len();
+    // `Bearer abc` is one value.
+    if is_scheme(&text[..end])
+        && let Some(after_scheme) = text[end..].strip_prefix(' ')
     {
-        return Some(until(list, |letter| ")]}".contains(letter)));
+        end += " ".len() + leading_word(after_scheme).len();
     }
-
-    let mut length = bare_word(text).len();
-    if is_scheme(&text[..length]) && text[length..].starts_with(' ') {
-        length += 1 + bare_word(&text[length + 1..]).len();
-    }
-    while let Some(cookie) = text[length..].strip_prefix("; ").map(bare_word)
-        && text[..length].contains('=')
+    // A list of cookies, such as `a=1; b=2`, is one value too.
+    while let Some(cookie) = text[end..].strip_prefix("; ").map(leading_word)
+        && text[..end].contains('=')
         && cookie.contains('=')
     {
-        length += "; ".len() + cookie.len();
+        end += "; ".len() + cookie.len();
     }
-    (length > 0).then(|| &text[..length])
+    (end > 0).then(|| &text[..end])
 }
 
 /// The unquoted word that a text starts with, without the punctuation after it.
-pub(super) fn bare_word(text: &str) -> &str {
-    let is_end = |(at, letter): &(usize, char)| match letter {
-        ' ' => !text[..*at].ends_with('\\'),
-        // In a query, another name follows.
-        '&' => {
-            until(&text[at + 1..], |letter| letter == '&' || letter.is_whitespace()).contains('=')
-                || text[at + 1..].starts_with(['&', ' '])
-        }
-        _ => letter.is_whitespace() || QUOTES.contains(letter) || ";<".contains(*letter),
-    };
-    let word = &text[..text.char_indices().find(is_end).map_or(text.len(), |(at, _)| at)];
-    word.trim_end_matches([',', '.', ')', '}', '\\'])
+pub(super) fn leading_word(text: &str) -> &str {
+    let end = text.char_indices().find(|&(at, letter)| ends_word(text, at, letter)).map_or(text.len(), |(at, _)| at);
+    text[..end].trim_end_matches([',', '.', ')', '}', '\\'])
 }
 
-/// The inside of the quotation that a text starts with. In JSON that is itself quoted, backslashes precede both marks.
-pub(super) fn quoted(text: &str) -> Option<&str> {
-    let inside = text.trim_start_matches('\\').strip_prefix(QUOTES)?;
-    let mark = &text[..text.len() - inside.len()];
-    let is_escaped = |at: usize| (at - inside[..at].trim_end_matches('\\').len()) % 2 == 1;
-    let end = inside.match_indices(mark).map(|(at, _)| at).find(|at| !is_escaped(*at));
-    Some(&inside[..end.unwrap_or(inside.len())])
+/// Whether `letter`, which is at the byte `at` of `text`, ends an unquoted word.
+fn ends_word(text: &str, at: usize, letter: char) -> bool {
+    match letter {
+        // In a shell, `my\ password` is one word.
+        ' ' => !text[..at].ends_with('\\'),
+        // A password may contain `&`. It only ends before another parameter (`&page=2`) or at a shell's `&&` or `& `.
+        '&' => {
+            let after = &text[at + 1..];
+            let starts_parameter = until(after, |letter| letter == '&' || letter.is_whitespace()).contains('=');
+            starts_parameter || after.starts_with(['&', ' '])
+        }
+        ';' | '<' => true,
+        _ => letter.is_whitespace() || QUOTES.contains(&letter),
+    }
+}
+
+/// The inside of the quotation that a text starts with. If nothing closes it, it runs to the end of the text.
+pub(super) fn leading_quotation(text: &str) -> Option<&str> {
+    // In JSON that is itself quoted, the mark is `\"`. The closing mark has the same backslashes as the opening one.
+    let from_inside = text.trim_start_matches('\\').strip_prefix(QUOTES)?;
+    let mark = &text[..text.len() - from_inside.len()];
+    for (at, _) in from_inside.match_indices(mark) {
+        let inside = &from_inside[..at];
+        let backslashes = inside.len() - inside.trim_end_matches('\\').len();
+        let is_escaped = backslashes % 2 == 1;
+        if !is_escaped {
+            return Some(inside);
+        }
+    }
+    Some(from_inside)
 }
 
 /// The start of a text, before the first character that `is_end` accepts.
