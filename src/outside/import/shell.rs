@@ -48,9 +48,10 @@ pub(super) struct Write {
     pub operation: String,
     pub tool_kind: ToolKind,
     pub access: Access,
-    /// What it was asked to do, without its idempotency key and the options that a retry may change.
+    /// The arguments by which a retry is recognised. They omit the idempotency key and options such as `--timeout`.
     pub identity: Value,
     pub key: Option<String>,
+    /// The place of the write in its line, which decides whether an error of the line belongs to this write.
     pub step: Step,
 }
 
@@ -59,7 +60,7 @@ pub(super) struct Write {
 pub(super) struct Writes {
     /// The distinct writes, in the order in which they run.
     pub writes: Vec<Write>,
-    /// The limits that may hide further writes.
+    /// The size limits that the source reached. The part that was not read may have further writes.
     pub limits: BTreeSet<Limit>,
 }
 
@@ -80,7 +81,7 @@ impl Source {
             Value::String(line) => Some(Self::Shell(line.clone())),
             Value::Array(words) => match words.iter().filter_map(Value::as_str).collect::<Vec<_>>().as_slice() {
                 [_, "-c" | "-lc", line] => Some(Self::Shell((*line).to_owned())),
-                words => Some(Self::Shell(syntax::join(words))),
+                words => Some(Self::Shell(syntax::quote_and_join(words))),
             },
             _ => None,
         }
@@ -92,18 +93,21 @@ impl Source {
     }
 
     pub(super) fn writes(&self) -> Writes {
-        finder::find(self)
+        finder::find_writes(self)
     }
 
     /// Treats the whole source as one write.
     pub(super) fn as_one_write(&self) -> Write {
         let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
         let Identity { fields, key } = Identity::of_arguments(&words);
-        // An assignment before the program may hold a secret, in any number of words.
-        let commands = Parser::new(self.text()).commands(self.text());
-        let first = commands.iter().find(|command| !command.is_substituted);
-        let is_name = |name: &&str| name.chars().all(|letter| letter.is_alphanumeric() || "._-+".contains(letter));
-        let program = first.map(|command| programs::name(&command.words[0])).filter(is_name);
+
+        // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
+        let commands = Parser::new(self.text()).parse(self.text());
+        let first_command = commands.iter().find(|command| !command.is_substituted);
+        let program = first_command
+            .map(|command| programs::base_name(&command.words[0]))
+            .filter(|name| name.chars().all(|letter| letter.is_alphanumeric() || "._-+".contains(letter)));
+
         Write {
             program: program.unwrap_or("command").to_owned(),
             operation: String::new(),

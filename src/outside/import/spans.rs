@@ -1,8 +1,11 @@
-//! Turns spans into tasks.
+//! Turns the spans of distributed traces into tasks. The data flows through these modules:
 //!
-//! ```text
-//! record ──▶ span ──▶ tree ──▶ roles ──▶ calls ──▶ effects ──▶ tasks
-//! ```
+//! 1. [`record`] is a span as its file has it, and [`span`] keeps the part that the analysis needs.
+//! 2. [`tree`] links each span to its parent.
+//! 3. [`roles`] decides which spans are *calls* of a client, and which are *deliveries* of a call at a service.
+//! 4. [`calls`] pairs each call with its deliveries.
+//! 5. [`effects`] counts the database writes of each delivery.
+//! 6. [`tasks`] groups a call and its retries into one task.
 
 mod calls;
 mod effects;
@@ -40,31 +43,40 @@ pub(super) fn analyze(
     let roles = roles::assign(&tree, options);
     let mut calls = calls::collect(&tree, &roles);
     let mut warnings = effects::attach(&tree, &roles, &mut calls, options);
+
+    // With `--match`, a task may lack calls only because the user left them out.
     if options.given.selection.calls.is_empty() {
-        warnings.extend(surroundings::tasks_without_calls(&tree, &calls.nodes));
+        warnings.extend(surroundings::warning_about_unsent_tasks(&tree, &calls.nodes));
     }
     limits.append(&mut calls.limits);
     limits.extend(limits_of_requests(&tree, &calls.nodes));
     orphans.extend(orphans::find(&tree, &calls.nodes));
+
     tasks::build(&tree, calls.nodes, options, emit);
     warnings
 }
 
-/// The limits that were reached in reading the spans of calls.
+/// The size limits that were reached in reading the spans of calls, if they may hide a duplicate.
 fn limits_of_requests(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Reached> {
-    let requests = || nodes.iter().filter_map(|node| Some((node, tree.spans[node.span].request()?)));
-    let has_failed_command = requests()
+    let requests = nodes.iter().filter_map(|node| Some((node, tree.spans[node.span].request()?)));
+    let has_failed_command = requests
+        .clone()
         .any(|(node, request)| request.is_command && node.access >= Access::MayWrite && !node.call.succeeded());
+
     let mut reached = Vec::new();
-    for (node, request) in requests() {
-        let matters = |limit: &Limit| match limit {
-            // Lines with two writes are common. The second matters only if a command may have been retried.
-            Limit::WritesInSpan => has_failed_command,
-            Limit::Attributes => node.access >= Access::MayWrite,
-            _ => true,
-        };
-        let limits = request.limits.iter().copied().filter(matters);
-        reached.extend(limits.map(|limit| tree.spans[node.span].reached(limit)));
+    for (node, request) in requests {
+        for &limit in &request.limits {
+            let may_hide_duplicate = match limit {
+                // Only the first write of a shell line is judged. Lines with two are common, so the second matters
+                // only if some command failed, and may have been retried.
+                Limit::WritesInSpan => has_failed_command,
+                Limit::Attributes => node.access >= Access::MayWrite,
+                _ => true,
+            };
+            if may_hide_duplicate {
+                reached.push(tree.spans[node.span].reached_limit(limit));
+            }
+        }
     }
     reached
 }

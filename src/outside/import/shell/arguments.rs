@@ -13,52 +13,56 @@ const ATTEMPT_OPTIONS: &str = "--max-time --connect-timeout --timeout --request-
     --cli-read-timeout --cli-connect-timeout --output --jq";
 const VERBOSITY_OPTIONS: &str = "-v -vv -q --silent --quiet --verbose --debug --";
 
-/// What a command was asked to do.
+/// The field for an argument that belongs to no option.
+const OPERAND: &str = "operand";
+
+/// The arguments by which a retry of a command is recognised.
 #[derive(Debug, Default)]
 pub(super) struct Identity {
     pub fields: Map<String, Value>,
+    /// The idempotency key. It is not among the fields, because a retry may change it.
     pub key: Option<String>,
 }
 
 impl Identity {
     /// An option is assumed to take the next word as its value, unless that is an option too.
     pub(super) fn of_arguments(arguments: &[String]) -> Self {
-        // A value may start like a Markdown list, as in `--body "- first item"`.
-        let is_option = |word: &&String| word.starts_with('-') && !word.starts_with("- ");
         let mut identity = Self::default();
         let mut arguments = arguments.iter().filter(|word| !is_verbosity_option(word)).peekable();
         while let Some(word) = arguments.next() {
-            if !is_option(&word) {
-                identity.add_pair("operand", word);
+            if !is_option(word) {
+                identity.add_argument(OPERAND, word);
                 continue;
             }
-            let (name, value) = word.split_once('=').unwrap_or_else(|| {
-                (word, arguments.next_if(|next| !is_option(next)).map(String::as_str).unwrap_or_default())
-            });
+
+            let (name, value) = match word.split_once('=') {
+                Some((name, value)) => (name, value),
+                None => (word.as_str(), arguments.next_if(|next| !is_option(next)).map_or("", String::as_str)),
+            };
             if !words::lists(ATTEMPT_OPTIONS, name) {
-                identity.add_pair(name.trim_start_matches('-'), value);
+                identity.add_argument(name.trim_start_matches('-'), value);
             }
         }
         identity
     }
 
-    /// Adds a value, unless it is an idempotency key in the form `name=key` or `name: key`.
-    fn add_pair(&mut self, name: &str, value: &str) {
+    /// Adds an operand or an option's value. The value may have a name of its own, as in `-H "Idempotency-Key: abc"`.
+    fn add_argument(&mut self, name: &str, value: &str) {
         if let Some((key_name, key)) = value.split_once([':', '='])
             && fields::is_key(key_name)
         {
             self.add(key_name, key.trim().into());
-        } else if name != "operand"
+        } else if name != OPERAND
             && let Some((field, value)) = assignment(value)
         {
-            // `-d a=1 -d b=2` may come in any order.
+            // `-d a=1 -d b=2` gives the fields `d a` and `d b`, so that the order of the options does not matter.
             self.add(&format!("{name} {field}"), value.into());
         } else {
-            self.add(name, structured(value.trim_start_matches("./")));
+            self.add(name, json_or_text(value.trim_start_matches("./")));
         }
     }
 
-    /// A name that is used again gets a number.
+    /// Adds a field, or sets the idempotency key. A repeated name gets a number: `operand`, then `operand 1`.
     pub(super) fn add(&mut self, name: &str, value: Value) {
         if fields::is_key(name) {
             self.key = Some(retryscope_core::model::json::plain(&value));
@@ -70,12 +74,17 @@ impl Identity {
     }
 }
 
+fn is_option(word: &str) -> bool {
+    // A value may start like a Markdown list, as in `--body "- first item"`.
+    word.starts_with('-') && !word.starts_with("- ")
+}
+
 pub(super) fn is_verbosity_option(word: &str) -> bool {
     words::lists(VERBOSITY_OPTIONS, word)
 }
 
 /// JSON objects and arrays are parsed, so that their spacing and order do not matter.
-pub(super) fn structured(text: &str) -> Value {
+pub(super) fn json_or_text(text: &str) -> Value {
     if text.trim_start().starts_with(['{', '['])
         && let Some(parsed) = json_size::parse(text)
     {

@@ -15,7 +15,7 @@ impl Budget {
     }
 
     /// Returns false, and spends nothing, if fewer bytes are left.
-    pub(super) const fn spend(&mut self, bytes: usize) -> bool {
+    pub(super) const fn try_spend(&mut self, bytes: usize) -> bool {
         let is_affordable = bytes <= self.0;
         if is_affordable {
             self.0 -= bytes;

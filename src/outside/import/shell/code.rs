@@ -5,12 +5,12 @@
 use serde_json::{Value, json};
 
 use super::arguments::Identity;
-use super::programs::Action;
+use super::programs::ProgramWrite;
 use super::{ProgramKind, syntax};
 use crate::evidence::{fields, words};
 use crate::import::access::{self, Access};
 use crate::import::query;
-use crate::import::spans::sql::{self, Statement};
+use crate::import::spans::sql;
 
 /// Parts of the names of functions that start a process.
 const PROCESS_MARKERS: [&str; 6] = ["exec", "spawn", "subprocess", "system(", "popen", "shell"];
@@ -19,7 +19,26 @@ const CREATING_METHODS: &str = "create send sendmail sendMail send_message sendM
     insertMany insert_one insert_many postMessage chat_postMessage";
 
 /// Calls that are only named like writes: a plain object, a server's response, and Codex's web search.
-const OTHER_CALLS: &str = "Object.create res.send tools.web__run";
+const HARMLESS_CALLS: &str = "Object.create res.send tools.web__run";
+/// Stands for an idempotency key that the code computes. The importer treats any key with a `$` as unknown.
+const COMPUTED_KEY: &str = "$unknown";
+
+/// The write that the code makes without starting another program. `literals` are its [`string_literals`].
+pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -> Option<ProgramWrite> {
+    let calls: Vec<&str> = called_names(code).filter(|name| !words::lists(HARMLESS_CALLS, name)).collect();
+    let is_write = (sends_post(code, &calls, literals) && !posts_only_read(literals))
+        || calls_method(&calls, CREATING_METHODS)
+        || writes_rows(code, &calls, literals)
+        || calls_writing_tool(&calls)
+        || calls_library_creator(code, &calls);
+    if !is_write {
+        return None;
+    }
+
+    let mut identity = Identity { key: idempotency_key(code, literals), ..Identity::default() };
+    identity.add("code", without_timeouts(code).into());
+    Some(ProgramWrite { kind: ProgramKind::Script, ..ProgramWrite::new(interpreter, Access::MayWrite, identity) })
+}
 
 /// The code without the patches that it passes to Codex's `apply_patch`. Their text is stored, and does not run.
 pub(super) fn without_patches(code: &str) -> String {
@@ -49,7 +68,7 @@ pub(in crate::import) fn string_literals(code: &str) -> Vec<String> {
     literals
 }
 
-/// A literal and the code after it. A line break ends an apostrophe in a comment.
+/// Reads up to the closing `quote`. Returns the literal's contents, and the code after it.
 fn read_literal<'a>(code: &'a str, quote: &str) -> (String, &'a str) {
     let mut literal = String::new();
     let mut letters = code.chars();
@@ -58,6 +77,7 @@ fn read_literal<'a>(code: &'a str, quote: &str) -> (String, &'a str) {
             return (literal, after);
         }
         match letters.next() {
+            // These quotes cannot span lines, so this was no literal, but perhaps the apostrophe in `# don't retry`.
             Some('\n') if matches!(quote, "'" | "\"") => return (String::new(), letters.as_str()),
             Some('\\') => literal.extend(letters.next().map(|escaped| if escaped == 'n' { '\n' } else { escaped })),
             Some(letter) => literal.push(letter),
@@ -66,32 +86,22 @@ fn read_literal<'a>(code: &'a str, quote: &str) -> (String, &'a str) {
     }
 }
 
-/// The shell lines that the code may run: a Jupyter `!` line, any literal, or all literals as one list of arguments.
+/// The shell lines that the code may run.
 pub(super) fn shell_lines(code: &str, literals: &[String]) -> Vec<String> {
+    // Jupyter runs a line such as `!curl ...` in a shell.
     let mut lines: Vec<String> = code.lines().filter_map(|line| line.strip_prefix('!')).map(str::to_owned).collect();
-    if PROCESS_MARKERS.iter().any(|marker| code.contains(marker)) {
-        lines.extend(literals.iter().filter(|literal| literal.contains(' ')).cloned());
-        let is_client = |literal: &String| words::lists("curl gh aws psql kubectl", literal);
-        lines.extend(literals.iter().position(is_client).map(|start| syntax::join(&literals[start..])));
+    let starts_process = PROCESS_MARKERS.iter().any(|marker| code.contains(marker));
+    if !starts_process {
+        return lines;
+    }
+
+    // One literal may be a whole line: `os.system("curl -d a=1 URL")`.
+    lines.extend(literals.iter().filter(|literal| literal.contains(' ')).cloned());
+    // Each literal may be one word: `subprocess.run(["curl", "-d", "a=1", "URL"])`.
+    if let Some(program) = words::first_listed("curl gh aws psql kubectl", literals) {
+        lines.push(syntax::quote_and_join(&literals[program..]));
     }
     lines
-}
-
-/// The write that the code makes itself.
-pub(super) fn action(code: &str, literals: &[String], interpreter: &str) -> Option<Action> {
-    let calls: Vec<&str> = called_names(code).filter(|name| !words::lists(OTHER_CALLS, name)).collect();
-    let is_write = (sends_post(code, &calls, literals) && !only_queries(literals))
-        || calls_method(&calls, CREATING_METHODS)
-        || writes_rows(code, &calls, literals)
-        || calls_writing_tool(&calls)
-        || creates_record(code, &calls);
-    if !is_write {
-        return None;
-    }
-
-    let mut identity = Identity { key: idempotency_key(code, literals), ..Identity::default() };
-    identity.add("code", without_timeouts(code).into());
-    Some(Action { kind: ProgramKind::Script, ..Action::new(interpreter, Access::MayWrite, identity) })
 }
 
 /// Whether one of the space-separated `methods` is called on any object.
@@ -117,38 +127,38 @@ fn sends_post(code: &str, calls: &[&str], literals: &[String]) -> bool {
 fn writes_rows(code: &str, calls: &[&str], literals: &[String]) -> bool {
     !code.contains(":memory:")
         && calls_method(calls, "execute executemany executescript exec query run prepare")
-        && literals.iter().any(|text| text.contains(' ') && matches!(sql::classify(text), Some(Statement::Write(_))))
+        && literals.iter().any(|text| text.contains(' ') && sql::is_write(text))
 }
 
-/// Whether an MCP tool that may write is called. In a harness's code mode, each tool is a method of `tools`.
+/// Whether an MCP tool that may write is called. Some agents call tools from code: `tools.mcp__shop__pay(...)`.
 fn calls_writing_tool(calls: &[&str]) -> bool {
     let mut tools = calls.iter().filter_map(|call| call.strip_prefix("tools.")).filter(|tool| tool.contains("__"));
     tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(|access| access >= Access::MayWrite))
 }
 
 /// Whether the first function that is named like `create_issue` comes from a library.
-fn creates_record(code: &str, calls: &[&str]) -> bool {
+fn calls_library_creator(code: &str, calls: &[&str]) -> bool {
     let mut functions = calls.iter().filter_map(|call| call.rsplit('.').next());
     let Some(name) = functions.find(|function| access::creates_record(function)) else { return false };
     let is_defined_here = code.contains(&format!("def {name}(")) || code.contains(&format!("function {name}("));
     !is_defined_here
 }
 
-/// The key in `"Idempotency-Key": "abc"`. A key that the code computes is given as a shell variable, so that it counts
-/// as unknown.
+/// The `abc` in `"Idempotency-Key": "abc"`, or [`COMPUTED_KEY`] if the value is not just a literal.
 fn idempotency_key(code: &str, literals: &[String]) -> Option<String> {
     let position = literals.iter().position(|literal| fields::is_key(literal))?;
     match literals.get(position + 1) {
         Some(value) if is_value_of(code, &literals[position], value) => Some(value.clone()),
-        _ => Some("$unknown".to_owned()),
+        _ => Some(COMPUTED_KEY.to_owned()),
     }
 }
 
 /// Whether the literal `value` directly follows `name`, and nothing is appended to it.
 fn is_value_of(code: &str, name: &str, value: &str) -> bool {
-    let is_punctuation = |letter: char| "\"': ".contains(letter);
-    let rest = code.split_once(name).and_then(|(_, rest)| rest.trim_start_matches(is_punctuation).strip_prefix(value));
-    rest.is_some_and(|rest| rest.trim_start_matches(is_punctuation).starts_with([',', '}', '\n']))
+    const BETWEEN_LITERALS: [char; 4] = ['"', '\'', ':', ' '];
+    let Some((_, after_name)) = code.split_once(name) else { return false };
+    let Some(after_value) = after_name.trim_start_matches(BETWEEN_LITERALS).strip_prefix(value) else { return false };
+    after_value.trim_start_matches(BETWEEN_LITERALS).starts_with([',', '}', '\n'])
 }
 
 /// The dotted names that are followed by `(`.
@@ -158,8 +168,8 @@ fn called_names(code: &str) -> impl Iterator<Item = &str> {
     callees.filter_map(move |part| part.rsplit(|letter| !is_name(letter)).next())
 }
 
-/// Whether every URL in the code is a search, or is sent a query.
-fn only_queries(literals: &[String]) -> bool {
+/// Whether the `POST` requests only read. GraphQL documents decide that, or else URLs such as `/search`.
+fn posts_only_read(literals: &[String]) -> bool {
     let mut urls = literals.iter().filter(|literal| literal.contains("://")).peekable();
     if urls.peek().is_none() {
         return false;

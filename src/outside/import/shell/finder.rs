@@ -11,9 +11,9 @@ use serde_json::{Map, Value, json};
 use super::arguments::Identity;
 use super::budget::Budget;
 use super::preconditions::{self, Preconditions};
-use super::programs::{self, Action};
+use super::programs::{self, ProgramWrite};
 use super::syntax::{Command, Input, Parser};
-use super::wrappers::{self, Inner};
+use super::wrappers::{self, Inner, Wrapped};
 use super::{Source, Write, Writes, code};
 use crate::evidence::words;
 use crate::import::failure::command::Step;
@@ -22,17 +22,17 @@ use crate::import::limit::{Limit, SHELL_DEPTH_MAX, WRITES_MAX};
 /// Commands that do not fail, so that an error after them is still that of the command before.
 const INFALLIBLE: &str = "echo printf cat head tail tee true sleep date done fi esac";
 
-pub(super) fn find(source: &Source) -> Writes {
+pub(super) fn find_writes(source: &Source) -> Writes {
     let mut finder = Finder {
         parser: Parser::new(source.text()),
         budget: Budget::for_source(source.text()),
         writes: Vec::new(),
         limits: BTreeSet::new(),
-        files: HashMap::new(),
+        written_files: HashMap::new(),
     };
     match source {
-        Source::Shell(line) => finder.line(line, None, &Scope::default()),
-        Source::Code(code) => finder.code(&code::without_patches(code), "code", &Scope::default()),
+        Source::Shell(line) => finder.search_line(line, None, &Scope::default()),
+        Source::Code(code) => finder.search_code(&code::without_patches(code), "code", &Scope::default()),
     }
     finder.limits.append(&mut finder.parser.limits);
     Writes { writes: finder.writes, limits: finder.limits }
@@ -41,54 +41,60 @@ pub(super) fn find(source: &Source) -> Writes {
 /// Where a command runs.
 #[derive(Clone, Debug, Default)]
 struct Scope {
-    /// The hosts and containers that its wrappers name.
+    /// The hosts and containers that its wrappers name, joined. Empty if they name none.
     target: Rc<str>,
+    /// The number of wrappers and scripts around the command.
     depth: usize,
-    /// Whether the shell does not wait for it.
+    /// Whether the command runs in the background, and the shell does not wait for it.
     is_detached: bool,
     preconditions: Preconditions,
 }
 
 impl Scope {
-    fn inside(&self, target: &str) -> Self {
-        Self { target: format!("{}{target}", self.target).into(), depth: self.depth + 1, ..self.clone() }
+    /// The scope inside a wrapper or script that stays on the same target.
+    fn nested(&self) -> Self {
+        Self { depth: self.depth + 1, ..self.clone() }
+    }
+
+    fn nested_on(&self, target: &str) -> Self {
+        Self { target: format!("{}{target}", self.target).into(), ..self.nested() }
     }
 }
 
 struct Finder {
     parser: Parser,
-    /// For reading lines and code. A line may run the same text many times.
+    /// Limits the bytes of lines and code that are read, because a line may run the same text many times.
     budget: Budget,
     writes: Vec<Write>,
     limits: BTreeSet<Limit>,
     /// The files that the line has written, by name.
-    files: HashMap<String, Rc<str>>,
+    written_files: HashMap<String, Rc<str>>,
 }
 
 impl Finder {
     /// `input` is the standard input of the line's first command.
-    fn line(&mut self, line: &str, mut input: Option<Input>, scope: &Scope) {
-        if !self.may_read(line) {
+    fn search_line(&mut self, line: &str, mut input: Option<Input>, scope: &Scope) {
+        if !self.try_spend_on(line) {
             return;
         }
-        let commands = self.parser.commands(line);
+        let commands = self.parser.parse(line);
         // After `curl ... & wait`, the shell does wait for the background command.
         let waits = commands.iter().any(|command| command.words[0] == "wait");
         let preconditions = preconditions::of_commands(&commands);
-        for (mut command, own) in commands.into_iter().zip(preconditions) {
+        for (mut command, in_this_line) in commands.into_iter().zip(preconditions) {
             // In `echo ready && curl ...`, an output without "ready" shows that curl did not run. Inside a wrapper, the
             // output may be redirected, so only the preconditions of the outermost line count.
-            let preconditions = if scope.depth == 0 { own } else { scope.preconditions.clone() };
+            let preconditions = if scope.depth == 0 { in_this_line } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);
-            self.command(command, &Scope { is_detached, preconditions, ..scope.clone() });
+            self.search_command(command, &Scope { is_detached, preconditions, ..scope.clone() });
         }
     }
 
-    fn command(&mut self, command: Command, scope: &Scope) {
+    fn search_command(&mut self, command: Command, scope: &Scope) {
         let Some(program) = command.words.first() else { return };
         if let Some((file, contents)) = command.written_file() {
-            self.files.insert(programs::name(file).to_owned(), contents);
+            self.written_files.insert(programs::base_name(file).to_owned(), contents);
         }
         if words::lists(INFALLIBLE, program) {
             return;
@@ -98,85 +104,99 @@ impl Finder {
             self.limits.insert(Limit::ShellDepth);
             return;
         }
-        // The target is copied into the identity of a write, and into the scope of an inner command.
-        if !self.may_read(&scope.target) {
+        // The target counts against the budget, because it is copied for each write and each inner command.
+        if !self.try_spend_on(&scope.target) {
             return;
         }
-        self.note_later_step();
-        if programs::name(program) == "curl" {
-            self.writes.iter_mut().for_each(|write| write.step.is_followed_by_request = true);
+
+        self.note_fallible_step();
+        if programs::base_name(program) == "curl" {
+            // A curl error in the output may now belong to this request, and not to an earlier write.
+            for write in &mut self.writes {
+                write.step.is_followed_by_request = true;
+            }
         }
 
-        if let Some((target, inner)) = wrappers::unwrap(&command) {
-            self.inner(inner, command.input, &scope.inside(&target));
+        if let Some(Wrapped { target, inner }) = wrappers::wrapped_command(&command) {
+            self.search_inner(inner, command.input, &scope.nested_on(&target));
         } else if let Some(code) = programs::inline_code(&command) {
-            self.code(code, programs::unversioned(programs::name(program)), scope);
-        } else if let Some(action) = programs::action(&command) {
-            self.add(action, scope);
-        } else if let Some((file, script)) = programs::script_file(&command).and_then(|it| self.files.remove_entry(it))
+            self.search_code(code, programs::unversioned(programs::base_name(program)), scope);
+        } else if let Some(write) = programs::write_of(&command) {
+            self.add_write(write, scope);
+        } else if let Some(file) = programs::script_file(&command)
+            && let Some(script) = self.written_files.remove(file)
         {
             // The line runs a script that it wrote earlier, as in `cat > a.sh <<EOF ...; sh a.sh`.
-            if script.starts_with("#!/bin/") || file.ends_with("sh") {
-                self.line(&script, None, &scope.inside(""));
+            let is_shell_script = script.starts_with("#!/bin/") || file.ends_with("sh");
+            if is_shell_script {
+                self.search_line(&script, None, &scope.nested());
             } else {
-                self.code(&script, &file, &scope.inside(""));
+                self.search_code(&script, file, &scope.nested());
             }
         } else {
-            match wrappers::embedded_client(&command) {
-                Ok(Some(inner)) => self.inner(inner, command.input, &scope.inside("")),
+            // An unknown program may be a wrapper too, as in `retry curl ...`.
+            match wrappers::client_in_arguments(&command) {
+                Ok(Some(inner)) => self.search_inner(inner, command.input, &scope.nested()),
                 Ok(None) => {}
                 Err(limit) => _ = self.limits.insert(limit),
             }
         }
     }
 
-    /// Pays for reading `text` from the budget.
-    fn may_read(&mut self, text: &str) -> bool {
-        let is_affordable = self.budget.spend(text.len());
+    /// Takes the length of `text` from the budget. If too little is left, notes the limit and returns false.
+    fn try_spend_on(&mut self, text: &str) -> bool {
+        let is_affordable = self.budget.try_spend(text.len());
         if !is_affordable {
             self.limits.insert(Limit::Growth);
         }
         is_affordable
     }
 
-    fn inner(&mut self, inner: Inner, input: Option<Input>, scope: &Scope) {
+    fn search_inner(&mut self, inner: Inner, input: Option<Input>, scope: &Scope) {
         match inner {
-            Inner::Command(words) => self.command(Command { words, input, ..Command::default() }, scope),
-            Inner::Line(line) => self.line(&line, input, scope),
-            Inner::Input => self.line(input.as_ref().and_then(Input::text).unwrap_or_default(), None, scope),
+            Inner::Command(words) => self.search_command(Command { words, input, ..Command::default() }, scope),
+            Inner::Line(line) => self.search_line(&line, input, scope),
+            Inner::StandardInput => {
+                let script = input.as_ref().and_then(Input::text).unwrap_or_default();
+                self.search_line(script, None, scope);
+            }
         }
     }
 
-    fn code(&mut self, code: &str, interpreter: &str, scope: &Scope) {
-        if !self.may_read(code) {
+    fn search_code(&mut self, code: &str, interpreter: &str, scope: &Scope) {
+        if !self.try_spend_on(code) {
             return;
         }
         let literals = code::string_literals(code);
         for line in code::shell_lines(code, &literals) {
-            self.line(&line, None, &scope.inside(""));
+            self.search_line(&line, None, &scope.nested());
         }
         // The code goes on after a command, and may fail there.
-        self.note_later_step();
-        if let Some(action) = code::action(code, &literals, interpreter) {
-            self.add(action, scope);
+        self.note_fallible_step();
+        if let Some(write) = code::direct_write(code, &literals, interpreter) {
+            self.add_write(write, scope);
         }
     }
 
     /// Notes that something that can fail runs after the writes so far. The line's error may then not be theirs.
-    fn note_later_step(&mut self) {
-        self.writes.iter_mut().for_each(|write| write.step.is_last = false);
+    fn note_fallible_step(&mut self) {
+        for write in &mut self.writes {
+            write.step.is_last = false;
+        }
     }
 
-    fn add(&mut self, action: Action, scope: &Scope) {
-        let Action { program, kind, tool_kind, subcommand, access, identity } = action;
+    fn add_write(&mut self, write: ProgramWrite, scope: &Scope) {
+        let ProgramWrite { program, kind, tool_kind, subcommand, access, identity } = write;
         let Identity { fields, key } = identity;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
 
-        // As the name of a field, the target and subcommand must be equal, but do not make two calls look alike.
+        // For example, `{"$ db1 issue create": {"title": "a"}}`. The target and subcommand form a field's name, so a
+        // retry must have the same ones. As values, they would make two unrelated commands look partly equal.
         let identity = Value::Object(Map::from_iter([(format!("$ {} {subcommand}", scope.target), json!(fields))]));
-        let known = self.writes.iter_mut().find(|write| write.program == program && write.identity == identity);
-        if let Some(write) = known {
+
+        let same_write = self.writes.iter_mut().find(|write| write.program == program && write.identity == identity);
+        if let Some(write) = same_write {
             // The line has the same write twice. If the first did not run, the second still may have.
             write.step.preconditions = Preconditions::default();
         } else if self.writes.len() < WRITES_MAX {

@@ -1,14 +1,14 @@
 //! The request that `curl`, `wget`, `gh api`, `HTTPie` or PowerShell sends.
 //!
-//! All clients share one table of options. `is_api` means `gh api` or `glab api`, where a few options differ from
-//! curl's. A *cluster* is several short options in one word, as in `-sSd`.
+//! For example, `curl -sSd item=tea shop.test/orders` is a `POST` with the body `{"item": "tea"}`. All clients share
+//! one table of options. A *cluster* is several short options in one word, as in `-sSd`.
 
 use std::collections::VecDeque;
 
 use serde_json::{Map, Value};
 
-use super::arguments::{Identity, structured};
-use super::programs::Action;
+use super::arguments::{Identity, json_or_text};
+use super::programs::ProgramWrite;
 use super::syntax::Input;
 use crate::evidence::{fields, payload, words};
 use crate::import::access::Access;
@@ -17,9 +17,32 @@ use crate::import::tool_kind::ToolKind;
 
 /// The short options of curl that take a value.
 const CURL_VALUE_LETTERS: &str = "XHdFouwmAbcerTxKEYyzUCD";
+/// Clients that are also recognised with capitals, as PowerShell allows.
+const CLIENTS_IN_ANY_CASE: &str = "curl wget invoke-restmethod invoke-webrequest irm iwr";
 const METHODS: &str = "GET HEAD POST PUT PATCH DELETE OPTIONS";
 
-/// What an option sets.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Client {
+    Curl,
+    /// `gh api` or `glab api`.
+    GitApi,
+    Httpie,
+    Other,
+}
+
+impl Client {
+    fn of_command(program: &str, arguments: &[String]) -> Option<Self> {
+        match program {
+            "curl" => Some(Self::Curl),
+            "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GitApi),
+            "http" | "https" | "xh" => Some(Self::Httpie),
+            _ if words::lists(CLIENTS_IN_ANY_CASE, &program.to_lowercase()) => Some(Self::Other),
+            _ => None,
+        }
+    }
+}
+
+/// The part of a request that an option sets.
 #[derive(Clone, Copy)]
 enum Part {
     Method,
@@ -35,7 +58,7 @@ enum Part {
 
 impl Part {
     /// `None` for an option that is not known to take a value.
-    fn of(option: &str, is_api: bool) -> Option<Self> {
+    fn set_by(option: &str, client: Client) -> Option<Self> {
         Some(match option {
             "-X" | "--request" | "--method" | "-Method" => Self::Method,
             "--url" | "-Uri" => Self::Url,
@@ -44,8 +67,8 @@ impl Part {
                 Self::Body
             }
             "-F" | "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
-            "-f" if is_api => Self::Field,
-            "-q" | "-t" | "--jq" if is_api => Self::Other,
+            "-f" if client == Client::GitApi => Self::Field,
+            "-q" | "-t" | "--jq" if client == Client::GitApi => Self::Other,
             "--output" | "--write-out" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => {
                 Self::Other
             }
@@ -59,45 +82,48 @@ impl Part {
 #[derive(Debug, Default)]
 pub(super) struct Request {
     method: Option<String>,
-    operands: VecDeque<String>,
+    /// The arguments that may be the URL. The value of `--url` comes first.
+    url_candidates: VecDeque<String>,
     headers: Vec<String>,
     body: Map<String, Value>,
+    /// May be true although `body` is empty, as for `-d {}`.
     has_body: bool,
 }
 
 impl Request {
     /// `None` if the program is not an HTTP client.
     pub(super) fn parse(program: &str, arguments: &[String], input: Option<&Input>) -> Option<Self> {
-        let is_api = words::lists("gh glab", program) && arguments.first().is_some_and(|word| word == "api");
-        let is_httpie = words::lists("http https xh", program);
-        let is_client = words::lists("curl wget invoke-restmethod invoke-webrequest irm iwr", &program.to_lowercase());
-        if !is_api && !is_httpie && !is_client {
-            return None;
+        let client = Client::of_command(program, arguments)?;
+        let is_httpie = client == Client::Httpie;
+        let mut arguments = arguments.iter().map(String::as_str);
+        if client == Client::GitApi {
+            // Skip the word `api`.
+            arguments.next();
         }
 
         // HTTPie posts whatever it gets on its standard input.
         let mut request = Self { has_body: is_httpie && input.is_some(), ..Self::default() };
         let input = input.and_then(Input::text);
-        let mut arguments = arguments[usize::from(is_api)..].iter().map(String::as_str);
         while let Some(word) = arguments.next() {
             if !word.starts_with('-') {
                 if is_httpie {
                     request.add_httpie_item(word);
                 } else {
-                    request.operands.push_back(word.to_owned());
+                    request.url_candidates.push_back(word.to_owned());
                 }
                 continue;
             }
 
-            let (option, attached) = split_option(word, is_api);
-            let is_cluster = program == "curl" && !word.starts_with("--");
-            let without_value = &word[..word.len() - attached.map_or(0, str::len)];
-            // `curl -G -d a=1` sends its data as the query of a `GET`.
-            if word == "--get" || (is_cluster && without_value.contains('G')) {
+            let (option, attached_value) = split_option(word, client);
+            // `curl -G -d a=1` sends its data as the query of a `GET`. The `G` in `-dname=Gus` is no option.
+            let is_cluster = client == Client::Curl && !word.starts_with("--");
+            let option_letters = &word[..word.len() - attached_value.map_or(0, str::len)];
+            if word == "--get" || (is_cluster && option_letters.contains('G')) {
                 request.method.get_or_insert_with(|| "GET".to_owned());
             }
-            if let Some(part) = Part::of(&option, is_api) {
-                let value = attached.or_else(|| arguments.next()).unwrap_or_default();
+
+            if let Some(part) = Part::set_by(&option, client) {
+                let value = attached_value.or_else(|| arguments.next()).unwrap_or_default();
                 // `-d @-` and `--input -` read the standard input.
                 request.set(part, if matches!(value, "@-" | "-") { input.unwrap_or(value) } else { value });
             }
@@ -109,31 +135,29 @@ impl Request {
         Some(request)
     }
 
-    /// `METHOD URL Header:value field=value query==value`.
+    /// Adds one word of `http METHOD URL Header:value field=text field:=json query==value`. The query is ignored.
     fn add_httpie_item(&mut self, word: &str) {
-        let separator = word.find([':', '=']).map(|at| &word[at..]).unwrap_or_default();
-        if self.operands.is_empty() {
+        let from_separator = word.find([':', '=']).map(|at| &word[at..]).unwrap_or_default();
+        if self.url_candidates.is_empty() {
             self.set(if words::lists(METHODS, &word.to_uppercase()) { Part::Method } else { Part::Url }, word);
-        } else if separator.starts_with(":=") {
+        } else if from_separator.starts_with(":=") {
             self.set(Part::Field, &word.replacen(":=", "=", 1));
-        } else if separator.starts_with(':') {
+        } else if from_separator.starts_with(':') {
             self.set(Part::Header, word);
-        } else if !separator.starts_with("==") {
+        } else if !from_separator.starts_with("==") {
             self.set(Part::Field, word);
         }
     }
 
     fn set(&mut self, part: Part, value: &str) {
         self.has_body |= matches!(part, Part::Body | Part::Field);
-        // `a=1&b=2` is a form. Prose, JSON and XML may contain `=` too.
-        let is_form = || value.split_once('=').is_some_and(|(name, _)| !name.contains([' ', '{', '<']));
         match part {
             Part::Method => self.method = Some(value.to_uppercase()),
-            Part::Url => self.operands.push_front(value.to_owned()),
+            Part::Url => self.url_candidates.push_front(value.to_owned()),
             Part::Header => self.headers.push(value.to_owned()),
-            Part::Body => match structured(value) {
+            Part::Body => match json_or_text(value) {
                 Value::Object(members) => self.body.extend(members),
-                Value::String(_) if is_form() => {
+                Value::String(_) if is_form(value) => {
                     let pairs = form_urlencoded::parse(value.as_bytes());
                     self.body.extend(pairs.map(|(name, value)| (name.into_owned(), value.into())));
                 }
@@ -147,14 +171,16 @@ impl Request {
         }
     }
 
-    /// An unknown option's value is among the operands too, so a number such as that of `--retry 3` is skipped.
+    /// The first candidate with a scheme, or else the first that is no number. The value of an unknown option, such as
+    /// the 3 in `--retry 3`, is a candidate too.
     fn url(&self) -> &str {
-        let operands = || self.operands.iter().filter(|word| word.parse::<f64>().is_err());
-        operands().find(|word| word.contains("://")).or_else(|| operands().next()).map_or("", String::as_str)
+        let with_scheme = self.url_candidates.iter().find(|word| word.contains("://"));
+        let url = with_scheme.or_else(|| self.url_candidates.iter().find(|word| word.parse::<f64>().is_err()));
+        url.map_or("", String::as_str)
     }
 
     /// `None` if the request is safe to repeat.
-    pub(super) fn into_action(self, program: &str) -> Option<Action> {
+    pub(super) fn into_write(self, program: &str) -> Option<ProgramWrite> {
         let method = self.method.as_deref().unwrap_or(if self.has_body { "POST" } else { "GET" });
         let url = self.url().to_owned();
         let body = Value::Object(self.body);
@@ -171,20 +197,31 @@ impl Request {
         }
         identity.add("url", url.trim_matches('/').into());
         identity.add("body", body);
-        Some(Action {
+        Some(ProgramWrite {
             subcommand: method.to_owned(),
             tool_kind: ToolKind::Http,
-            ..Action::new(program, Access::MayWrite, identity)
+            ..ProgramWrite::new(program, Access::MayWrite, identity)
         })
     }
 }
 
-/// The option that a word ends with, and a value that is attached to it: `--data=x`, `-XPOST`, `-sSd`.
-fn split_option(word: &str, is_api: bool) -> (String, Option<&str>) {
-    if word.starts_with("--") || Part::of(word, is_api).is_some() {
-        let (option, value) = word.split_once('=').map_or((word, None), |(option, value)| (option, Some(value)));
-        return (option.to_owned(), value);
+/// Whether a body is a form such as `a=1&b=2`. Prose, JSON and XML may contain `=` too.
+fn is_form(body: &str) -> bool {
+    body.split_once('=').is_some_and(|(name, _)| !name.contains([' ', '{', '<']))
+}
+
+/// Splits a word into an option and its attached value. `--data=x` gives `--data` and `x`, `-XPOST` gives `-X` and
+/// `POST`, and `-sSd` gives only `-d`.
+fn split_option(word: &str, client: Client) -> (String, Option<&str>) {
+    let is_single_option = word.starts_with("--") || Part::set_by(word, client).is_some();
+    if is_single_option {
+        return match word.split_once('=') {
+            Some((option, value)) => (option.to_owned(), Some(value)),
+            None => (word.to_owned(), None),
+        };
     }
+
+    // In a cluster, the first letter that takes a value takes the rest of the word.
     match word.char_indices().find(|(_, letter)| CURL_VALUE_LETTERS.contains(*letter)) {
         Some((at, letter)) => (format!("-{letter}"), Some(&word[at + 1..]).filter(|value| !value.is_empty())),
         None => (word.to_owned(), None),

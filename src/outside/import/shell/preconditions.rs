@@ -1,5 +1,7 @@
-//! Finds what a line's output must show if one of its commands ran. `make && echo built && curl ...` prints "built"
-//! first.
+//! Finds the signs by which the output of a failed shell line shows that one of its commands never ran.
+//!
+//! In `cd app && make && echo built && curl ...`, curl has two *preconditions*: the shell enters `app`, and it prints
+//! "built". If the output has an error from `cd`, or lacks "built", no request was sent.
 
 use std::sync::Arc;
 
@@ -12,7 +14,7 @@ const OUTPUT_BYTES_MAX: usize = 4_000;
 pub(in crate::import) struct Preconditions {
     /// A constant that the shell prints before the command.
     marker: Option<Arc<str>>,
-    /// A directory that it must enter first.
+    /// A directory that the shell must enter before the command.
     directory: Option<Arc<str>>,
 }
 
@@ -20,51 +22,65 @@ impl Preconditions {
     /// Whether the whole output of a failed line shows that the command did not run.
     pub(in crate::import) fn are_unmet(&self, output: &str) -> bool {
         let is_whole = output.len() <= OUTPUT_BYTES_MAX && !output.contains("truncated");
-        self.marker.as_deref().is_some_and(|marker| is_whole && !output.contains(marker))
-            || self.directory.as_deref().is_some_and(|directory| output.contains(&format!(" cd: {directory}: ")))
+        if is_whole && self.marker.as_deref().is_some_and(|marker| !output.contains(marker)) {
+            return true;
+        }
+        // For example, `bash: cd: app: No such file or directory`.
+        self.directory.as_deref().is_some_and(|directory| output.contains(&format!(" cd: {directory}: ")))
     }
 }
 
 /// The preconditions of each command. There are none in a line with branches, loops or subshells.
 pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
     // After `exec >log`, the output no longer shows what the line prints.
-    let is_straight = commands.iter().all(|command| !command.is_nested && command.words[0] != "exec");
-    // What holds for every later command, and what holds until the current `&&` chain ends.
-    let mut always = Preconditions::default();
-    let mut chain = Preconditions::default();
-    let mut follows_alternative = false;
-    let mut all = Vec::new();
+    if commands.iter().any(|command| command.line_has_nesting || command.words[0] == "exec") {
+        return vec![Preconditions::default(); commands.len()];
+    }
+
+    // A *chain* is a series of commands joined by `&&`. In `echo a; make && echo b && x; y`, the marker "b" holds only
+    // for the rest of its chain, which is `x`. The marker "a" is always printed, so it also holds for `y`.
+    let mut for_rest_of_chain = Preconditions::default();
+    let mut for_rest_of_line = Preconditions::default();
+    let mut chain_follows_or = false;
+    let mut by_command = Vec::new();
 
     for (index, command) in commands.iter().enumerate() {
-        if command.is_substituted || !is_straight {
-            all.push(always.clone());
+        if command.is_substituted {
+            by_command.push(for_rest_of_line.clone());
             continue;
         }
-        if matches!(command.follows, Separator::Sequence | Separator::FirstAnd | Separator::Or) {
-            chain = always.clone();
-            follows_alternative = command.follows == Separator::Or;
+        let starts_chain =
+            matches!(command.follows, Separator::Sequence | Separator::AndAfterAssignment | Separator::Or);
+        if starts_chain {
+            for_rest_of_chain = for_rest_of_line.clone();
+            chain_follows_or = command.follows == Separator::Or;
         }
-        all.push(chain.clone());
+        by_command.push(for_rest_of_chain.clone());
 
-        // A command is evidence for later ones only if it must have run, in this shell and with its output visible.
-        let next = commands[index + 1..].iter().find(|next| !next.is_substituted).map(|next| next.follows);
-        let is_in_pipeline = command.follows == Separator::Pipe || next == Some(Separator::Pipe);
-        if follows_alternative || is_in_pipeline || command.is_detached || command.is_redirected {
+        // In `make || echo failed && curl ...`, curl may run although `echo` did not.
+        if chain_follows_or {
+            continue;
+        }
+        // An `echo` or `cd` counts only if it runs in this shell, and its output is visible.
+        let next = commands[index + 1..].iter().find(|next| !next.is_substituted);
+        let is_in_pipeline =
+            command.follows == Separator::Pipe || next.is_some_and(|next| next.follows == Separator::Pipe);
+        if is_in_pipeline || command.is_detached || command.is_redirected {
             continue;
         }
 
         match command.words.as_slice() {
             [program, text] if program == "echo" && is_constant(text) => {
-                chain.marker = Some(text.trim().into());
+                for_rest_of_chain.marker = Some(text.trim().into());
                 if command.follows == Separator::Sequence {
-                    always.marker.clone_from(&chain.marker);
+                    for_rest_of_line.marker.clone_from(&for_rest_of_chain.marker);
                 }
             }
-            [program, directory] if program == "cd" => chain.directory = Some(directory.as_str().into()),
+            [program, directory] if program == "cd" => for_rest_of_chain.directory = Some(directory.as_str().into()),
             _ => {}
         }
     }
-    all
+    by_command
 }
 
 /// Whether `echo` prints this text as it is: the shell expands nothing in it, and it is no option such as `-n`.

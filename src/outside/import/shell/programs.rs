@@ -1,7 +1,13 @@
-//! What a program does, judged by its name, its subcommand or its statement.
+//! Decides whether one command writes to another system. [`write_of`] is the entry point.
 //!
-//! For example, `gh issue create --title a` gives an [`Action`], and `gh issue list` gives none. A *runner* is an
-//! interpreter or a task runner, which is judged by the name of its script.
+//! | Kind of program | Judged by | Writes | Does not write |
+//! |---|---|---|---|
+//! | HTTP client | Its request | `curl -d a=1 URL` | `curl URL` |
+//! | Database client | Its statement | `psql -c 'INSERT ...'` | `psql -c 'SELECT ...'` |
+//! | Sender | Its name | `sendmail ann` | |
+//! | Service client | Its subcommand | `gh issue create` | `gh issue list` |
+//! | Script, or its *runner* | The script's name | `python send_mail.py` | `npm run build` |
+//! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
 
 use super::arguments::{Identity, is_verbosity_option};
 use super::syntax::{Command, Input};
@@ -9,7 +15,7 @@ use super::wrappers::skip_options;
 use super::{ProgramKind, http};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
-use crate::import::spans::sql::{self, Statement};
+use crate::import::spans::sql;
 use crate::import::tool_kind::ToolKind;
 
 const INTERPRETERS: &str = "python py node deno bun tsx ts-node ruby php perl bash sh zsh pwsh go mongosh mongo";
@@ -40,21 +46,21 @@ const REPEATABLE: &str = "status checks logs tail top events explain ps resource
     attach auth login logout config configure completion extension alias components checkout clone cp sync delete remove \
     rm set unset update edit close reopen ready lock unlock merge apply patch label annotate scale rollout cancel stop \
     enable disable";
-const REHEARSAL_OPTIONS: [&str; 3] = ["--help", "--dry-run", "--dryrun"];
+const DRY_RUN_OPTIONS: [&str; 3] = ["--help", "--dry-run", "--dryrun"];
 
-/// A write that a command makes.
+/// A write as one program makes it, without regard to the rest of the shell line.
 #[derive(Debug)]
-pub(super) struct Action {
+pub(super) struct ProgramWrite {
     pub program: String,
     pub kind: ProgramKind,
     pub tool_kind: ToolKind,
-    /// The operation within the program, if it has several.
+    /// The operation within the program, such as `issue create` or `POST`. Empty if the program has only one.
     pub subcommand: String,
     pub access: Access,
     pub identity: Identity,
 }
 
-impl Action {
+impl ProgramWrite {
     pub(super) fn new(program: &str, access: Access, identity: Identity) -> Self {
         let kind = if program == "curl" { ProgramKind::Curl } else { ProgramKind::Client };
         Self {
@@ -68,8 +74,206 @@ impl Action {
     }
 }
 
+/// `None` unless the command is recognised as one that may write.
+pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
+    let (path, arguments) = command.words.split_first()?;
+    if arguments.iter().any(|word| is_dry_run_option(word)) {
+        return None;
+    }
+    let program = base_name(path);
+    let input = command.input.as_ref();
+
+    // These clients take their standard input as the body or the statement.
+    if let Some(request) = http::Request::parse(program, arguments, input) {
+        return request.into_write(program);
+    }
+    if words::lists(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
+        return database_write(program, arguments, input.and_then(Input::text));
+    }
+
+    let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::lists(clients, program));
+    // `kcat -P` produces messages. The same program can also consume them.
+    let is_sender = words::lists(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P"));
+    let is_path_without_extension = path.contains('/') && !program.contains('.');
+    let mut write = if is_sender {
+        ProgramWrite::new(program, Access::Create, Identity::of_arguments(arguments))
+    } else if let Some((_, subcommand_words_max)) = service {
+        service_write(program, arguments, *subcommand_words_max)?
+    } else if is_runner(program) {
+        runner_write(arguments).or_else(|| write_of_input(command))?
+    } else if program == "grpcurl" {
+        // The last argument is the method, as in `shop.Orders/CreateOrder`.
+        let method = arguments.last()?.rsplit(['/', '.']).next()?;
+        let access = Access::of_name(method).filter(|access| *access >= Access::MayWrite)?;
+        ProgramWrite::new(program, access, Identity::of_arguments(arguments))
+    } else if has_script_extension(path) || is_path_without_extension {
+        script_write(path, arguments).or_else(|| write_of_input(command))?
+    } else {
+        unknown_program_write(program, arguments).or_else(|| write_of_input(command))?
+    };
+
+    match input {
+        Some(Input::Text(text)) => write.identity.add("input", (**text).into()),
+        Some(Input::File(path)) => write.identity.add("input file", base_name(path).into()),
+        // In `render | mail ann`, a retry may produce the same message with another command than `render`. So the
+        // commands before the pipe identify the write only if it has no arguments.
+        Some(Input::Output(commands)) if write.identity.fields.is_empty() => {
+            write.identity.add("input commands", commands.bits().into());
+        }
+        Some(Input::Output(_)) | None => {}
+    }
+    Some(write)
+}
+
+fn is_dry_run_option(word: &str) -> bool {
+    DRY_RUN_OPTIONS.contains(&word.trim_end_matches("=client").trim_end_matches("=true"))
+}
+
+/// A script writes if its name says so, as `send_mail.py` does, or if its first argument does, as in `cli.py send`.
+fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
+    let has_outward_verb =
+        arguments.first().is_some_and(|word| words::lists(OUTWARD_VERBS, word.trim_start_matches("--")));
+    let access = match access::of_script(base_name(path)) {
+        Some(access) => access,
+        None if path.contains('.') && has_outward_verb => Access::MayWrite,
+        None => return None,
+    };
+    Some(ProgramWrite {
+        kind: ProgramKind::Script,
+        ..ProgramWrite::new(base_name(path), access, Identity::of_arguments(arguments))
+    })
+}
+
+/// An unknown program writes if it is called like a service's client: `chat send --to ann`,
+/// `tracker issue create --title a`.
+fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramWrite> {
+    if words::lists(TEXT_TOOLS, program) {
+        return None;
+    }
+    if arguments.iter().any(|word| word.to_lowercase().starts_with("insert into ")) {
+        return database_write(program, arguments, None);
+    }
+
+    let subcommand_length = match arguments {
+        [verb, _, ..] if words::lists(OUTWARD_VERBS, verb) => 1,
+        [noun, verb, _, ..] if words::lists(OUTWARD_VERBS, verb) && !noun.starts_with('-') => 2,
+        [_, verb, option, ..] if verb == "create" && option.starts_with("--") => 2,
+        _ => return None,
+    };
+    let (subcommand, options) = arguments.split_at(subcommand_length);
+    Some(ProgramWrite {
+        subcommand: unified_subcommand(subcommand),
+        ..ProgramWrite::new(program, Access::MayWrite, Identity::of_arguments(options))
+    })
+}
+
+/// The write of a program that sends its standard input. Its verb may be the last argument, as in
+/// `mailer -a work message send < note.eml`.
+fn write_of_input(command: &Command) -> Option<ProgramWrite> {
+    let (path, arguments) = command.words.split_first()?;
+    let program = base_name(path);
+    let is_filter = program.ends_with("grep") || words::lists(FILTERS, &program.to_lowercase());
+    if command.input.is_none() || is_filter || takes_text(program) {
+        return None;
+    }
+
+    // The subcommand is the verb, with the noun before it if there is one.
+    let verb_index = words::first_listed(OUTWARD_VERBS, arguments)?;
+    let subcommand_start = match arguments[..verb_index].last() {
+        None => verb_index,
+        Some(noun) if !noun.starts_with('-') => verb_index - 1,
+        Some(option) if option.contains('=') || is_verbosity_option(option) => verb_index,
+        // Any other option probably takes the verb as its value, as in `--method post`.
+        Some(_) => return None,
+    };
+    let options = [&arguments[verb_index + 1..], &arguments[..subcommand_start]].concat();
+    Some(ProgramWrite {
+        subcommand: unified_subcommand(&arguments[subcommand_start..=verb_index]),
+        ..ProgramWrite::new(program, Access::MayWrite, Identity::of_arguments(&options))
+    })
+}
+
+/// Joins the words of a subcommand, so that `topic publish` and `topic pub` are equal.
+fn unified_subcommand(subcommand: &[String]) -> String {
+    subcommand.join(" ").replace("publish", "pub")
+}
+
+/// The write of the script or task that a runner's arguments name.
+fn runner_write(arguments: &[String]) -> Option<ProgramWrite> {
+    let takes_value = |option: &str| words::lists(RUNNER_OPTIONS, option);
+    let (operand, after_operand) = skip_options(arguments, takes_value).split_first()?;
+    // These lead to the script: `npm run NAME`, `yarn tsx FILE`, `python manage.py NAME`.
+    if words::lists("run run-script task runner tsx ts-node node manage.py artisan", base_name(operand)) {
+        let (script, script_arguments) = skip_options(after_operand, takes_value).split_first()?;
+        return script_write(script, script_arguments);
+    }
+    // `yarn add` and `npm create` only change the workspace, and a registry refuses a second `publish` of one version.
+    if words::lists("add create make publish", operand) { None } else { script_write(operand, after_operand) }
+}
+
+/// In `gh -R shop issue create --title a`, the *context* is `-R shop`, and the subcommand is `issue create`.
+fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
+    let after_context = skip_options(arguments, |option| words::lists(CONTEXT_OPTIONS, option));
+    let context = &arguments[..arguments.len() - after_context.len()];
+    let length = after_context.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();
+    let (subcommand, options) = after_context.split_at(length);
+
+    let access = subcommand_access(subcommand)?;
+    let identity = Identity::of_arguments(&[options, context].concat());
+    Some(ProgramWrite { subcommand: subcommand.join(" "), ..ProgramWrite::new(program, access, identity) })
+}
+
+fn may_be_subcommand(word: &str) -> bool {
+    word.starts_with(char::is_alphabetic)
+        && word.chars().all(|letter| letter.is_alphanumeric() || "-_:".contains(letter))
+}
+
+/// Any subcommand may write. `None` if it is known to be safe to repeat.
+fn subcommand_access(subcommand: &[String]) -> Option<Access> {
+    // The first verb decides, as in `get-send-quota` and `label create`.
+    let by_verb = subcommand.iter().flat_map(|word| words::split(word)).find_map(|word| access::of_verb(&word));
+    match by_verb {
+        Some(Access::Read) => return None,
+        Some(Access::Create) => return Some(Access::Create),
+        _ => {}
+    }
+
+    let last = subcommand.last()?;
+    let is_repeatable = last.split(['-', '_', ':']).any(|word| words::lists(REPEATABLE, word));
+    let manages_client = words::lists("auth config configure extension alias components help", &subcommand[0]);
+    if is_repeatable || manages_client {
+        return None;
+    }
+    Some(if Access::of_name(last) == Some(Access::Create) { Access::Create } else { Access::MayWrite })
+}
+
+/// The statement may be any argument, or the standard input.
+fn database_write(program: &str, arguments: &[String], input: Option<&str>) -> Option<ProgramWrite> {
+    let position = arguments.iter().position(|word| sql::is_write(option_value(word)));
+    let text = match position {
+        // A Redis command is several arguments, as in `redis-cli RPUSH jobs 1`.
+        Some(position) if program == "redis-cli" => arguments[position..].join(" "),
+        Some(position) => option_value(&arguments[position]).to_owned(),
+        None => input.filter(|text| sql::is_write(text))?.to_owned(),
+    };
+
+    // `RETURNING id` changes only the output, so a retry that adds it is the same write.
+    let text = text.split(" RETURNING ").next().unwrap_or(&text);
+    let mut identity = Identity::default();
+    // Text with spaces may be taken for prose, which a retry may reword. A changed statement is another write.
+    identity.add("statement", text.split_whitespace().collect::<String>().trim_end_matches(';').into());
+    let tool_kind = if program == "redis-cli" { ToolKind::Command } else { ToolKind::Sql };
+    Some(ProgramWrite { tool_kind, ..ProgramWrite::new(program, Access::MayWrite, identity) })
+}
+
+/// The value in `--command=VALUE` or `-eVALUE`, or else the whole word.
+fn option_value(word: &str) -> &str {
+    let long = word.strip_prefix("--").and_then(|option| option.split_once('=')).map(|(_, value)| value);
+    long.or_else(|| word.strip_prefix("-e")).or_else(|| word.strip_prefix("-c")).unwrap_or(word)
+}
+
 /// A program's name without its directory and `.exe`.
-pub(super) fn name(path: &str) -> &str {
+pub(super) fn base_name(path: &str) -> &str {
     let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
     name.strip_suffix(".exe").unwrap_or(name)
 }
@@ -87,77 +291,27 @@ pub(super) fn is_runner(program: &str) -> bool {
 /// The code that an interpreter gets as an argument or on its standard input.
 pub(super) fn inline_code(command: &Command) -> Option<&str> {
     let (program, arguments) = command.words.split_first()?;
-    if !words::lists(INTERPRETERS, unversioned(name(program))) {
+    if !words::lists(INTERPRETERS, unversioned(base_name(program))) {
         return None;
     }
-    match arguments.iter().position(|word| words::lists("-c -e -p --eval eval", word)) {
-        // In `python app.py -c config`, the option belongs to the script.
-        Some(position) if !arguments[..position].iter().any(|word| is_script(word)) => {
-            arguments.get(position + 1).map(String::as_str)
-        }
-        // `python` and `python -` run their input, but for `python -m json.tool` it is data.
-        _ if arguments.first().is_none_or(|first| first.starts_with('-') && first != "-m") => {
-            command.input.as_ref()?.text()
-        }
-        _ => None,
-    }
-}
 
-/// `None` unless the command is recognised as one that may write.
-pub(super) fn action(command: &Command) -> Option<Action> {
-    let (path, arguments) = command.words.split_first()?;
-    let is_rehearsal =
-        |word: &String| REHEARSAL_OPTIONS.contains(&word.trim_end_matches("=client").trim_end_matches("=true"));
-    if arguments.iter().any(is_rehearsal) {
-        return None;
+    // `python -c CODE`. In `python app.py -c config`, however, the option belongs to the script.
+    if let Some(option) = words::first_listed("-c -e -p --eval eval", arguments)
+        && !arguments[..option].iter().any(|word| has_script_extension(word))
+    {
+        return arguments.get(option + 1).map(String::as_str);
     }
-    let program = name(path);
-    let input = command.input.as_ref();
-
-    // These clients take their standard input as the body or the statement.
-    if let Some(request) = http::Request::parse(program, arguments, input) {
-        return request.into_action(program);
-    }
-    if words::lists(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
-        return statement(program, arguments, input.and_then(Input::text));
-    }
-
-    let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::lists(clients, program));
-    // `kcat -P` produces messages. The same program can also consume them.
-    let is_sender = words::lists(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P"));
-    let mut action = if is_sender {
-        Action::new(program, Access::Create, Identity::of_arguments(arguments))
-    } else if let Some((_, depth)) = service {
-        subcommand(program, arguments, *depth)?
-    } else if is_runner(program) {
-        runner(arguments).or_else(|| sender_of_input(command))?
-    } else if program == "grpcurl" {
-        let method = arguments.last()?.rsplit(['/', '.']).next()?;
-        let access = Access::of_name(method).filter(|access| *access >= Access::MayWrite)?;
-        Action::new(program, access, Identity::of_arguments(arguments))
-    } else if is_script(path) || (path.contains('/') && !program.contains('.')) {
-        script(path, arguments).or_else(|| sender_of_input(command))?
-    } else {
-        other_program(program, arguments).or_else(|| sender_of_input(command))?
-    };
-
-    match input {
-        Some(Input::Text(text)) => action.identity.add("input", (**text).into()),
-        Some(Input::File(path)) => action.identity.add("input file", name(path).into()),
-        // Other commands may print the same message, so they only tell calls apart if no argument does.
-        Some(Input::Output(commands)) if action.identity.fields.is_empty() => {
-            action.identity.add("input commands", commands.bits().into());
-        }
-        Some(Input::Output(_)) | None => {}
-    }
-    Some(action)
+    // `python` and `python -` run their input, but for `python -m json.tool` it is data.
+    let runs_input = arguments.first().is_none_or(|first| first.starts_with('-') && first != "-m");
+    if runs_input { command.input.as_ref()?.text() } else { None }
 }
 
 /// The name of the file that a command runs, itself or through an interpreter.
 pub(super) fn script_file(command: &Command) -> Option<&str> {
     let (program, arguments) = command.words.split_first()?;
-    let path = if is_runner(name(program)) { arguments.iter().find(|word| is_script(word))? } else { program };
-    Some(name(path))
+    let path =
+        if is_runner(base_name(program)) { arguments.iter().find(|word| has_script_extension(word))? } else { program };
+    Some(base_name(path))
 }
 
 /// Whether a program's operands are text, even if they name another program.
@@ -171,153 +325,20 @@ fn is_service_client(program: &str) -> bool {
 
 /// Whether a path names a client of HTTP, a database or a service.
 pub(super) fn is_client(path: &str) -> bool {
-    is_explicit_client(name(path)) || is_service_client(name(path))
+    is_http_or_database_client(base_name(path)) || is_service_client(base_name(path))
 }
 
-/// Whether a program's arguments spell out its request or statement.
-fn is_explicit_client(program: &str) -> bool {
+fn is_http_or_database_client(program: &str) -> bool {
     words::lists("curl wget", program) || words::lists(DATABASE_CLIENTS, unversioned(program))
 }
 
 /// Whether the words are certainly a client's write, and not a list of packages such as `gh aws`.
 pub(super) fn is_certain_write(words: &[String]) -> bool {
     let Some(path) = words.first().filter(|path| is_client(path)) else { return false };
-    let action = action(&Command { words: words.to_vec(), ..Command::default() });
-    action.is_some_and(|action| is_explicit_client(name(path)) || action.access == Access::Create)
+    let write = write_of(&Command { words: words.to_vec(), ..Command::default() });
+    write.is_some_and(|write| is_http_or_database_client(base_name(path)) || write.access == Access::Create)
 }
 
-fn is_script(path: &str) -> bool {
+fn has_script_extension(path: &str) -> bool {
     path.rsplit_once('.').is_some_and(|(_, extension)| words::lists(SCRIPT_EXTENSIONS, extension))
-}
-
-fn script(path: &str, arguments: &[String]) -> Option<Action> {
-    let has_outward_verb =
-        arguments.first().is_some_and(|word| words::lists(OUTWARD_VERBS, word.trim_start_matches("--")));
-    let access = match access::of_script(name(path)) {
-        Some(access) => access,
-        None if path.contains('.') && has_outward_verb => Access::MayWrite,
-        None => return None,
-    };
-    Some(Action { kind: ProgramKind::Script, ..Action::new(name(path), access, Identity::of_arguments(arguments)) })
-}
-
-/// An unknown program writes if it is called like a service's client: `chat send --to ann`,
-/// `tracker issue create --title a`.
-fn other_program(program: &str, arguments: &[String]) -> Option<Action> {
-    if words::lists(TEXT_TOOLS, program) {
-        return None;
-    }
-    let is_statement = |word: &String| word.to_lowercase().starts_with("insert into ");
-    if arguments.iter().any(is_statement) {
-        return statement(program, arguments, None);
-    }
-    let length = match arguments {
-        [verb, _, ..] if words::lists(OUTWARD_VERBS, verb) => 1,
-        [noun, verb, _, ..] if words::lists(OUTWARD_VERBS, verb) && !noun.starts_with('-') => 2,
-        [_, verb, option, ..] if verb == "create" && option.starts_with("--") => 2,
-        _ => return None,
-    };
-    let (path, options) = arguments.split_at(length);
-    Some(Action {
-        subcommand: path.join(" ").replace("publish", "pub"),
-        ..Action::new(program, Access::MayWrite, Identity::of_arguments(options))
-    })
-}
-
-/// A program with standard input needs nothing after its verb: `mailer -a work message send < note.eml`.
-fn sender_of_input(command: &Command) -> Option<Action> {
-    let (path, arguments) = command.words.split_first()?;
-    let program = name(path);
-    let is_filter = program.ends_with("grep") || words::lists(FILTERS, &program.to_lowercase());
-    if command.input.is_none() || is_filter || takes_text(program) {
-        return None;
-    }
-
-    let verb = arguments.iter().position(|word| words::lists(OUTWARD_VERBS, word))?;
-    let start = match arguments[..verb].last() {
-        // The word is probably that option's value, as in `--method post`.
-        Some(option) if option.starts_with('-') && !option.contains('=') && !is_verbosity_option(option) => {
-            return None;
-        }
-        Some(noun) if !noun.starts_with('-') => verb - 1,
-        _ => verb,
-    };
-    let options = [&arguments[verb + 1..], &arguments[..start]].concat();
-    Some(Action {
-        subcommand: arguments[start..=verb].join(" ").replace("publish", "pub"),
-        ..Action::new(program, Access::MayWrite, Identity::of_arguments(&options))
-    })
-}
-
-fn runner(arguments: &[String]) -> Option<Action> {
-    let takes_value = |option: &str| words::lists(RUNNER_OPTIONS, option);
-    let (first, rest) = skip_options(arguments, takes_value).split_first()?;
-    // These lead to the script: `npm run NAME`, `yarn tsx FILE`, `python manage.py NAME`.
-    if words::lists("run run-script task runner tsx ts-node node manage.py artisan", name(first)) {
-        let (next, rest) = skip_options(rest, takes_value).split_first()?;
-        return script(next, rest);
-    }
-    // `yarn add` and `npm create` only change the workspace, and a registry refuses a version that it has.
-    if words::lists("add create make publish", first) { None } else { script(first, rest) }
-}
-
-/// The write of a service's client, whose subcommand has at most `depth` words.
-fn subcommand(program: &str, arguments: &[String], depth: usize) -> Option<Action> {
-    let rest = skip_options(arguments, |option| words::lists(CONTEXT_OPTIONS, option));
-    let context = &arguments[..arguments.len() - rest.len()];
-    let length = rest.iter().take(depth).take_while(|word| may_be_subcommand(word)).count();
-    let (path, own_arguments) = rest.split_at(length);
-
-    let access = subcommand_access(path)?;
-    let identity = Identity::of_arguments(&[own_arguments, context].concat());
-    Some(Action { subcommand: path.join(" "), ..Action::new(program, access, identity) })
-}
-
-fn may_be_subcommand(word: &str) -> bool {
-    word.starts_with(char::is_alphabetic)
-        && word.chars().all(|letter| letter.is_alphanumeric() || "-_:".contains(letter))
-}
-
-/// Any subcommand may write. `None` if it is known to be safe to repeat.
-fn subcommand_access(path: &[String]) -> Option<Access> {
-    // The first verb decides, as in `get-send-quota` and `label create`.
-    let by_verb = path.iter().flat_map(|word| words::split(word)).find_map(|word| access::of_verb(&word));
-    match by_verb {
-        Some(Access::Read) => return None,
-        Some(Access::Create) => return Some(Access::Create),
-        _ => {}
-    }
-
-    let last = path.last()?;
-    let is_repeatable = last.split(['-', '_', ':']).any(|word| words::lists(REPEATABLE, word));
-    let manages_client = words::lists("auth config configure extension alias components help", &path[0]);
-    if is_repeatable || manages_client {
-        return None;
-    }
-    Some(if Access::of_name(last) == Some(Access::Create) { Access::Create } else { Access::MayWrite })
-}
-
-/// The statement may be any argument, or the standard input.
-fn statement(program: &str, arguments: &[String], input: Option<&str>) -> Option<Action> {
-    let writes = |text: &&str| matches!(sql::classify(text), Some(Statement::Write(_)));
-    let position = arguments.iter().position(|word| writes(&option_value(word)));
-    let text = match position {
-        // A Redis command is several arguments, as in `redis-cli RPUSH jobs 1`.
-        Some(position) if program == "redis-cli" => arguments[position..].join(" "),
-        Some(position) => option_value(&arguments[position]).to_owned(),
-        None => input.filter(writes)?.to_owned(),
-    };
-    // `RETURNING id` changes only the output, so a retry that adds it is the same write.
-    let text = text.split(" RETURNING ").next().unwrap_or(&text);
-    let mut identity = Identity::default();
-    // Without its spaces, a changed statement does not pass for reworded prose.
-    identity.add("statement", text.split_whitespace().collect::<String>().trim_end_matches(';').into());
-    let tool_kind = if program == "redis-cli" { ToolKind::Command } else { ToolKind::Sql };
-    Some(Action { tool_kind, ..Action::new(program, Access::MayWrite, identity) })
-}
-
-/// The value in `--command=VALUE` or `-eVALUE`, or else the whole word.
-fn option_value(word: &str) -> &str {
-    let long = word.strip_prefix("--").and_then(|option| option.split_once('=')).map(|(_, value)| value);
-    long.or_else(|| word.strip_prefix("-e")).or_else(|| word.strip_prefix("-c")).unwrap_or(word)
 }

@@ -1,7 +1,10 @@
 //! Groups the [tokens](super::tokens) of a shell line into simple commands, and expands their words.
 //!
-//! Any command in the line may have run, unless its [preconditions](super::preconditions) rule that out. An invalid
-//! line is split at white space and separators instead, so that it cannot hide a write.
+//! For example, `TO=ann; echo hi | mail $TO` gives the commands `echo hi` and `mail ann`, the second with the input
+//! "hi". The assignment is remembered, but is no command.
+//!
+//! Conditions are not evaluated, so the commands of every branch are returned. An invalid line is split at white space
+//! and separators instead, so that it cannot hide a write.
 
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
@@ -16,7 +19,7 @@ const NESTING: &str = "if while until for case function { !";
 /// Reserved words and built-ins that may come before a command or an assignment.
 const PREFIXES: &str = "if then elif else while until do ! { } export local readonly";
 
-/// What comes before a command.
+/// The operator between a command and the one before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Separator {
     /// `;`, `&`, a line break or nothing.
@@ -24,7 +27,7 @@ pub(super) enum Separator {
     And,
     /// `&&` after an assignment that starts a chain, as in `A=1 && curl ...`. Assignments are not kept as commands, so
     /// this marks `curl` as the start of the chain.
-    FirstAnd,
+    AndAfterAssignment,
     /// `||`, or anything that is not known.
     #[default]
     Or,
@@ -63,8 +66,8 @@ impl Input {
 pub(super) struct Command {
     pub follows: Separator,
     /// Whether its line has a branch, a loop, a group or a subshell.
-    pub is_nested: bool,
-    /// Whether its output becomes part of another command.
+    pub line_has_nesting: bool,
+    /// Whether it is inside `$(...)`, so that its output becomes part of another command.
     pub is_substituted: bool,
     pub is_redirected: bool,
     /// The program and its arguments, without quotes and redirections.
@@ -81,7 +84,7 @@ pub(super) struct Command {
 #[derive(Debug)]
 pub(super) struct Parser {
     variables: HashMap<String, String>,
-    /// For filling in variables. Each `A=$A$A` doubles a value.
+    /// Limits the bytes that variables expand to, because each `A=$A$A` doubles a value.
     budget: Budget,
     pub limits: BTreeSet<Limit>,
 }
@@ -93,9 +96,9 @@ impl Parser {
     }
 
     /// The commands in the order in which they start. A substitution comes before the command that contains it.
-    pub(super) fn commands(&mut self, line: &str) -> Vec<Command> {
+    pub(super) fn parse(&mut self, line: &str) -> Vec<Command> {
         match tokens::tokenize(line) {
-            Ok(tokens) => self.group(&tokens),
+            Ok(tokens) => self.group_into_commands(&tokens),
             Err(tokens::Error::Unclosed) => self.split_roughly(line),
             Err(tokens::Error::Limit(limit)) => {
                 self.limits.insert(limit);
@@ -104,6 +107,7 @@ impl Parser {
         }
     }
 
+    /// Splits a line that cannot be tokenised at every separator and space, even inside quotes.
     fn split_roughly(&mut self, line: &str) -> Vec<Command> {
         let mut commands = Vec::new();
         let mut words_left = WORDS_MAX;
@@ -123,33 +127,34 @@ impl Parser {
         commands
     }
 
-    fn group(&mut self, tokens: &[Token<'_>]) -> Vec<Command> {
+    fn group_into_commands(&mut self, tokens: &[Token<'_>]) -> Vec<Command> {
         let mut commands = Vec::new();
-        let is_nested = tokens.iter().any(starts_nesting);
-        let mut command = Command { follows: Separator::Sequence, is_nested, ..Command::default() };
+        let line_has_nesting = tokens.iter().any(starts_nesting);
+        let mut command = Command { follows: Separator::Sequence, line_has_nesting, ..Command::default() };
         // An operator such as `>`, which takes the next word.
-        let mut redirection = None;
+        let mut pending_redirection = None;
         // The index in `commands` at which the current pipeline starts.
         let mut pipeline_start = 0;
 
         for token in tokens {
             match *token {
                 Token::Redirection(operator) => {
-                    // `< <(render)` reads the output of commands that have not been parsed yet.
-                    if redirection == Some("<") {
+                    // `< <(render)` reads the output of commands that have not been parsed yet. Any fixed fingerprint
+                    // serves to say that there is an input.
+                    if pending_redirection == Some("<") {
                         command.input = Some(Input::Output(Fingerprint::of(operator)));
                     }
-                    redirection = Some(operator);
+                    pending_redirection = Some(operator);
                     command.is_redirected = true;
                 }
                 // A line break after `&&` or `|` continues the line.
-                Token::Control("\n") if command.words.is_empty() => redirection = None,
+                Token::Control("\n") if command.words.is_empty() => pending_redirection = None,
                 Token::Control(operator) => {
-                    redirection = None;
+                    pending_redirection = None;
                     let follows = command.separator_after(operator);
                     let input = if follows == Separator::Pipe { command.piped_output() } else { None };
-                    self.finish(command, &mut commands);
-                    command = Command { follows, is_nested, input, ..Command::default() };
+                    self.finish_command(command, &mut commands);
+                    command = Command { follows, line_has_nesting, input, ..Command::default() };
 
                     if operator == "&" {
                         for member in &mut commands[pipeline_start..] {
@@ -162,23 +167,19 @@ impl Parser {
                 }
                 Token::Word(ref word) => {
                     let word = self.expand(word, &mut commands);
-                    match redirection.take() {
-                        Some("<<<") => command.input = Some(Input::Text(word.into())),
-                        Some("<") if word == "/dev/null" => command.input = None,
-                        Some("<") => command.input = Some(Input::File(word.into())),
-                        Some(">") => command.output_file = Some(word),
-                        Some(_) => {}
+                    match pending_redirection.take() {
+                        Some(operator) => command.redirect(operator, word),
                         None => command.words.push(word),
                     }
                 }
             }
         }
-        self.finish(command, &mut commands);
+        self.finish_command(command, &mut commands);
         commands
     }
 
     /// Records the command's variables, and adds the rest of it to `commands`.
-    fn finish(&mut self, mut command: Command, commands: &mut Vec<Command>) {
+    fn finish_command(&mut self, mut command: Command, commands: &mut Vec<Command>) {
         let prefix = command.words.drain(..prefix_length(&command.words));
         for word in prefix {
             if let Some((name, value)) = assignment(&word) {
@@ -188,7 +189,7 @@ impl Parser {
         match command.words.as_slice() {
             [] => {}
             // After `for id in 1 2`, `$id` becomes `${1,2}`, so loops over different values give different commands.
-            [keyword, name, _, values @ ..] if keyword == "for" => {
+            [keyword, name, _in, values @ ..] if keyword == "for" => {
                 self.variables.insert(name.clone(), format!("${{{}}}", values.join(",")));
             }
             _ => commands.push(command),
@@ -198,13 +199,15 @@ impl Parser {
     /// Fills in a word's known variables and constant outputs. Adds the commands that it substitutes to `commands`.
     fn expand(&mut self, word: &Word<'_>, commands: &mut Vec<Command>) -> String {
         let mut text = String::new();
-        for piece in &word.0 {
+        for piece in &word.pieces {
             match piece {
                 Piece::Text(part) => text += part,
-                Piece::Parameter(source) => text += self.variable(source).unwrap_or(source),
+                Piece::Parameter(source) => text += self.expand_variable(source).unwrap_or(source),
                 Piece::Substitution { source, tokens } => {
-                    let inner = self.group(tokens);
-                    text += inner.last().and_then(Command::output).as_deref().unwrap_or(source);
+                    let inner = self.group_into_commands(tokens);
+                    // `$(echo a)` becomes `a`, but `$(date)` stays as it is written.
+                    let output = inner.last().and_then(Command::constant_output);
+                    text += output.as_deref().unwrap_or(source);
                     commands.extend(inner.into_iter().map(|command| Command { is_substituted: true, ..command }));
                 }
             }
@@ -212,9 +215,10 @@ impl Parser {
         text
     }
 
-    fn variable(&mut self, source: &str) -> Option<&str> {
+    /// The value of `$NAME` or `${NAME}`. `None` if the line has not set it, or the budget is used up.
+    fn expand_variable(&mut self, source: &str) -> Option<&str> {
         let value = self.variables.get(source.trim_matches(['$', '{', '}']))?;
-        if !self.budget.spend(value.len()) {
+        if !self.budget.try_spend(value.len()) {
             self.limits.insert(Limit::Growth);
             return None;
         }
@@ -223,23 +227,35 @@ impl Parser {
 }
 
 impl Command {
-    /// What separates the next command from the last one that is kept.
-    fn separator_after(&self, operator: &str) -> Separator {
-        let is_assignment = prefix_length(&self.words) == self.words.len();
-        match (Separator::of(operator), self.follows) {
-            (Separator::And, Separator::Sequence) if is_assignment => Separator::FirstAnd,
-            (Separator::And, before) if is_assignment => before,
-            (separator, _) => separator,
+    /// Applies a redirection such as `< note.txt`.
+    fn redirect(&mut self, operator: &str, word: String) {
+        match operator {
+            "<<<" => self.input = Some(Input::Text(word.into())),
+            "<" if word == "/dev/null" => self.input = None,
+            "<" => self.input = Some(Input::File(word.into())),
+            ">" => self.output_file = Some(word),
+            _ => {}
         }
+    }
+
+    /// The separator that the next command follows, if `operator` ends this command.
+    fn separator_after(&self, operator: &str) -> Separator {
+        let separator = Separator::of(operator);
+        let is_only_assignment = prefix_length(&self.words) == self.words.len();
+        if separator != Separator::And || !is_only_assignment {
+            return separator;
+        }
+
+        // An assignment is dropped, so the next command takes its place. In `make || A=1 && curl`, curl follows `||`.
+        if self.follows == Separator::Sequence { Separator::AndAfterAssignment } else { self.follows }
     }
 
     /// The name and contents of the file that it writes, if the line spells them out.
     pub(super) fn written_file(&self) -> Option<(&str, Rc<str>)> {
-        Some((self.output_file.as_deref()?, self.output()?))
+        Some((self.output_file.as_deref()?, self.constant_output()?))
     }
 
-    /// Its standard output, if that is a constant.
-    fn output(&self) -> Option<Rc<str>> {
+    fn constant_output(&self) -> Option<Rc<str>> {
         if let Input::Text(text) = self.piped_output()? { Some(text) } else { None }
     }
 
@@ -276,6 +292,6 @@ fn prefix_length(command: &[String]) -> usize {
 }
 
 /// A line that runs these words as one command.
-pub(super) fn join(words: &[impl AsRef<str>]) -> String {
+pub(super) fn quote_and_join(words: &[impl AsRef<str>]) -> String {
     words.iter().map(|word| format!("'{}'", word.as_ref().replace('\'', r"'\''"))).collect::<Vec<_>>().join(" ")
 }

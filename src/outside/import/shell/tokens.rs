@@ -1,7 +1,10 @@
 //! Splits a shell line into words and operators, after POSIX's Shell Command Language, sections 2.2, 2.3 and 2.7.
 //!
-//! It never backtracks, so its time is linear in the length of the line. Of Bash's additions, it knows `$'...'`, `<<<`,
-//! `&>` and `|&`.
+//! For example, `echo "hi $USER" > log` has three words and a redirection. The second word has two *pieces*: the text
+//! `hi ` and the parameter `$USER`.
+//!
+//! The tokenizer never backtracks, so its time is linear in the length of the line. Of Bash's additions, it knows
+//! `$'...'`, `<<<`, `&>` and `|&`.
 
 use crate::import::limit::{Limit, SHELL_DEPTH_MAX, WORDS_MAX};
 
@@ -23,7 +26,9 @@ pub(super) enum Token<'a> {
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Word<'a>(pub Vec<Piece<'a>>);
+pub(super) struct Word<'a> {
+    pub pieces: Vec<Piece<'a>>,
+}
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Piece<'a> {
@@ -38,7 +43,7 @@ pub(super) enum Piece<'a> {
 impl Word<'_> {
     /// Its text, if it has no expansion.
     pub(super) fn constant(&self) -> Option<&str> {
-        match self.0.as_slice() {
+        match self.pieces.as_slice() {
             [] => Some(""),
             [Piece::Text(text)] => Some(text),
             _ => None,
@@ -46,9 +51,9 @@ impl Word<'_> {
     }
 
     fn push(&mut self, letter: char) {
-        match self.0.last_mut() {
+        match self.pieces.last_mut() {
             Some(Piece::Text(text)) => text.push(letter),
-            _ => self.0.push(Piece::Text(letter.into())),
+            _ => self.pieces.push(Piece::Text(letter.into())),
         }
     }
 }
@@ -61,9 +66,7 @@ pub(super) enum Error {
 }
 
 pub(super) fn tokenize(line: &str) -> Result<Vec<Token<'_>>, Error> {
-    let mut tokenizer = Tokenizer { rest: line, depth: 0, token_count: 0, limit: None };
-    let tokens = tokenizer.tokens(Until::End);
-    tokens.ok_or(tokenizer.limit.map_or(Error::Unclosed, Error::Limit))
+    Tokenizer { rest: line, depth: 0, token_count: 0 }.read_tokens(Until::End)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -72,64 +75,80 @@ enum Until {
     ClosingParenthesis,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Quoting {
+    Unquoted,
+    Double,
+}
+
+impl Quoting {
+    /// Whether a backslash escapes `letter`. Otherwise the backslash is ordinary text.
+    fn can_escape(self, letter: char) -> bool {
+        self == Self::Unquoted || matches!(letter, '$' | '`' | '"' | '\\')
+    }
+}
+
 /// A here-document whose text starts on the next line.
 struct PendingDocument {
     delimiter: String,
-    /// The index of the token that gets the text.
-    token: usize,
+    /// The index of the empty word that the text will replace.
+    placeholder: usize,
 }
 
-/// Its methods return `None` if the line cannot be split.
 struct Tokenizer<'a> {
+    /// The part of the line that has not been read yet.
     rest: &'a str,
     /// The number of substitutions that are open.
     depth: usize,
     token_count: usize,
-    /// The limit that stopped it.
-    limit: Option<Limit>,
 }
 
 impl<'a> Tokenizer<'a> {
-    fn tokens(&mut self, until: Until) -> Option<Vec<Token<'a>>> {
+    fn read_tokens(&mut self, until: Until) -> Result<Vec<Token<'a>>, Error> {
         let mut tokens = Vec::new();
         let mut documents: Vec<PendingDocument> = Vec::new();
         let mut open_parentheses = 0_usize;
         loop {
             self.skip_blanks();
             if self.rest.is_empty() {
-                return (until == Until::End && documents.is_empty()).then_some(tokens);
+                let is_complete = until == Until::End && documents.is_empty();
+                return if is_complete { Ok(tokens) } else { Err(Error::Unclosed) };
             }
             self.token_count += 1;
             if self.token_count > WORDS_MAX {
-                self.limit = Some(Limit::Words);
-                return None;
+                return Err(Error::Limit(Limit::Words));
             }
 
             if self.eat("\n") {
-                for (index, PendingDocument { delimiter, token }) in documents.drain(..).enumerate() {
+                for (index, PendingDocument { delimiter, placeholder }) in documents.drain(..).enumerate() {
                     // In `cat <<A <<B`, the line break after the first document's delimiter has not been consumed yet.
                     if index > 0 {
                         self.take_until('\n')?;
                     }
-                    tokens[token] = Token::Word(Word(vec![Piece::Text(self.document(&delimiter)?)]));
+                    let text = self.read_here_document(&delimiter)?;
+                    tokens[placeholder] = Token::Word(Word { pieces: vec![Piece::Text(text)] });
                 }
                 tokens.push(Token::Control("\n"));
                 continue;
             }
 
-            match self.operator() {
-                None => tokens.push(Token::Word(self.word()?)),
+            match self.read_operator() {
+                None => tokens.push(Token::Word(self.read_word()?)),
                 Some("<<" | "<<-") => {
                     self.skip_blanks();
-                    let delimiter = self.word()?.constant()?.to_owned();
-                    documents.push(PendingDocument { delimiter, token: tokens.len() + 1 });
-                    tokens.extend([Token::Redirection("<<<"), Token::Word(Word::default())]);
+                    let delimiter = self.read_word()?.constant().ok_or(Error::Unclosed)?.to_owned();
+                    tokens.push(Token::Redirection("<<<"));
+                    documents.push(PendingDocument { delimiter, placeholder: tokens.len() });
+                    tokens.push(Token::Word(Word::default()));
                 }
                 Some(operator) if operator.contains(['<', '>']) => tokens.push(Token::Redirection(operator)),
-                Some(")") if open_parentheses == 0 && until == Until::ClosingParenthesis => return Some(tokens),
+                Some(")") if open_parentheses == 0 && until == Until::ClosingParenthesis => return Ok(tokens),
                 Some(operator) => {
-                    open_parentheses += usize::from(operator == "(");
-                    open_parentheses = open_parentheses.saturating_sub(usize::from(operator == ")"));
+                    match operator {
+                        "(" => open_parentheses += 1,
+                        ")" => open_parentheses = open_parentheses.saturating_sub(1),
+                        _ => {}
+                    }
                     tokens.push(Token::Control(operator));
                 }
             }
@@ -144,7 +163,7 @@ impl<'a> Tokenizer<'a> {
         }
     }
 
-    fn operator(&mut self) -> Option<&'static str> {
+    fn read_operator(&mut self) -> Option<&'static str> {
         // The `2` in `2>log` belongs to the operator.
         let after_descriptor = self.rest.trim_start_matches(|letter: char| letter.is_ascii_digit());
         if after_descriptor.starts_with(['<', '>']) {
@@ -154,95 +173,93 @@ impl<'a> Tokenizer<'a> {
     }
 
     /// The lines before the delimiter. They are not expanded.
-    fn document(&mut self, delimiter: &str) -> Option<String> {
+    fn read_here_document(&mut self, delimiter: &str) -> Result<String, Error> {
         let mut lines = Vec::new();
         while !self.rest.is_empty() {
             let start = self.rest;
             let line = self.take_while(|letter| letter != '\n');
-            // Bash also accepts the end of a substitution on the delimiter's line.
-            let after = line.trim_start().strip_prefix(delimiter);
-            if let Some(after) =
-                after.filter(|after| after.trim().is_empty() || (self.depth > 0 && after.starts_with(')')))
-            {
-                self.rest = &start[line.len() - after.len()..];
-                return Some(lines.join("\n"));
+            if let Some(after_delimiter) = line.trim_start().strip_prefix(delimiter) {
+                // Bash also accepts `EOF)`, with the end of a substitution on the delimiter's line.
+                let closes_substitution = self.depth > 0 && after_delimiter.starts_with(')');
+                if after_delimiter.trim().is_empty() || closes_substitution {
+                    self.rest = &start[line.len() - after_delimiter.len()..];
+                    return Ok(lines.join("\n"));
+                }
             }
             lines.push(line.trim_end_matches('\r'));
             self.eat("\n");
         }
-        None
+        Err(Error::Unclosed)
     }
 
-    fn word(&mut self) -> Option<Word<'a>> {
+    fn read_word(&mut self) -> Result<Word<'a>, Error> {
         let mut word = Word::default();
         while !self.rest.is_empty() && !self.rest.starts_with(WORD_ENDS) {
             if self.eat("'") {
                 self.take_until('\'')?.chars().for_each(|letter| word.push(letter));
             } else if self.eat("$'") {
-                self.escaped_string(&mut word)?;
+                self.read_escaped_string(&mut word)?;
             } else if self.eat("\"") {
                 while !self.eat("\"") {
-                    self.part(&mut word, |letter| "$`\"\\".contains(letter))?;
+                    self.read_letter_or_expansion(&mut word, Quoting::Double)?;
                 }
             } else {
-                self.part(&mut word, |_| true)?;
+                self.read_letter_or_expansion(&mut word, Quoting::Unquoted)?;
             }
         }
-        Some(word)
+        Ok(word)
     }
 
-    /// Adds one character or one expansion. A backslash is removed before a character that `is_escapable`.
-    fn part(&mut self, word: &mut Word<'a>, is_escapable: impl Fn(char) -> bool) -> Option<()> {
+    fn read_letter_or_expansion(&mut self, word: &mut Word<'a>, quoting: Quoting) -> Result<(), Error> {
         if self.eat_continuation() {
-            return Some(());
+            return Ok(());
         }
+
         let start = self.rest;
-        let source = |rest: &str| &start[..start.len() - rest.len()];
-        let is_name = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
-        match self.next()? {
-            '\\' if self.rest.starts_with(is_escapable) => word.push(self.next()?),
+        match self.take_letter()? {
+            '\\' if self.rest.starts_with(|letter| quoting.can_escape(letter)) => word.push(self.take_letter()?),
             '$' if self.rest.starts_with("((") || self.rest.starts_with('{') => {
                 self.skip_brackets()?;
-                word.0.push(Piece::Parameter(source(self.rest)));
+                word.pieces.push(Piece::Parameter(self.consumed_since(start)));
             }
-            '$' if self.rest.starts_with(is_name) => {
-                self.take_while(is_name);
-                word.0.push(Piece::Parameter(source(self.rest)));
+            '$' if self.rest.starts_with(is_name_letter) => {
+                self.take_while(is_name_letter);
+                word.pieces.push(Piece::Parameter(self.consumed_since(start)));
             }
             '$' if self.rest.starts_with('(') => {
                 self.eat("(");
-                let tokens = self.substitution(Until::ClosingParenthesis)?;
-                word.0.push(Piece::Substitution { source: source(self.rest), tokens });
+                let tokens = self.read_substitution(Until::ClosingParenthesis)?;
+                word.pieces.push(Piece::Substitution { source: self.consumed_since(start), tokens });
             }
             '`' => {
-                let line = self.take_until('`')?;
-                let after = std::mem::replace(&mut self.rest, line);
-                let tokens = self.substitution(Until::End)?;
-                self.rest = after;
-                word.0.push(Piece::Substitution { source: source(self.rest), tokens });
+                // Read the text between the backquotes as if it were the whole line, and then continue after them.
+                let inner_line = self.take_until('`')?;
+                let after_backquotes = std::mem::replace(&mut self.rest, inner_line);
+                let tokens = self.read_substitution(Until::End)?;
+                self.rest = after_backquotes;
+                word.pieces.push(Piece::Substitution { source: self.consumed_since(start), tokens });
             }
             letter => word.push(letter),
         }
-        Some(())
+        Ok(())
     }
 
-    fn substitution(&mut self, until: Until) -> Option<Vec<Token<'a>>> {
+    fn read_substitution(&mut self, until: Until) -> Result<Vec<Token<'a>>, Error> {
         if self.depth == SHELL_DEPTH_MAX {
-            self.limit = Some(Limit::ShellDepth);
-            return None;
+            return Err(Error::Limit(Limit::ShellDepth));
         }
         self.depth += 1;
-        let tokens = self.tokens(until);
+        let tokens = self.read_tokens(until);
         self.depth -= 1;
         tokens
     }
 
     /// The rest of `$'...'`. Numeric escapes are not decoded.
-    fn escaped_string(&mut self, word: &mut Word<'a>) -> Option<()> {
+    fn read_escaped_string(&mut self, word: &mut Word<'a>) -> Result<(), Error> {
         loop {
-            match self.next()? {
-                '\'' => return Some(()),
-                '\\' => match self.next()? {
+            match self.take_letter()? {
+                '\'' => return Ok(()),
+                '\\' => match self.take_letter()? {
                     'n' => word.push('\n'),
                     't' => word.push('\t'),
                     escaped => word.push(escaped),
@@ -252,22 +269,31 @@ impl<'a> Tokenizer<'a> {
         }
     }
 
-    /// Moves from an opening bracket to the end of its partner.
-    fn skip_brackets(&mut self) -> Option<()> {
-        let opening = self.next()?;
+    /// Moves from an opening bracket to just after the matching closing bracket.
+    fn skip_brackets(&mut self) -> Result<(), Error> {
+        let opening = self.take_letter()?;
         let closing = if opening == '{' { '}' } else { ')' };
-        let mut open = 1_usize;
-        while open > 0 {
-            let letter = self.next()?;
-            open = open + usize::from(letter == opening) - usize::from(letter == closing);
+        let mut open_brackets = 1_usize;
+        while open_brackets > 0 {
+            let letter = self.take_letter()?;
+            if letter == opening {
+                open_brackets += 1;
+            } else if letter == closing {
+                open_brackets -= 1;
+            }
         }
-        Some(())
+        Ok(())
     }
 
-    fn next(&mut self) -> Option<char> {
-        let letter = self.rest.chars().next()?;
+    /// The text that has been read since `self.rest` was `start`.
+    fn consumed_since(&self, start: &'a str) -> &'a str {
+        &start[..start.len() - self.rest.len()]
+    }
+
+    fn take_letter(&mut self) -> Result<char, Error> {
+        let letter = self.rest.chars().next().ok_or(Error::Unclosed)?;
         self.rest = &self.rest[letter.len_utf8()..];
-        Some(letter)
+        Ok(letter)
     }
 
     /// Consumes `text` if it comes next, and returns whether it did.
@@ -288,11 +314,15 @@ impl<'a> Tokenizer<'a> {
     }
 
     /// The text before `end`, which is consumed too.
-    fn take_until(&mut self, end: char) -> Option<&'a str> {
-        let (taken, rest) = self.rest.split_once(end)?;
+    fn take_until(&mut self, end: char) -> Result<&'a str, Error> {
+        let (taken, rest) = self.rest.split_once(end).ok_or(Error::Unclosed)?;
         self.rest = rest;
-        Some(taken)
+        Ok(taken)
     }
+}
+
+const fn is_name_letter(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || letter == '_'
 }
 
 #[cfg(test)]
@@ -307,7 +337,7 @@ mod tests {
             Piece::Substitution { tokens, .. } => format!("<{}>", outline(tokens)),
         };
         let token = |token: &Token<'_>| match token {
-            Token::Word(word) => format!("[{}]", word.0.iter().map(piece).collect::<String>()),
+            Token::Word(word) => format!("[{}]", word.pieces.iter().map(piece).collect::<String>()),
             Token::Control(operator) | Token::Redirection(operator) => (*operator).to_owned(),
         };
         tokens.iter().map(token).collect()

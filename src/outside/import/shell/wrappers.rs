@@ -1,4 +1,7 @@
-//! Programs that run another command: `sudo`, `ssh`, `docker exec`, `npx`, `bash -c`.
+//! Finds the command inside a *wrapper*, which is a program that runs another command.
+//!
+//! For example, `sudo -u app psql`, `ssh db1 psql`, `docker exec db1 psql` and `bash -c psql` all run `psql`. Wrappers
+//! with a regular syntax are rows of [`WRAPPERS`], and the others are special cases in [`wrapped_command`].
 
 use super::programs;
 use super::syntax::{Command, assignment};
@@ -11,106 +14,125 @@ const CONTAINER_CLIENTS: &str = "docker podman nerdctl docker-compose podman-com
 const CONTAINER_FLAGS: &str = "-i -t -T -d -it -ti -itd -dit -P -q --rm --init --tty --interactive --detach --privileged \
     --no-deps --no-TTY --build --read-only --service-ports --quiet";
 
-/// A program whose own options and operands are followed by a command.
+/// A program whose own options and operands are followed by a command. Each list is space-separated.
 struct Wrapper {
     programs: &'static str,
     /// One of these must follow the program, if there are any.
     subcommands: &'static str,
     /// The options that take the next word as their value.
     value_options: &'static str,
-    /// How many operands come before the command.
+    /// How many operands come before the command, such as the one in `timeout 30 curl`.
     operands: usize,
 }
 
-const fn prefix(programs: &'static str, value_options: &'static str) -> Wrapper {
+const fn wrapper(programs: &'static str, value_options: &'static str) -> Wrapper {
     Wrapper { programs, subcommands: "", value_options, operands: 0 }
 }
 
 const WRAPPERS: [Wrapper; 8] = [
-    prefix("time nohup exec command setsid stdbuf caffeinate cross-env wsl", ""),
-    prefix("sudo doas env", "-u -g -h -C -D --user"),
-    prefix("nice xargs watch", "-n -I -P -L -d -a"),
-    prefix("npx bunx pnpx uvx dotenv", "-p -e --package --from --with"),
-    prefix("sshpass", "-p -f"),
-    Wrapper { operands: 1, ..prefix("timeout gtimeout flock", "-s -k -w --signal --kill-after") },
+    wrapper("time nohup exec command setsid stdbuf caffeinate cross-env wsl", ""),
+    wrapper("sudo doas env", "-u -g -h -C -D --user"),
+    wrapper("nice xargs watch", "-n -I -P -L -d -a"),
+    wrapper("npx bunx pnpx uvx dotenv", "-p -e --package --from --with"),
+    wrapper("sshpass", "-p -f"),
+    Wrapper { operands: 1, ..wrapper("timeout gtimeout flock", "-s -k -w --signal --kill-after") },
     Wrapper {
         subcommands: "run exec",
-        ..prefix(
+        ..wrapper(
             "uv poetry pipenv pipx pdm hatch rye conda bundle heroku railway",
             "-n -p -a --name --python --with --project --directory --env-file --extra --group --app",
         )
     },
-    Wrapper { subcommands: "exec dlx x", ..prefix("npm pnpm yarn bun", "-p -w --package") },
+    Wrapper { subcommands: "exec dlx x", ..wrapper("npm pnpm yarn bun", "-p -w --package") },
 ];
 const SSH_VALUE_OPTIONS: &str = "-b -c -D -E -e -F -i -J -L -l -m -O -o -p -R -S -W";
+/// A wrapper's subcommand, such as `ssh` in `gcloud compute ssh`, must be among this many first arguments.
+const SUBCOMMAND_WORDS_MAX: usize = 3;
+
+pub(super) struct Wrapped {
+    /// The host or container on which the inner command runs. Empty if the wrapper names none.
+    pub target: String,
+    pub inner: Inner,
+}
+
+impl Wrapped {
+    const fn without_target(inner: Inner) -> Self {
+        Self { target: String::new(), inner }
+    }
+}
 
 /// What a wrapper runs.
 pub(super) enum Inner {
+    /// A program and its arguments.
     Command(Vec<String>),
+    /// A shell line that has yet to be parsed.
     Line(String),
-    /// The script on its standard input.
-    Input,
+    /// The script on the wrapper's standard input.
+    StandardInput,
 }
 
-/// The host or container that a wrapper names, if any, and what it runs. `None` if the command is not a wrapper.
-pub(super) fn unwrap(command: &Command) -> Option<(String, Inner)> {
+/// `None` if the command is not a known wrapper.
+pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
     let (program, arguments) = command.words.split_first()?;
-    let program = programs::name(program);
+    let program = programs::base_name(program);
     if program == "eval" {
-        return Some((String::new(), Inner::Line(arguments.join(" "))));
+        return Some(Wrapped::without_target(Inner::Line(arguments.join(" "))));
     }
     if words::lists(SHELLS, program) {
-        return Some((String::new(), shell_script(arguments)?));
+        return Some(Wrapped::without_target(shell_script(arguments)?));
     }
 
     if program == "ssh" {
         return ssh_command(arguments);
     }
     // `gcloud compute ssh HOST --command LINE` and `fly ssh console -C LINE`.
-    if arguments.iter().take(3).any(|word| word == "ssh")
+    if arguments.iter().take(SUBCOMMAND_WORDS_MAX).any(|word| word == "ssh")
         && let Some(option) = arguments.iter().position(|word| word == "--command" || word == "-C")
     {
-        return Some((arguments[..option].join(" "), Inner::Line(arguments.get(option + 1)?.clone())));
+        let line = arguments.get(option + 1)?.clone();
+        return Some(Wrapped { target: arguments[..option].join(" "), inner: Inner::Line(line) });
     }
     if words::lists(CONTAINER_CLIENTS, program) {
         return container_command(arguments);
     }
 
-    if let Some(rest) = WRAPPERS.iter().find_map(|wrapper| wrapper.command(program, arguments)) {
-        return Some((String::new(), Inner::Command(rest.to_vec())));
+    if let Some(words) = WRAPPERS.iter().find_map(|wrapper| wrapper.inner_words(program, arguments)) {
+        return Some(Wrapped::without_target(Inner::Command(words.to_vec())));
     }
 
-    // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. A task runner passes arguments that way.
-    let rest = after_exec_or_run(arguments)?;
+    // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. In `npm run test -- ARGUMENTS`, however,
+    // the words after `--` are no command.
+    let after_verb = after_exec_or_run(arguments)?;
     if programs::is_runner(program) {
         return None;
     }
-    let separator = rest.iter().position(|word| word == "--")?;
-    Some((String::new(), Inner::Command(rest[separator + 1..].to_vec())))
+    let separator = after_verb.iter().position(|word| word == "--")?;
+    Some(Wrapped::without_target(Inner::Command(after_verb[separator + 1..].to_vec())))
 }
 
 /// The host and the command in `ssh HOST COMMAND`.
-fn ssh_command(arguments: &[String]) -> Option<(String, Inner)> {
+fn ssh_command(arguments: &[String]) -> Option<Wrapped> {
     let takes_value = |option: &str| words::lists(SSH_VALUE_OPTIONS, option);
     let (host, rest) = skip_options(arguments, takes_value).split_first()?;
     // The remote shell parses the joined words again.
     let line = skip_options(rest, takes_value).join(" ");
-    Some((host.clone(), if line.is_empty() { Inner::Input } else { Inner::Line(line) }))
+    let inner = if line.is_empty() { Inner::StandardInput } else { Inner::Line(line) };
+    Some(Wrapped { target: host.clone(), inner })
 }
 
 /// The container and the command in `docker exec CONTAINER COMMAND` or `docker run IMAGE COMMAND`.
-fn container_command(arguments: &[String]) -> Option<(String, Inner)> {
+fn container_command(arguments: &[String]) -> Option<Wrapped> {
     let takes_value = |option: &str| !option.contains('=') && !words::lists(CONTAINER_FLAGS, option);
     let (container, rest) = skip_options(after_exec_or_run(arguments)?, takes_value).split_first()?;
 
     let mut words = Vec::new();
-    // Options right after an image go to its entry point, as in `curlimages/curl -d a=1 URL`.
+    // If options follow the image, as in `curlimages/curl -d a=1 URL`, the image's name is taken for the program.
     if rest.first().is_some_and(|word| word.starts_with('-')) {
         let image_without_tag = container.split(':').next()?;
         words.push(image_without_tag.to_owned());
     }
     words.extend_from_slice(rest);
-    Some((container.clone(), Inner::Command(words)))
+    Some(Wrapped { target: container.clone(), inner: Inner::Command(words) })
 }
 
 fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
@@ -119,12 +141,12 @@ fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
 }
 
 /// A client's write among the arguments of an unknown program, which is then taken for a wrapper: `retry curl ...`.
-pub(super) fn embedded_client(command: &Command) -> Result<Option<Inner>, Limit> {
+pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Limit> {
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };
     // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.
     let start = match arguments.iter().position(|word| word == "-exec") {
         Some(option) => option + 1,
-        None if programs::takes_text(programs::name(program)) => return Ok(None),
+        None if programs::takes_text(programs::base_name(program)) => return Ok(None),
         None => 0,
     };
 
@@ -153,35 +175,42 @@ pub(super) fn embedded_client(command: &Command) -> Result<Option<Inner>, Limit>
 }
 
 impl Wrapper {
-    fn command<'a>(&self, program: &str, mut arguments: &'a [String]) -> Option<&'a [String]> {
+    /// The words of the inner command. `None` if this row does not describe the program.
+    fn inner_words<'a>(&self, program: &str, mut arguments: &'a [String]) -> Option<&'a [String]> {
         if !words::lists(self.programs, program) {
             return None;
         }
         if !self.subcommands.is_empty() {
-            let position = arguments.iter().take(3).position(|word| words::lists(self.subcommands, word))?;
+            let position =
+                arguments.iter().take(SUBCOMMAND_WORDS_MAX).position(|word| words::lists(self.subcommands, word))?;
             arguments = &arguments[position + 1..];
         }
         // `command -v curl` only finds the program.
         if program == "command" && arguments.first().is_some_and(|word| word == "-v") {
             return None;
         }
-        let rest = skip_options(arguments, |option| words::lists(self.value_options, option)).get(self.operands..)?;
+
+        let after_options = skip_options(arguments, |option| words::lists(self.value_options, option));
+        let after_operands = after_options.get(self.operands..)?;
         // The command follows any variables, as in `env A=1 curl ...`.
-        Some(&rest[rest.iter().take_while(|word| assignment(word).is_some()).count()..])
+        let assignments = after_operands.iter().take_while(|word| assignment(word).is_some()).count();
+        Some(&after_operands[assignments..])
     }
 }
 
-/// `None` if the shell runs a file.
+/// The script that a shell gets as an argument or on its standard input. `None` if the shell runs a file.
 fn shell_script(arguments: &[String]) -> Option<Inner> {
-    // `bash -c`, `bash -lc`, `pwsh -Command` or `cmd /c`.
-    let runs_next = |option: &String| {
-        let is_cluster = option.starts_with('-') && !option.starts_with("--") && option.ends_with('c');
-        is_cluster || option.eq_ignore_ascii_case("-command") || option.eq_ignore_ascii_case("/c")
-    };
-    match arguments.iter().position(runs_next) {
-        Some(position) => Some(Inner::Line(arguments[position + 1..].join(" "))),
-        None => arguments.iter().all(|word| word.starts_with('-')).then_some(Inner::Input),
+    if let Some(option) = arguments.iter().position(|word| is_command_option(word)) {
+        return Some(Inner::Line(arguments[option + 1..].join(" ")));
     }
+    let names_file = arguments.iter().any(|word| !word.starts_with('-'));
+    if names_file { None } else { Some(Inner::StandardInput) }
+}
+
+/// Whether a word is the option in `bash -c`, `bash -lc`, `pwsh -Command` or `cmd /c`.
+fn is_command_option(word: &str) -> bool {
+    let ends_with_short_c = word.starts_with('-') && !word.starts_with("--") && word.ends_with('c');
+    ends_with_short_c || word.eq_ignore_ascii_case("-command") || word.eq_ignore_ascii_case("/c")
 }
 
 /// The words from the first operand on.

@@ -13,8 +13,8 @@ use crate::import::model_url::is_model_url;
 use crate::import::tool::named_arguments;
 use crate::import::transcript::content;
 
-/// The attributes that give the kind of a step.
-const STEP_KINDS: [&str; 7] = [
+/// The attributes that say which kind of step a span is, as in `gen_ai.operation.name = "execute_tool"`.
+const STEP_ATTRIBUTES: [&str; 7] = [
     "gen_ai.operation.name",
     "mcp.method.name",
     "openinference.span.kind",
@@ -23,21 +23,22 @@ const STEP_KINDS: [&str; 7] = [
     "langfuse.observation.type",
     "mlflow.spanType",
 ];
+/// The values of those attributes for a tool run, and for a request to a model.
 const TOOL_STEPS: &str = "execute_tool tools/call tool toolcall";
 const MODEL_STEPS: &str = "chat text_completion generate_content embeddings llm embedding chat_model generation \
     dogenerate dostream doembed";
 
-const TOOL_NAMES: [&str; 4] = ["gen_ai.tool.name", "tool.name", "ai.toolCall.name", "traceloop.entity.name"];
+const TOOL_NAME_ATTRIBUTES: [&str; 4] = ["gen_ai.tool.name", "tool.name", "ai.toolCall.name", "traceloop.entity.name"];
 /// The span event whose `content` holds a tool's arguments. Readers store it as an attribute of this name.
 pub(in crate::import) const ARGUMENTS_EVENT: &str = "gen_ai.tool.message";
 /// Endings of the attribute names for a tool's arguments and result, in order of preference.
 const ARGUMENT_ENDINGS: [&str; 6] = ["arguments", "args", "input.value", "input", "inputs", ARGUMENTS_EVENT];
 const RESULT_ENDINGS: [&str; 5] = ["result", "tool_response", "output.value", "output", "outputs"];
-const CONVERSATION_IDS: [&str; 3] = ["gen_ai.conversation.id", "langfuse.session.id", "conversation.id"];
+const CONVERSATION_ATTRIBUTES: [&str; 3] = ["gen_ai.conversation.id", "langfuse.session.id", "conversation.id"];
 
 impl SpanRecord {
     fn is_step(&self, steps: &str) -> bool {
-        STEP_KINDS.iter().filter_map(|name| self.string(&[name])).any(|kind| {
+        STEP_ATTRIBUTES.iter().filter_map(|name| self.string(&[name])).any(|kind| {
             // MLflow puts the kind in quotes, and the AI SDK after a dot.
             let kind = kind.trim_matches('"').rsplit('.').next().unwrap_or_default();
             steps.split_ascii_whitespace().any(|step| step.eq_ignore_ascii_case(kind))
@@ -55,33 +56,36 @@ impl SpanRecord {
 
     /// Without an attribute, the name is the last word of the span's name: `tools/call create_charge`.
     pub(in crate::import) fn tool_name(&self) -> &str {
-        self.string(&TOOL_NAMES).unwrap_or_else(|| self.name.rsplit(' ').next().unwrap_or_default())
+        self.string(&TOOL_NAME_ATTRIBUTES).unwrap_or_else(|| self.name.rsplit(' ').next().unwrap_or_default())
     }
 
     pub(super) fn conversation(&self) -> Option<&str> {
-        self.string(&CONVERSATION_IDS)
+        self.string(&CONVERSATION_ATTRIBUTES)
     }
 
+    /// The value of an attribute whose name has the first ending that occurs. Of several such names, the shortest wins.
     fn attribute_ending_with(&self, endings: &[&str]) -> Option<&Value> {
-        let ends_with = |name: &str, ending: &str| {
-            let start = name.len().checked_sub(ending.len());
-            start.and_then(|start| name.get(start..)).is_some_and(|end| end.eq_ignore_ascii_case(ending))
-        };
-        let shortest = |ending: &&str| {
-            let matching = self.attributes.iter().filter(|(name, _)| ends_with(name, ending));
-            matching.min_by_key(|(name, _)| (name.len(), name))
-        };
-        endings.iter().find_map(shortest).map(|(_, value)| value)
+        endings.iter().find_map(|ending| {
+            let matching = self.attributes.iter().filter(|(name, _)| ends_with_ignoring_case(name, ending));
+            let (_, value) = matching.min_by_key(|(name, _)| (name.len(), name))?;
+            Some(value)
+        })
     }
 
     /// `None` if the arguments were not recorded or are redacted.
     pub(super) fn tool_arguments(&self) -> Option<Map<String, Value>> {
         let input = self.attribute_ending_with(&ARGUMENT_ENDINGS)?;
+        // A JSON object is still read if only some of its fields are redacted.
         let is_hidden = input.as_str().is_some_and(|text| !text.starts_with('{') && is_redacted(text));
-        (!is_hidden).then(|| named_arguments(input.clone()))
+        if is_hidden { None } else { Some(named_arguments(input.clone())) }
     }
 
     pub(super) fn tool_result(&self) -> Option<content::Unwrapped> {
         if self.runs_tool() { self.attribute_ending_with(&RESULT_ENDINGS).map(content::unwrapped_result) } else { None }
     }
+}
+
+fn ends_with_ignoring_case(name: &str, ending: &str) -> bool {
+    let Some(start) = name.len().checked_sub(ending.len()) else { return false };
+    name.get(start..).is_some_and(|end| end.eq_ignore_ascii_case(ending))
 }

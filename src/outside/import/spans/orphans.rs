@@ -9,6 +9,8 @@
 //! - A successful call without a server span explains it. Only the span of a proxy is missing then.
 //! - The service rejected it, or another request has its idempotency key.
 //! - No request on its route follows it soon, and no call in its trace failed before it.
+//!
+//! A *route* is the service and what was called there, such as `POST /charges`. A retry has the same route.
 
 use std::collections::{HashMap, HashSet};
 
@@ -22,7 +24,7 @@ use crate::import::access::Access;
 use crate::import::failure;
 use crate::import::task::Outcome;
 
-/// Where the server's span of such a write is.
+/// The position in the log of an orphan that deserves a warning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::import) struct Orphan {
     pub file: usize,
@@ -37,29 +39,37 @@ pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Orphan> {
 
     let with_client = traces_with_client(tree, &orphans);
     let mut traffic = Traffic::new(tree, nodes);
-    let mut found = Vec::new();
+    let mut suspects = Vec::new();
     for (span, request) in orphans {
-        // A client may itself be a service whose own caller is not traced.
+        // A client that is itself a service may have orphans too, and is then missed by `traces_with_client`. Another
+        // request on this route whose parent is in the log still shows that the client is traced.
         let has_client_side =
             with_client.contains(&*span.trace) || traffic.traced_routes.contains(&(&*span.trace, route(span, request)));
-        if !has_client_side || traffic.take_undelivered_success(span, request) {
+        if !has_client_side {
             continue;
         }
-        if traffic.may_have_other_attempt(span, request) {
-            found.push(Orphan { file: span.file, line: span.line });
+
+        let lacks_only_proxy_span = traffic.take_undelivered_success(span, request);
+        if !lacks_only_proxy_span && traffic.may_have_other_attempt(span, request) {
+            suspects.push(Orphan { file: span.file, line: span.line });
         }
     }
-    found
+    suspects
 }
 
+/// The server's span and request of a call, if that span is an orphan and may have had an effect.
 fn orphaned_write<'a>(tree: &'a SpanTree, node: &CallNode) -> Option<(&'a Span, &'a Request)> {
     let span = &tree.spans[node.span];
     let request = span.request()?;
-    // A call is its own server span if no client span was found for it.
-    let is_orphan = node.server == Some(node.span) && !span.is_root() && tree.parent(node.span).is_none();
+    let has_only_server_span = node.server_span == Some(node.span);
+    let names_missing_parent = !span.is_root() && tree.parent(node.span).is_none();
+    if !(has_only_server_span && names_missing_parent) {
+        return None;
+    }
+
     let was_rejected = request.outcome.and_then(Outcome::status).is_some_and(failure::is_rejection);
     let may_write = node.access >= Access::MayWrite && request.protocol != Protocol::Message && !was_rejected;
-    (may_write && is_orphan).then_some((span, request))
+    if may_write { Some((span, request)) } else { None }
 }
 
 /// The traces that have spans from the client's side: a root, or a span of a service that has no orphaned write.
@@ -70,7 +80,7 @@ fn traces_with_client<'a>(tree: &'a SpanTree, orphans: &[(&'a Span, &Request)]) 
     clients.map(|(_, span)| &*span.trace).collect()
 }
 
-/// The calls around the orphans.
+/// Lookup tables over all calls in the log, including the orphans.
 #[derive(Default)]
 struct Traffic<'a> {
     /// When the requests arrived, in order, by route.
@@ -96,7 +106,7 @@ impl<'a> Traffic<'a> {
                 traffic.first_failures.entry(&span.trace).or_insert(span.start);
             }
             if let Some(request) = span.request()
-                && node.server.is_none()
+                && node.server_span.is_none()
                 && node.call.succeeded()
             {
                 *traffic.undelivered_successes.entry((&span.trace, endpoint(request))).or_default() += 1;
@@ -104,7 +114,7 @@ impl<'a> Traffic<'a> {
         }
 
         // Spans are numbered in the order of their start.
-        let mut servers: Vec<usize> = nodes.iter().filter_map(|node| node.server).collect();
+        let mut servers: Vec<usize> = nodes.iter().filter_map(|node| node.server_span).collect();
         servers.sort_unstable();
         for server in servers {
             let span = &tree.spans[server];
@@ -124,26 +134,32 @@ impl<'a> Traffic<'a> {
 
     /// Whether a successful call without a server span explains the orphan. Each such call explains only one.
     fn take_undelivered_success(&mut self, orphan: &'a Span, request: &'a Request) -> bool {
-        let left = self.undelivered_successes.entry((&orphan.trace, endpoint(request))).or_default();
-        let has_call = *left > 0;
-        *left = left.saturating_sub(1);
+        let unclaimed = self.undelivered_successes.entry((&orphan.trace, endpoint(request))).or_default();
+        let has_call = *unclaimed > 0;
+        *unclaimed = unclaimed.saturating_sub(1);
         has_call
     }
 
     fn may_have_other_attempt(&self, orphan: &'a Span, request: &'a Request) -> bool {
         let route = route(orphan, request);
-        // The key has linked the attempts, so they are judged together.
+        // Requests that share a key become one task, which is checked for duplicates even without the missing span.
         if request.key.text().is_some_and(|key| self.key_uses[&(key, route)] > 1) {
             return false;
         }
 
         let arrivals = &self.arrivals[&route];
         // The `+ 1` skips the orphan's own arrival.
-        let next = arrivals.get(arrivals.partition_point(|at| *at < orphan.start) + 1);
-        let is_followed_soon = next.is_some_and(|at| at.saturating_sub(orphan.end_or_start()) <= ORDER_WINDOW_NS);
+        let next_arrival = arrivals.get(arrivals.partition_point(|at| *at < orphan.start) + 1);
+        let is_followed_soon =
+            next_arrival.is_some_and(|at| at.saturating_sub(orphan.end_or_start()) <= ORDER_WINDOW_NS);
         let is_followed_in_trace = self.last_arrivals[&(&*orphan.trace, route)] > orphan.start;
+        if is_followed_soon || is_followed_in_trace {
+            return true;
+        }
+
+        // The orphan may itself be the retry of an earlier request.
         let follows_failure = self.first_failures.get(&*orphan.trace).is_some_and(|at| *at < orphan.start);
-        is_followed_soon || is_followed_in_trace || (follows_failure && arrivals.len() > 1)
+        follows_failure && arrivals.len() > 1
     }
 }
 

@@ -57,7 +57,7 @@ pub(in crate::import) struct SpanRecord {
     pub id: SpanId,
     /// Its parent, or else the only span that it links to.
     pub parent: SpanId,
-    /// The service's name, or a placeholder that the enclosing object resolves.
+    /// The service's name. If the file gives that outside the span, this is a placeholder that is replaced later.
     pub service: String,
     pub name: String,
     pub kind: Kind,
@@ -94,10 +94,12 @@ impl SpanRecord {
         names.iter().find_map(|wanted| self.attributes.iter().find(|(name, _)| name == wanted)).map(|(_, value)| value)
     }
 
+    /// The first of these attributes, converted to text if it is a number, a Boolean or a list.
     pub(in crate::import) fn text(&self, names: &[&str]) -> Option<Cow<'_, str>> {
         text_of(self.attribute(names)?)
     }
 
+    /// The first of these attributes, but only if it is a string and not empty.
     pub(in crate::import) fn string(&self, names: &[&str]) -> Option<&str> {
         self.attribute(names)?.as_str().filter(|text| !text.is_empty())
     }
@@ -109,36 +111,46 @@ impl SpanRecord {
     /// The kind of a span that states none. Ignoring an HTTP request could hide a write, so its attributes decide: the
     /// conventions give a client the full URL, and a server the route or the path.
     pub(in crate::import) fn implied_kind(&self) -> Kind {
-        let has = |names| self.string(names).is_some();
         if self.method().is_none() {
-            Kind::Internal
-        } else if has(&["http.route"]) || (self.address().is_none() && has(&["url.path", "http.target"])) {
+            return Kind::Internal;
+        }
+        let has_route = self.string(&["http.route"]).is_some();
+        if has_route || (self.url_without_scheme().is_none() && self.string(&["url.path", "http.target"]).is_some()) {
             Kind::Server
         } else {
             Kind::Client
         }
     }
 
-    /// The URL without its scheme.
-    fn address(&self) -> Option<&str> {
+    fn url_without_scheme(&self) -> Option<&str> {
         let url = self.string(&["url.full", "http.url"])?;
-        Some(url.split_once("://").filter(|(scheme, _)| !scheme.contains('/')).map_or(url, |(_, rest)| rest))
+        match url.split_once("://") {
+            // In `/login?next=https://shop.test`, the text before `://` is no scheme.
+            Some((scheme, after_scheme)) if !scheme.contains('/') => Some(after_scheme),
+            _ => Some(url),
+        }
     }
 
     pub(super) fn host(&self) -> Option<&str> {
-        let from_url = self.address().and_then(|address| address.split(['/', '?']).next());
+        let from_url = self.url_without_scheme().and_then(|address| address.split(['/', '?']).next());
         from_url.or_else(|| self.string(&["server.address", "net.peer.name", "http.host"]))
     }
 
     /// The request's path, without its query.
     pub(in crate::import) fn path(&self) -> Option<&str> {
-        let from_url = || self.address().map(|address| address.find('/').map_or("/", |start| &address[start..]));
-        self.string(&["url.path", "http.target", "http.path"]).or_else(from_url)?.split(['?', '#']).next()
+        let path_and_query = self.string(&["url.path", "http.target", "http.path"]).or_else(|| {
+            let url = self.url_without_scheme()?;
+            Some(url.find('/').map_or("/", |path_start| &url[path_start..]))
+        })?;
+        path_and_query.split(['?', '#']).next()
     }
 
     pub(super) fn query(&self) -> Option<&str> {
-        let from_url = || Some(self.string(&["url.full", "http.url", "http.target"])?.split_once('?')?.1);
-        self.string(&["url.query"]).or_else(from_url)?.split('#').next()
+        let query_and_fragment = self.string(&["url.query"]).or_else(|| {
+            let (_, after_path) = self.string(&["url.full", "http.url", "http.target"])?.split_once('?')?;
+            Some(after_path)
+        })?;
+        query_and_fragment.split('#').next()
     }
 
     /// `POST /charges`, the name of a tool, or else the span's name.
@@ -159,7 +171,8 @@ impl SpanRecord {
         Some(failure::of_grpc_status(&code))
     }
 
-    /// Everything that the span says about its error. Some libraries give only a number as the error's type.
+    /// Everything that the span says about its error. A bare number, which some libraries log as the type, is
+    /// left out.
     pub(super) fn error_message(&self) -> String {
         let names = ["error.type", "exception.type", "exception.message", "error.message"];
         let mut parts: Vec<Cow<'_, str>> = Vec::new();
@@ -176,48 +189,60 @@ impl SpanRecord {
         let duration = self.end?.saturating_sub(self.start);
         // Some libraries only say that no response came. After a long wait, that is taken for a timeout.
         let without_response = if duration > SECOND_NS { Outcome::TimedOut } else { Outcome::Reset };
+        Some(self.stated_outcome().unwrap_or(without_response))
+    }
+
+    /// `None` if the span shows neither a response nor the reason why none came.
+    fn stated_outcome(&self) -> Option<Outcome> {
         if let Some(outcome) = self.grpc_outcome() {
             return Some(outcome);
         }
-
-        let status = self.http_status();
-        if let Some(status) = status
-            && (!is_success(status) || !self.has_failed)
-        {
-            return Some(Outcome::Status(status));
-        }
-        let message = self.error_message();
-        if status.is_some() || self.method().is_some() {
+        match self.http_status() {
             // A failed span with a successful status got the headers of the response, but not its whole body.
-            let fallback = status.map_or(without_response, Outcome::Status);
-            return Some(failure::of_transport_error(&message).unwrap_or(fallback));
+            Some(status) if is_success(status) && self.has_failed => {
+                Some(failure::of_transport_error(&self.error_message()).unwrap_or(Outcome::Status(status)))
+            }
+            Some(status) => Some(Outcome::Status(status)),
+            None if self.method().is_some() => failure::of_transport_error(&self.error_message()),
+            None => self.outcome_from_texts(),
+        }
+    }
+
+    /// The outcome of a span without status codes, such as a tool run, from its error message and its result.
+    fn outcome_from_texts(&self) -> Option<Outcome> {
+        let message = self.error_message();
+        // The result is judged by its text alone, as if the span were not flagged as an error.
+        let by_result = self.tool_result().map(|result| failure::of_tool_result(&result.text, false));
+        let failure_in_result = by_result.filter(|outcome| !outcome.is_success());
+        if !self.has_failed && message.is_empty() {
+            return Some(failure_in_result.unwrap_or(Outcome::SUCCESS));
         }
 
-        let is_flagged = self.has_failed || !message.is_empty();
-        let by_result = self.tool_result().map(|result| failure::of_tool_result(&result.text, false));
-        let by_result = by_result.filter(|outcome| !outcome.is_success());
-        if !is_flagged {
-            return Some(by_result.unwrap_or(Outcome::SUCCESS));
+        match failure::of_span_error(&message) {
+            // A message such as "tool error" names no cause, but the result may.
+            Some(Outcome::Failed) => Some(failure_in_result.unwrap_or(Outcome::Failed)),
+            Some(outcome) => Some(outcome),
+            None => failure_in_result,
         }
-        // A flag that says nothing more than "tool error" leaves the cause to the result.
-        let by_message = failure::of_span_error(&message);
-        let specific = by_message.filter(|outcome| *outcome != Outcome::Failed);
-        Some(specific.or(by_result).or(by_message).unwrap_or(without_response))
     }
 
     /// The status that a server or consumer span responded with.
     pub(super) fn response_status(&self) -> Option<u16> {
-        match self.grpc_outcome() {
-            // The server noticed that its client had left, perhaps after the work was done.
-            Some(outcome) => outcome.status(),
+        if let Some(outcome) = self.grpc_outcome() {
+            // `CANCELLED` and `DEADLINE_EXCEEDED` give no status: the client left, perhaps after the work was done.
+            return outcome.status();
+        }
+        match self.http_status() {
             // nginx logs 499 if the client left before the response, so no status was sent.
-            None if self.http_status().is_some() => self.http_status().filter(|status| *status != 499),
+            Some(499) => None,
+            Some(status) => Some(status),
             None if self.has_failed => Some(500),
             // Outside HTTP, as for a message, ending without an error is a success. An HTTP span must state its status.
             None => (self.end.is_some() && self.method().is_none()).then_some(200),
         }
     }
 
+    /// Whether a response header such as `Idempotent-Replayed: true` says that the service recognised a repeat.
     pub(super) fn is_replay(&self) -> bool {
         self.attributes.iter().any(|(name, value)| {
             let header =
@@ -226,6 +251,7 @@ impl SpanRecord {
         })
     }
 
+    /// Whether an HTTP library sent the request again by itself.
     pub(super) fn is_resend(&self) -> bool {
         let count = self.text(&["http.request.resend_count", "http.resend_count", "http.retry_count"]);
         count.is_some_and(|count| count.parse::<u64>().is_ok_and(|count| count > 0))

@@ -3,29 +3,26 @@
 //! A [`Request`] has the same form for HTTP, RPC, a message and a tool: what was called, with which key and arguments,
 //! and how it ended. Its *route* identifies what was called, so a retry has the route of its first attempt.
 
+mod attributes;
+
 use std::sync::Arc;
 
 use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 
-use super::record::{Kind, SpanRecord, text_of};
+use super::record::{Kind, SpanRecord};
 use super::span::Interner;
-use crate::evidence::arguments::{Arguments, LabelKind, is_retry_setting};
+use crate::evidence::arguments::{Arguments, is_retry_setting};
 use crate::evidence::payload::Fingerprints;
-use crate::evidence::{self, Fingerprint, fields, spelling, words};
+use crate::evidence::{self, Fingerprint, fields, spelling};
 use crate::import::access::Access;
-use crate::import::limit::{ATTRIBUTES_MAX, Limit};
+use crate::import::limit::Limit;
 use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
 use crate::import::task::{Key, Outcome, excerpt};
 use crate::import::tool::{Payload, ToolUse, identified_result};
 use crate::import::tool_kind::ToolKind;
-use crate::import::unmatched::OptionValue;
 
-/// The namespaces of attributes that say how a call was made, not what it asks for.
-const TECHNICAL: &str = "http url net network server client user_agent db rpc grpc otel thread code telemetry service \
-    process host error exception peer span internal component messaging retryscope os k8s container cloud sampler \
-    sampling deployment tls enduser session w3c zone gen_ai mcp graphql";
 /// Query parameters that only defeat caches.
 const CACHE_BUSTERS: [&str; 4] = ["_", "t", "cb", "rnd"];
 /// The attributes that identify a message in a queue.
@@ -41,6 +38,16 @@ pub(super) enum Protocol {
     Unknown,
 }
 
+/// Whether the user's options select a span for import.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Inclusion {
+    /// A `--match` pattern names it.
+    Matched,
+    /// `--match` is not given, and it does not call a language model.
+    ByDefault,
+    Excluded,
+}
+
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Request {
@@ -48,26 +55,29 @@ pub(super) struct Request {
     pub tool_kind: ToolKind,
     /// The name for display: `POST /orders/{id}`, or a tool.
     pub operation: Arc<str>,
-    /// The method and the actual path, or else the same as `operation`.
+    /// The method and the actual path, as in `POST /orders/7`, or else the same as `operation`.
     pub target: Arc<str>,
-    /// The target and the query.
+    /// Identifies the target and the query.
     pub route: Fingerprint,
-    /// The route without the IDs that the caller made up, if the query has any.
+    /// The route without the IDs that the caller made up, such as `client_order_id`. `None` if the query has none.
     pub route_without_ids: Option<Fingerprint>,
     pub host: Option<Fingerprint>,
     pub access: Access,
-    /// Whether it may be imported. With `--match`, a pattern must name it. Otherwise it must not call a language model.
+    /// Whether it may be imported. See [`Inclusion`].
     pub is_selected: bool,
     pub key: Key,
     pub arguments: Option<Arc<Arguments>>,
     /// The value of `--task-field` in the payload.
     pub task_name: Option<Fingerprint>,
     pub message_id: Option<Fingerprint>,
-    /// For a server span, `Status` with its response.
+    /// How it ended for the client. For a server span, this is the status that the server sent.
     pub outcome: Option<Outcome>,
     pub response: Option<Box<evidence::Response>>,
+    /// The start of the error message, or else of the tool's result.
     pub result: Option<Box<str>>,
+    /// Whether the response says that the service recognised a repeat.
     pub is_replay: bool,
+    /// Whether an HTTP library sent it again by itself.
     pub is_resend: bool,
     /// Whether it is a tool that runs a command or code.
     pub is_command: bool,
@@ -76,9 +86,12 @@ pub(super) struct Request {
 }
 
 impl Request {
-    /// `is_matched` says that a `--match` pattern names the span, so it is false without that option. The user names
-    /// writes that way, so a matched `POST /search` may write, although it looks like a read.
-    pub(super) fn new(record: &SpanRecord, is_matched: bool, options: &TrackedOptions, strings: &mut Interner) -> Self {
+    pub(super) fn new(
+        record: &SpanRecord,
+        inclusion: Inclusion,
+        options: &TrackedOptions,
+        strings: &mut Interner,
+    ) -> Self {
         let protocol = protocol(record);
         let call = if protocol == Protocol::Tool {
             CallDetails::of_tool(record, options)
@@ -87,8 +100,9 @@ impl Request {
         };
         let CallDetails { operation, tool_kind, access, payload, is_command, mut limits } = call;
 
+        // The key may be in an attribute, the payload or the query. The first that is known wins.
         let query = Payload::new(&operation, query_parameters(record), options);
-        let mut key = key_attribute(record, options);
+        let mut key = attributes::idempotency_key(record, options);
         key.merge(&payload.key);
         key.merge(&query.key);
 
@@ -96,28 +110,26 @@ impl Request {
             (Some(method), Some(path)) => strings.intern(&format!("{} {path}", method.to_uppercase())),
             _ => strings.intern(operation.trim_start_matches('/')),
         };
-
         let parameters = query.arguments.as_deref();
+        let whole_query = parameters.and_then(|parameters| parameters.payload);
+        let query_without_ids = parameters.and_then(Arguments::payload_without_ids);
 
         let ending = Ending::of(record);
         if access >= Access::MayWrite && ending.is_too_deep {
             limits.push(Limit::ResultDepth);
         }
-        let arguments = payload.arguments.or_else(|| own_attributes(record, &key, options, &mut limits));
+        let arguments = payload.arguments.or_else(|| attributes::as_arguments(record, &key, options, &mut limits));
 
         Self {
             protocol,
             tool_kind,
             operation: strings.intern(&operation),
-            route: route(&target, parameters.and_then(|parameters| parameters.payload)),
-            route_without_ids: parameters
-                .and_then(Arguments::payload_without_ids)
-                .map(|rest| route(&target, Some(rest))),
+            route: route(&target, whole_query),
+            route_without_ids: query_without_ids.map(|query| route(&target, Some(query))),
             target,
             host: record.host().map(Fingerprint::of),
-            access: if is_matched { matched_access(access, record, options) } else { access },
-            // The caller replaces this, because it knows whether the span calls a language model.
-            is_selected: true,
+            access: if inclusion == Inclusion::Matched { matched_access(access, record, options) } else { access },
+            is_selected: inclusion != Inclusion::Excluded,
             arguments,
             key,
             task_name: payload.task_name.or(query.task_name),
@@ -132,8 +144,8 @@ impl Request {
         }
     }
 
-    /// Whether its HTTP method rules out a write.
-    pub(super) fn is_safe(&self) -> bool {
+    /// Whether it is a read with a method such as `GET`. A `POST /search` is only guessed to be a read.
+    pub(super) fn is_read_by_method(&self) -> bool {
         let method = self.target.split(' ').next().unwrap_or_default();
         self.access == Access::Read && Access::of_method(method) == Access::Read
     }
@@ -170,14 +182,14 @@ impl CallDetails {
         // A tool's key is one of its arguments, so a span that omits them may have had a key. With `--key-attribute`,
         // the user has said where the key is logged, so a span without it had none.
         let is_key_hidden = input.is_none() && options.given.selection.key.is_none();
-        let mut all = ToolUse::all(&record.operation(), input.unwrap_or_default(), options);
+        let mut tool_call = ToolUse::all(&record.operation(), input.unwrap_or_default(), options);
 
         // A span is one call, so only the first write of a command is judged.
-        let mut limits = Vec::from_iter(all.limits);
-        if all.uses.len() > 1 {
+        let mut limits = Vec::from_iter(tool_call.limits);
+        if tool_call.uses.len() > 1 {
             limits.push(Limit::WritesInSpan);
         }
-        let mut tool = all.uses.swap_remove(0);
+        let mut tool = tool_call.uses.swap_remove(0);
         if is_key_hidden {
             tool.payload.key = Key::Unknown;
         }
@@ -199,7 +211,7 @@ impl CallDetails {
         let body = record.body.clone().or(input);
         Self {
             tool_kind: if protocol == Protocol::Http { ToolKind::Http } else { ToolKind::Other },
-            access: access(record, protocol, &operation, options),
+            access: guess_access(record, protocol, &operation, options),
             payload: body.map(|body| Payload::new(&operation, body, options)).unwrap_or_default(),
             operation: operation.into(),
             is_command: false,
@@ -239,23 +251,31 @@ impl Ending {
     }
 }
 
-/// The target in one spelling, with the essential parameters of the query.
+/// Identifies a target and its query. It ignores percent-encoding, the Unicode form, and parameters that a retry may
+/// change, such as a timestamp or free text.
 fn route(target: &str, query: Option<Fingerprints>) -> Fingerprint {
     let decoded = percent_decode_str(target).decode_utf8().unwrap_or_else(|_| target.into());
     let parameters = query.map(|query| query.essential);
     Fingerprint::of((spelling::unified(&decoded), parameters))
 }
 
-/// The access of a span that `--match` names. It may write, unless it is a `GET` that the pattern does not ask for.
+/// The access of a span that `--match` names. Users name writes with that option, so a matched `POST /search` may
+/// write, although it looks like a read.
 fn matched_access(guess: Access, record: &SpanRecord, options: &TrackedOptions) -> Access {
-    let is_get = record.method().is_some_and(|method| Access::of_method(method) == Access::Read);
-    if guess == Access::Read && (!is_get || has_non_post_pattern(options)) { Access::MayWrite } else { guess }
-}
+    if guess != Access::Read {
+        return guess;
+    }
+    let has_read_method = record.method().is_some_and(|method| Access::of_method(method) == Access::Read);
+    if !has_read_method {
+        return Access::MayWrite;
+    }
 
-/// Whether a `--match` pattern has a method other than `POST`, as in `GET /send`. Only then may a matched `GET` write.
-/// A pattern such as `*orders*` also matches `GET /orders`, which must stay a read.
-fn has_non_post_pattern(options: &TrackedOptions) -> bool {
-    options.given.selection.calls.iter().any(|pattern| matches!(pattern, Pattern::Http(method, _) if method != "POST"))
+    // A pattern such as `*orders*` also matches `GET /orders`, which must stay a read. So a `GET` may write only if
+    // some pattern has a method other than `POST`, as in `GET /send`.
+    let patterns = &options.given.selection.calls;
+    let has_non_post_pattern =
+        patterns.iter().any(|pattern| matches!(pattern, Pattern::Http(method, _) if method != "POST"));
+    if has_non_post_pattern { Access::MayWrite } else { Access::Read }
 }
 
 fn protocol(record: &SpanRecord) -> Protocol {
@@ -272,7 +292,8 @@ fn protocol(record: &SpanRecord) -> Protocol {
     }
 }
 
-fn access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &TrackedOptions) -> Access {
+fn guess_access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &TrackedOptions) -> Access {
+    // `--write-tool` and `--read-tool` override every guess.
     if let Some(writes) = options.declares_write(&[operation]) {
         return if writes { Access::Create } else { Access::Read };
     }
@@ -286,42 +307,17 @@ fn access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &Tr
             by_payload.unwrap_or_else(by_path)
         }
         Protocol::Message => Access::MayWrite,
-        // Tool calls do not get here, so this is another MCP request, such as `tools/list`, or an export of telemetry.
-        _ if record.attribute(&["mcp.method.name"]).is_some() || operation.contains("opentelemetry.proto") => {
-            Access::Read
-        }
         Protocol::Rpc | Protocol::Tool | Protocol::Unknown => {
+            // Tool calls do not get here, so an MCP request is another one, such as `tools/list`.
+            let is_mcp = record.attribute(&["mcp.method.name"]).is_some();
+            let exports_telemetry = operation.contains("opentelemetry.proto");
+            if is_mcp || exports_telemetry {
+                return Access::Read;
+            }
             let method = record.string(&["rpc.method"]).unwrap_or(operation);
             Access::of_name(method.rsplit('/').next().unwrap_or(method)).unwrap_or(Access::MayWrite)
         }
     }
-}
-
-/// Whether an attribute holds an idempotency key, such as `http.request.header.idempotency-key`.
-fn is_key_attribute(name: &str) -> bool {
-    // The endings are those of "key", "token" and "id". This cheap test rules out most attributes.
-    ["ey", "EY", "en", "EN", "id", "Id", "ID"].iter().any(|ending| name.ends_with(ending))
-        && !name.contains("response")
-        && (fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last)))
-}
-
-/// Whether an attribute is the one that `--key-attribute` names, or else has a usual name for a key.
-fn holds_key(name: &str, options: &TrackedOptions) -> bool {
-    match &options.given.selection.key {
-        Some(wanted) => {
-            name == wanted
-                || name.strip_prefix("http.request.header.").is_some_and(|name| name.eq_ignore_ascii_case(wanted))
-        }
-        None => is_key_attribute(name),
-    }
-}
-
-fn key_attribute(record: &SpanRecord, options: &TrackedOptions) -> Key {
-    let attribute = record.attributes.iter().filter(|(name, _)| holds_key(name, options)).min_by_key(|(name, _)| name);
-    if attribute.is_some() && options.given.selection.key.is_some() {
-        options.matched.add(OptionValue::KeyAttribute);
-    }
-    attribute.and_then(|(_, value)| text_of(value)).map_or(Key::Absent, |key| Key::new(&key))
 }
 
 fn query_parameters(record: &SpanRecord) -> Map<String, Value> {
@@ -340,6 +336,7 @@ pub(in crate::import) fn payload_from_form(form: &str) -> Map<String, Value> {
     payload_from_pairs(form_urlencoded::parse(form.as_bytes()).map(|(name, value)| (name.into_owned(), value.into())))
 }
 
+/// Collects fields into an object. A repeated name gives a list.
 pub(in crate::import) fn payload_from_pairs(pairs: impl Iterator<Item = (String, Value)>) -> Map<String, Value> {
     let mut fields = Map::new();
     for (name, value) in pairs {
@@ -350,64 +347,4 @@ pub(in crate::import) fn payload_from_pairs(pairs: impl Iterator<Item = (String,
         }
     }
     fields
-}
-
-impl SpanRecord {
-    /// Gives one Unicode form to the texts that say what was called. Arguments keep theirs, because they are shown.
-    pub(in crate::import) fn unify_spelling(&mut self, options: &TrackedOptions) {
-        spelling::unify_in_place(&mut self.name);
-        spelling::unify_in_place(&mut self.service);
-        for (name, value) in &mut self.attributes {
-            spelling::unify_in_place(name);
-            // In JSON, a full-width quotation mark would become a real one.
-            if let Value::String(text) = value
-                && !text.is_ascii()
-                && !text.starts_with(['{', '['])
-                && (is_technical(name) || name.ends_with("name"))
-                && !holds_key(name, options)
-            {
-                spelling::unify_in_place(text);
-            }
-        }
-    }
-}
-
-fn is_technical(attribute: &str) -> bool {
-    match attribute.split_once('.') {
-        Some((namespace, _)) => words::lists(TECHNICAL, namespace),
-        None => words::lists("error component", attribute),
-    }
-}
-
-/// The application's own attributes, which may hint at what the call asks for.
-fn own_attributes(
-    record: &SpanRecord,
-    key: &Key,
-    options: &TrackedOptions,
-    limits: &mut Vec<Limit>,
-) -> Option<Arc<Arguments>> {
-    let own = record.attributes.iter().filter(|(name, value)| {
-        let is_scalar = matches!(value, Value::String(_) | Value::Number(_) | Value::Bool(_));
-        if !is_scalar || is_technical(name) {
-            return false;
-        }
-        let is_named_like_key = is_key_attribute(name) || options.given.selection.key.as_ref() == Some(name);
-        let repeats_key = key.text().is_some_and(|key| value.as_str() == Some(key));
-        !is_named_like_key && !repeats_key
-    });
-    let mut attributes: Map<String, Value> = own.cloned().collect();
-    if attributes.is_empty() {
-        return None;
-    }
-
-    // The attributes that tell calls apart are kept first, and only the loss of one of those is reported.
-    if attributes.len() > ATTRIBUTES_MAX {
-        let (identifying, others): (Vec<_>, Vec<_>) =
-            attributes.into_iter().partition(|(name, _)| LabelKind::of(name).is_some());
-        if identifying.len() > ATTRIBUTES_MAX {
-            limits.push(Limit::Attributes);
-        }
-        attributes = identifying.into_iter().chain(others).take(ATTRIBUTES_MAX).collect();
-    }
-    Some(Arc::new(Arguments::from_attributes(&record.operation(), attributes)))
 }

@@ -1,4 +1,7 @@
 //! Reduces a span to the little that the analysis needs, so that millions fit in memory.
+//!
+//! A [`SpanRecord`] has all attributes as the file gives them. A [`Span`] keeps only its place in the trace and its
+//! [`Activity`], such as a request or a database write. A text that is only compared is kept as a hash.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -6,7 +9,7 @@ use std::sync::Arc;
 use retryscope_core::trace::Report;
 
 use super::record::{Kind, SpanId, SpanRecord};
-use super::request::{Protocol, Request};
+use super::request::{Inclusion, Protocol, Request};
 use super::sql::{self, Boundary, Statement};
 use crate::evidence::{Fingerprint, spelling};
 use crate::import::failure;
@@ -18,40 +21,36 @@ use crate::import::pattern::Pattern;
 use crate::import::task::Outcome;
 use crate::import::unmatched::OptionValue;
 
-/// Shares one allocation among equal strings.
-#[derive(Debug, Default)]
-pub(in crate::import) struct Interner {
-    all: HashSet<Arc<str>>,
-    /// Neighbouring spans share most of their strings, and comparing is faster than hashing.
-    recent: VecDeque<Arc<str>>,
-}
-
-impl Interner {
-    pub(in crate::import) fn intern(&mut self, text: &str) -> Arc<str> {
-        const RECENT_MAX: usize = 8;
-        if let Some(shared) = self.recent.iter().find(|shared| ***shared == *text) {
-            return Arc::clone(shared);
-        }
-        let shared = self.all.get(text).cloned().unwrap_or_else(|| {
-            let shared: Arc<str> = text.into();
-            self.all.insert(Arc::clone(&shared));
-            shared
-        });
-        self.recent.truncate(RECENT_MAX - 1);
-        self.recent.push_front(Arc::clone(&shared));
-        shared
-    }
-}
-
 #[derive(Debug)]
-pub(super) enum Role {
+pub(in crate::import) struct Span {
+    pub(super) id: Fingerprint,
+    pub(super) parent: Option<Fingerprint>,
+    pub(in crate::import) trace: Arc<str>,
+    pub(in crate::import) service: Arc<str>,
+    pub(super) name: Fingerprint,
+    pub(super) kind: Kind,
+    pub(super) activity: Activity,
+    pub(super) start: u64,
+    pub(super) end: Option<u64>,
+    /// How it ended, if it failed.
+    pub(super) failure: Option<Outcome>,
+    pub(super) annotations: Option<Box<Annotations>>,
+    pub(super) format: Format,
+    pub(super) file: usize,
+    pub(super) line: usize,
+}
+
+/// What a span does, judged by that span alone.
+#[derive(Debug)]
+pub(super) enum Activity {
     Other,
     /// A request to a language model. Neither it nor its HTTP requests are calls.
     Model,
     /// The client's side of a request, a message or a tool run.
-    Call(Box<Request>),
+    Client(Box<Request>),
     /// The server's side of a request, or the processing of a message.
     Handler(Box<Request>),
+    /// `system` identifies the kind of database, such as `postgresql`.
     Database {
         system: Fingerprint,
         statement: Statement,
@@ -68,28 +67,10 @@ pub(super) struct Annotations {
     /// The task that the span and its descendants work on.
     pub task: Option<Fingerprint>,
     pub conversation: Option<Fingerprint>,
+    /// The agent's final report, in a run that retryscope exported.
     pub report: Option<Report>,
     /// Whether this is a run that retryscope exported with all its effects.
     pub has_complete_ledger: bool,
-}
-
-#[derive(Debug)]
-pub(in crate::import) struct Span {
-    pub(super) id: Fingerprint,
-    pub(super) parent: Option<Fingerprint>,
-    pub(in crate::import) trace: Arc<str>,
-    pub(in crate::import) service: Arc<str>,
-    pub(super) name: Fingerprint,
-    pub(super) kind: Kind,
-    pub(super) role: Role,
-    pub(super) start: u64,
-    pub(super) end: Option<u64>,
-    /// How it ended, if it failed.
-    pub(super) failure: Option<Outcome>,
-    pub(super) annotations: Option<Box<Annotations>>,
-    pub(super) format: Format,
-    pub(super) file: usize,
-    pub(super) line: usize,
 }
 
 /// Where a span was read.
@@ -124,7 +105,7 @@ impl Span {
             service: strings.intern(&record.service),
             name: Fingerprint::of(&record.name),
             kind: record.kind,
-            role: role(record, options, strings),
+            activity: activity(record, options, strings),
             start: record.start,
             end: record.end,
             failure: has_failed.then(|| record.outcome().unwrap_or(Outcome::Reset)),
@@ -135,31 +116,43 @@ impl Span {
         }
     }
 
+    /// Whether it names no parent. A span whose parent is missing from the log is no root.
     pub(in crate::import) const fn is_root(&self) -> bool {
         self.parent.is_none()
     }
 
-    /// What the span counts towards the limits of an import.
+    /// The span's share of the memory that an import may use.
     pub(in crate::import) fn usage(&self) -> Usage {
-        let mut usage = Usage { records: if self.format == Format::Har { CALL_WEIGHT } else { 1 }, text_bytes: 0 };
-        let mut request_names = [""; 3];
-        if let Some(request) = self.request() {
-            if request.protocol == Protocol::Tool {
-                usage.records = CALL_WEIGHT;
-            }
-            usage.text_bytes += request.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
-            usage.text_bytes += request.result.as_deref().map_or(0, str::len);
-            request_names = [&request.operation, &request.target, request.key.text().unwrap_or_default()];
-        }
-        usage.text_bytes += memory::name_bytes(request_names.into_iter().chain([&*self.trace, &*self.service]));
-        usage
+        let records = if self.format == Format::Har || self.tool_request().is_some() { CALL_WEIGHT } else { 1 };
+        let span_names = [&*self.trace, &*self.service];
+        let Some(request) = self.request() else {
+            return Usage { records, text_bytes: memory::name_bytes(span_names) };
+        };
+
+        let request_names = [&*request.operation, &*request.target, request.key.text().unwrap_or_default()];
+        let name_bytes = memory::name_bytes(request_names.into_iter().chain(span_names));
+        let argument_bytes = request.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
+        let result_bytes = request.result.as_deref().map_or(0, str::len);
+        Usage { records, text_bytes: name_bytes + argument_bytes + result_bytes }
     }
 
     pub(super) fn request(&self) -> Option<&Request> {
-        if let Role::Call(request) | Role::Handler(request) = &self.role { Some(request) } else { None }
+        if let Activity::Client(request) | Activity::Handler(request) = &self.activity { Some(request) } else { None }
     }
 
-    pub(super) const fn reached(&self, limit: Limit) -> Reached {
+    /// Its request, if the span is a tool run.
+    pub(super) fn tool_request(&self) -> Option<&Request> {
+        self.request().filter(|request| request.protocol == Protocol::Tool)
+    }
+
+    /// Equal for the spans that handle the same request or message in the same way, as after a redelivery.
+    pub(super) fn job_id(&self) -> Fingerprint {
+        let request = self.request();
+        let input = request.and_then(|request| request.message_id).or(self.parent);
+        Fingerprint::of((&self.service, request.map(|request| &request.target), input))
+    }
+
+    pub(super) const fn reached_limit(&self, limit: Limit) -> Reached {
         Reached { limit, file: self.file, line: self.line }
     }
 
@@ -168,6 +161,7 @@ impl Span {
     }
 }
 
+/// Attributes named `retryscope.*` come from retryscope's own export of a run.
 fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
     let exported_task = record.string(&["retryscope.task.id"]).map(|name| Fingerprint::of((&record.id.trace, name)));
     let named_task = options.given.task_field.as_ref().and_then(|field| record.text(&[field]));
@@ -183,7 +177,7 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
     }
 }
 
-fn role(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Role {
+fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Activity {
     let selection = &options.given.selection;
     let matches = |pattern: &Pattern| pattern.matches_span(record);
     let system = record.database().map(Fingerprint::of);
@@ -195,31 +189,40 @@ fn role(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -
         options.matched.any(OptionValue::Effect, &selection.effects, matches)
     };
     if is_effect {
-        return if record.has_failed { Role::Other } else { Role::Effect { system } };
+        return if record.has_failed { Activity::Other } else { Activity::Effect { system } };
     }
 
+    // A span that `--match` names is a request, even if it is a database statement.
     let is_matched = options.names_call(matches);
     if !is_matched && let Some(system) = system {
-        return statement(record, options).map_or(Role::Other, |statement| Role::Database { system, statement });
+        return statement(record, options)
+            .map_or(Activity::Other, |statement| Activity::Database { system, statement });
     }
 
     let calls_model = record.calls_model() && !record.runs_tool();
     let is_certain_request = record.kind.receives() || is_matched || record.runs_tool();
     if !is_certain_request {
         if calls_model {
-            return Role::Model;
+            return Activity::Model;
         }
         // An MCP request that runs no tool, such as `tools/list`, is no call.
         if record.kind == Kind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
-            return Role::Other;
+            return Activity::Other;
         }
     }
 
-    let is_selected = is_matched || (selection.calls.is_empty() && !calls_model);
-    let request = Box::new(Request { is_selected, ..Request::new(record, is_matched, options, strings) });
-    if record.kind.receives() { Role::Handler(request) } else { Role::Call(request) }
+    let inclusion = if is_matched {
+        Inclusion::Matched
+    } else if selection.calls.is_empty() && !calls_model {
+        Inclusion::ByDefault
+    } else {
+        Inclusion::Excluded
+    };
+    let request = Box::new(Request::new(record, inclusion, options, strings));
+    if record.kind.receives() { Activity::Handler(request) } else { Activity::Client(request) }
 }
 
+/// The statement of a database span. `None` if it is not recognised, or must be ignored.
 fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement> {
     let texts = [record.statement(), record.string(&["db.operation.name", "db.operation"]), Some(&record.name)];
     match texts.into_iter().flatten().find_map(sql::classify)? {
@@ -233,5 +236,30 @@ fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement>
             Some(if matches!(outcome, Some(Outcome::TimedOut | Outcome::Reset)) { write } else { Statement::Read })
         }
         statement => Some(statement),
+    }
+}
+
+/// Shares one allocation among equal strings.
+#[derive(Debug, Default)]
+pub(in crate::import) struct Interner {
+    all: HashSet<Arc<str>>,
+    /// Neighbouring spans share most of their strings, and comparing is faster than hashing.
+    recent: VecDeque<Arc<str>>,
+}
+
+impl Interner {
+    pub(in crate::import) fn intern(&mut self, text: &str) -> Arc<str> {
+        const RECENT_MAX: usize = 8;
+        if let Some(shared) = self.recent.iter().find(|shared| ***shared == *text) {
+            return Arc::clone(shared);
+        }
+        let shared = self.all.get(text).cloned().unwrap_or_else(|| {
+            let shared: Arc<str> = text.into();
+            self.all.insert(Arc::clone(&shared));
+            shared
+        });
+        self.recent.truncate(RECENT_MAX - 1);
+        self.recent.push_front(Arc::clone(&shared));
+        shared
     }
 }

@@ -1,4 +1,8 @@
-//! Classifies database statements, and decides whether a write outlived its transaction.
+//! Classifies a database statement as a read, a write or the boundary of a transaction.
+//!
+//! The statement is split into words but not parsed, so the same rules serve every SQL dialect, and operation names
+//! such as `orders.insertOne`. The verb decides, and some clauses refine it: `UPDATE a SET n = 1` is an overwrite, but
+//! `UPDATE a SET n = n + 1` is an increment, which is not safe to repeat.
 
 use crate::evidence::{Fingerprint, words};
 use crate::import::access::Access;
@@ -37,63 +41,35 @@ pub(in crate::import) enum Boundary {
     RollbackTo(Fingerprint),
 }
 
-/// Removes the quotes around identifiers, so that `"stock"."n"` is one word.
-fn unquoted(statement: &str) -> String {
-    statement.replace(['"', '`', '[', ']'], "")
+/// Classifies statements that are separated by `;`, by their strongest write or else the first that is recognised.
+/// `None` if none of them is recognised as a read, a write of rows or a boundary.
+pub(in crate::import) fn classify(script: &str) -> Option<Statement> {
+    let script = unquoted(script).to_lowercase();
+    let tokens = tokens(&script);
+    let mut statements = tokens.split(|token| *token == ";").filter_map(classify_one);
+    let write_kinds = statements.clone().filter_map(|statement| match statement {
+        Statement::Write(kind) => Some(kind),
+        Statement::Read | Statement::Transaction(_) => None,
+    });
+    write_kinds.max().map(Statement::Write).or_else(|| statements.next())
 }
 
-/// The words and arithmetic operators of a statement, without comments and string literals.
-fn tokens(statement: &str) -> Vec<&str> {
-    let is_word = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
-    let mut tokens = Vec::new();
-    let mut rest = statement;
-    while let Some(first) = rest.chars().next() {
-        let skipped = [("/*", "*/"), ("--", "\n"), ("'", "'")].into_iter().find(|(open, _)| rest.starts_with(open));
-        if let Some((open, close)) = skipped {
-            rest = rest[open.len()..].split_once(close).map_or("", |(_, after)| after);
-            continue;
-        }
-        let length = if is_word(first) { rest.find(|letter| !is_word(letter)) } else { Some(first.len_utf8()) };
-        let (token, after) = rest.split_at(length.unwrap_or(rest.len()));
-        if is_word(first) || "=+-(;".contains(first) {
-            tokens.push(token);
-        }
-        rest = after;
-    }
-    tokens
-}
-
-/// `None` for a statement that neither reads nor writes rows, or is not understood.
-pub(in crate::import) fn classify(statement: &str) -> Option<Statement> {
-    let statement = unquoted(statement).to_lowercase();
-    let tokens = tokens(&statement);
-    let statements = || tokens.split(|token| *token == ";").filter_map(classify_one);
-    let strongest_write =
-        statements().filter_map(|one| if let Statement::Write(kind) = one { Some(kind) } else { None });
-    strongest_write.max().map(Statement::Write).or_else(|| statements().next())
+pub(in crate::import) fn is_write(script: &str) -> bool {
+    matches!(classify(script), Some(Statement::Write(_)))
 }
 
 /// Whether every statement of a script is understood. Otherwise one of them may write, as `DO` and `COPY` do.
 pub(in crate::import) fn is_understood(script: &str) -> bool {
     let script = unquoted(script).to_lowercase();
-    let tokens = tokens(&script);
-    // A change to a setting or to the schema is safe to repeat.
-    let is_known = |statement: &[&str]| {
-        statement.first().is_none_or(|verb| words::lists("set create alter drop", verb))
-            || classify_one(statement).is_some()
-    };
-    tokens.split(|token| *token == ";").all(is_known)
+    tokens(&script).split(|token| *token == ";").all(|statement| {
+        let Some(verb) = statement.first() else { return true };
+        // A change to a setting or to the schema is safe to repeat.
+        words::lists("set create alter drop", verb) || classify_one(statement).is_some()
+    })
 }
 
 fn classify_one(tokens: &[&str]) -> Option<Statement> {
-    let start = match *tokens.first()? {
-        // A common table expression may hold the write, or precede it. `FOR UPDATE` only locks rows.
-        "with" => (1..tokens.len())
-            .find(|index| words::lists("insert update delete", tokens[*index]) && tokens[index - 1] != "for")
-            .or_else(|| tokens.iter().position(|token| *token == "select"))?,
-        _ => 0,
-    };
-    let tokens = &tokens[start..];
+    let tokens = &tokens[verb_index(tokens)?..];
     // Go's libraries write `sql.tx.rollback`, and MongoDB's `orders.insert`.
     let verb = tokens[0].rsplit('.').next()?;
     if let Some(boundary) = boundary(verb, tokens) {
@@ -126,6 +102,17 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
     }
 }
 
+/// The index of the token that says what a statement does.
+fn verb_index(tokens: &[&str]) -> Option<usize> {
+    if *tokens.first()? != "with" {
+        return Some(0);
+    }
+    // In `WITH x AS (...) ...`, a write may be inside the parentheses or after them. `FOR UPDATE` only locks rows.
+    let write = (1..tokens.len())
+        .find(|index| words::lists("insert update delete", tokens[*index]) && tokens[index - 1] != "for");
+    write.or_else(|| tokens.iter().position(|token| *token == "select"))
+}
+
 /// `None` unless the statement controls a transaction. A savepoint's name is its last token.
 fn boundary(verb: &str, tokens: &[&str]) -> Option<Boundary> {
     match verb {
@@ -140,72 +127,51 @@ fn boundary(verb: &str, tokens: &[&str]) -> Option<Boundary> {
 
 /// Whether an update has an assignment such as `n = n + 1`.
 fn increments(tokens: &[&str]) -> bool {
-    let columns: Vec<&str> =
+    // Without table names and parentheses, `n = (stock.n - 1)` becomes `n = n - 1`.
+    let simplified: Vec<&str> =
         tokens.iter().filter_map(|token| token.rsplit('.').next()).filter(|token| *token != "(").collect();
-    columns.windows(4).any(|window| matches!(window, [target, "=", source, "+" | "-"] if target == source))
+    simplified.windows(4).any(|window| matches!(window, [target, "=", source, "+" | "-"] if target == source))
 }
 
 /// The operation and table, such as `INSERT orders`. OpenTelemetry's conventions name a span that way.
 pub(in crate::import) fn summary(statement: &str) -> Option<String> {
     let statement = unquoted(statement);
     let tokens = tokens(&statement);
-    let is_any = |token: &str, list: &str| words::lists(list, &token.to_lowercase());
-    let start = tokens.iter().position(|token| is_any(token, "insert update delete")).unwrap_or(0);
-    let table = tokens[start..].iter().skip_while(|token| !is_any(token, "into from update")).nth(1)?;
+    let is_listed = |token: &str, list: &str| words::lists(list, &token.to_lowercase());
+    let start = tokens.iter().position(|token| is_listed(token, "insert update delete")).unwrap_or(0);
+    let table = tokens[start..].iter().skip_while(|token| !is_listed(token, "into from update")).nth(1)?;
     Some(format!("{} {table}", tokens[start].to_uppercase()))
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct TimedBoundary {
-    pub at: u64,
-    pub boundary: Boundary,
+/// Removes the quotes around identifiers, so that `"stock"."n"` is one word.
+fn unquoted(statement: &str) -> String {
+    statement.replace(['"', '`', '[', ']'], "")
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Durability {
-    Committed,
-    RolledBack,
-    Unknown,
-}
-
-/// What became of a write at `written_at`, given the boundaries on its connection in time order.
-///
-/// Many libraries log neither `COMMIT` nor `ROLLBACK`. Then the write is uncertain if the work around it failed.
-/// `work_failed` is `None` if the log does not say.
-pub(super) fn durability(boundaries: &[TimedBoundary], written_at: u64, work_failed: Option<bool>) -> Durability {
-    /// Keeps the time linear in a request with very many savepoints. A write before more of them is uncertain.
-    const FOLLOWING_MAX: usize = 200;
-
-    // At one instant, a transaction opens before the write and closes after it.
-    let earlier_count = boundaries.partition_point(|timed| match timed.boundary {
-        Boundary::Begin | Boundary::Savepoint(_) => timed.at <= written_at,
-        Boundary::Commit | Boundary::Rollback | Boundary::RollbackTo(_) => timed.at < written_at,
-    });
-    let (before, after) = boundaries.split_at(earlier_count);
-    let is_in_transaction =
-        before.last().is_some_and(|last| !matches!(last.boundary, Boundary::Commit | Boundary::Rollback));
-
-    for (index, timed) in after.iter().enumerate() {
-        if index == FOLLOWING_MAX {
-            return Durability::Unknown;
+/// The words of a statement and its symbols `=+-(;`, without comments and string literals.
+fn tokens(statement: &str) -> Vec<&str> {
+    let is_word_letter = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
+    let mut tokens = Vec::new();
+    let mut rest = statement;
+    while let Some(first) = rest.chars().next() {
+        let skipped = [("/*", "*/"), ("--", "\n"), ("'", "'")].into_iter().find(|(open, _)| rest.starts_with(open));
+        if let Some((open, close)) = skipped {
+            rest = rest[open.len()..].split_once(close).map_or("", |(_, after)| after);
+            continue;
         }
-        match timed.boundary {
-            // The end of the write's own transaction was not logged.
-            Boundary::Begin if is_in_transaction => break,
-            Boundary::Begin | Boundary::Commit => return Durability::Committed,
-            Boundary::Rollback => return Durability::RolledBack,
-            Boundary::RollbackTo(name) => {
-                let was_saved_after_write =
-                    after[..index].iter().any(|other| other.boundary == Boundary::Savepoint(name));
-                if !was_saved_after_write {
-                    return Durability::RolledBack;
-                }
-            }
-            Boundary::Savepoint(_) => {}
+
+        let length = if is_word_letter(first) {
+            rest.find(|letter| !is_word_letter(letter)).unwrap_or(rest.len())
+        } else {
+            first.len_utf8()
+        };
+        let (token, after) = rest.split_at(length);
+        if is_word_letter(first) || "=+-(;".contains(first) {
+            tokens.push(token);
         }
+        rest = after;
     }
-
-    if work_failed.unwrap_or(is_in_transaction) { Durability::Unknown } else { Durability::Committed }
+    tokens
 }
 
 #[cfg(test)]

@@ -10,8 +10,8 @@ use retryscope_core::trace::Report;
 
 use super::calls::CallNode;
 use super::request::{Protocol, Request};
-use super::span::{Annotations, Role, Span};
-use super::tree::{Nearest, SpanTree};
+use super::span::{Activity, Annotations, Span};
+use super::tree::{Nearest, SpanIndex, SpanTree};
 use crate::evidence::Fingerprint;
 use crate::import::access::{self, Access};
 use crate::import::task::{Found, Lookup, Outcome, TimedReport};
@@ -21,85 +21,68 @@ const READS_MAX: usize = 200;
 
 pub(super) struct Surroundings<'a> {
     tree: &'a SpanTree,
+    // An annotation, such as the name of a task, applies to its span and to all descendants.
     tasks: Nearest<'a>,
     conversations: Nearest<'a>,
     complete_ledgers: Nearest<'a>,
-    /// The outermost reads of each trace, in order.
-    reads: HashMap<&'a str, Vec<usize>>,
+    /// The reads of each trace, in order. A read inside another, such as the `GET` of a search tool, is left out.
+    reads: HashMap<&'a str, Vec<SpanIndex>>,
     /// When each deletion succeeded, by service, trace and collection.
     deletions: HashMap<Fingerprint, Vec<u64>>,
 }
 
-fn annotated(tree: &SpanTree, has: fn(&Annotations) -> bool) -> Nearest<'_> {
-    tree.nearest(|index| tree.spans[index].annotations.as_deref().is_some_and(has))
-}
-
-fn read_request(span: &Span) -> Option<&Request> {
-    if let Role::Call(request) = &span.role
-        && request.access == Access::Read
-    {
-        Some(request)
-    } else {
-        None
-    }
-}
-
-/// Tools share one collection, because their names do not say what they undo.
-fn collection(span: &Span, path: Option<&str>) -> Fingerprint {
-    Fingerprint::of((&span.service, &span.trace, path.map(|path| path.trim_end_matches('/'))))
+#[derive(Clone, Copy)]
+enum Collection<'a> {
+    Path(&'a str),
+    /// Tools share one collection, because their names do not say what they undo.
+    AllTools,
 }
 
 impl<'a> Surroundings<'a> {
     pub(super) fn new(tree: &'a SpanTree) -> Self {
         let enclosing_reads = tree.nearest(|index| read_request(&tree.spans[index]).is_some());
-        let mut reads: HashMap<&str, Vec<usize>> = HashMap::new();
+        let mut reads: HashMap<&str, Vec<SpanIndex>> = HashMap::new();
         let mut deletions: HashMap<Fingerprint, Vec<u64>> = HashMap::new();
         for (index, span) in tree.spans.iter().enumerate() {
-            let Role::Call(request) = &span.role else { continue };
+            let Activity::Client(request) = &span.activity else { continue };
             if request.access == Access::Read && enclosing_reads.above(index).is_none() {
                 reads.entry(&span.trace).or_default().push(index);
             }
 
-            let deleted_from = match request.target.strip_prefix("DELETE ") {
-                Some(path) => path.trim_end_matches('/').rsplit_once('/').map(|(path, _)| collection(span, Some(path))),
-                None if request.protocol == Protocol::Tool && access::undoes(&request.operation) => {
-                    Some(collection(span, None))
-                }
-                None => None,
-            };
-            if let Some(collection) = deleted_from
+            if let Some(collection) = deletes_from(request)
                 && request.outcome.is_some_and(Outcome::is_success)
             {
-                deletions.entry(collection).or_default().push(span.end_or_start());
+                deletions.entry(collection_id(span, collection)).or_default().push(span.end_or_start());
             }
         }
         for times in deletions.values_mut() {
             times.sort_unstable();
         }
+
         Self {
             tree,
-            tasks: annotated(tree, |annotations| annotations.task.is_some()),
-            conversations: annotated(tree, |annotations| annotations.conversation.is_some()),
-            complete_ledgers: annotated(tree, |annotations| annotations.has_complete_ledger),
+            tasks: nearest_annotated(tree, |annotations| annotations.task.is_some()),
+            conversations: nearest_annotated(tree, |annotations| annotations.conversation.is_some()),
+            complete_ledgers: nearest_annotated(tree, |annotations| annotations.has_complete_ledger),
             reads,
             deletions,
         }
     }
 
-    pub(super) fn task_name(&self, span: usize) -> Option<Fingerprint> {
+    pub(super) fn task_name(&self, span: SpanIndex) -> Option<Fingerprint> {
         self.tree.spans[self.tasks.at_or_above(span)?].annotations.as_ref()?.task
     }
 
-    pub(super) fn conversation(&self, span: usize) -> Option<Fingerprint> {
+    pub(super) fn conversation(&self, span: SpanIndex) -> Option<Fingerprint> {
         self.tree.spans[self.conversations.at_or_above(span)?].annotations.as_ref()?.conversation
     }
 
     /// Whether the span is in a run that retryscope exported with all its effects.
-    pub(super) fn has_complete_ledger(&self, span: usize) -> bool {
+    pub(super) fn has_complete_ledger(&self, span: SpanIndex) -> bool {
         self.complete_ledgers.at_or_above(span).is_some()
     }
 
-    /// How many things the client had deleted in this trace, from where the call posts, before it sent the call.
+    /// How many deletions from the call's collection the client had made in this trace before it sent the call.
     pub(super) fn deletions_before(&self, node: &CallNode) -> usize {
         let span = &self.tree.spans[node.span];
         let Some(request) = span.request() else { return 0 };
@@ -107,29 +90,36 @@ impl<'a> Surroundings<'a> {
             return 0;
         }
 
-        let tool = self.tree.spans[node.outermost].request().filter(|tool| tool.protocol == Protocol::Tool);
-        let by_path = request.target.strip_prefix("POST ").map(|path| collection(span, Some(path)));
-        // A refund may undo a charge, but not an earlier refund.
-        let by_tool = tool.filter(|tool| !access::undoes(&tool.operation)).map(|_| collection(span, None));
-        let times = [by_path, by_tool].into_iter().flatten().filter_map(|collection| self.deletions.get(&collection));
+        let by_path = request.target.strip_prefix("POST ").map(Collection::Path);
+        let by_tool = match self.tree.spans[node.outermost_span].tool_request() {
+            // A refund may undo a charge, but not an earlier refund.
+            Some(tool) if !access::undoes(&tool.operation) => Some(Collection::AllTools),
+            _ => None,
+        };
+        let collections = by_path.into_iter().chain(by_tool);
+        let times = collections.filter_map(|collection| self.deletions.get(&collection_id(span, collection)));
         times.map(|times| times.partition_point(|at| *at <= node.call.sent_at)).sum()
     }
 
-    /// The status of the span that holds all of a task's calls.
+    /// The status that the client reported for a task. It is read from the common parent span of the task's calls.
     pub(super) fn report(&self, nodes: &[CallNode]) -> Option<TimedReport> {
-        let parent = self.tree.parent(nodes.first()?.outermost)?;
-        if nodes.iter().any(|node| self.tree.parent(node.outermost) != Some(parent) || !node.call.has_client) {
+        let parent = self.tree.parent(nodes.first()?.outermost_span)?;
+        if nodes.iter().any(|node| self.tree.parent(node.outermost_span) != Some(parent) || !node.call.has_client) {
             return None;
         }
+
         let span = &self.tree.spans[parent];
-        let status = match span.annotations.as_deref() {
-            // An exported task says what was reported, if anything was.
-            Some(annotations) if annotations.report.is_some() || annotations.has_complete_ledger => {
-                annotations.report?
-            }
-            _ if span.failure.is_some() => Report::Failed,
-            _ if nodes.last()?.call.succeeded() => Report::Completed,
-            _ => return None,
+        let status = if let Some(annotations) = span.annotations.as_deref()
+            && (annotations.report.is_some() || annotations.has_complete_ledger)
+        {
+            // A run that retryscope exported states its report. If it states none, the agent made none.
+            annotations.report?
+        } else if span.failure.is_some() {
+            Report::Failed
+        } else if nodes.last()?.call.succeeded() {
+            Report::Completed
+        } else {
+            return None;
         };
         Some(TimedReport { at: span.end_or_start(), status })
     }
@@ -141,19 +131,23 @@ impl<'a> Surroundings<'a> {
             return Vec::new();
         }
 
-        let own = &self.tree.spans[first.span];
-        let Some(reads) = self.reads.get(&*self.tree.spans[first.outermost].trace) else { return Vec::new() };
-        let until = last.call.ended_at().unwrap_or(last.call.sent_at).max(report.map_or(0, |report| report.at));
-        let start = reads.partition_point(|read| self.tree.spans[*read].start < first.call.sent_at);
-        let during = reads[start..].iter().take(READS_MAX).take_while(|read| self.tree.spans[**read].start <= until);
+        let call_span = &self.tree.spans[first.span];
+        let Some(reads) = self.reads.get(&*self.tree.spans[first.outermost_span].trace) else { return Vec::new() };
+        let calls_ended_at = last.call.ended_at().unwrap_or(last.call.sent_at);
+        let task_ended_at = report.map_or(calls_ended_at, |report| report.at.max(calls_ended_at));
+        let first_read = reads.partition_point(|read| self.tree.spans[*read].start < first.call.sent_at);
+        let reads_during_task = reads[first_read..]
+            .iter()
+            .take(READS_MAX)
+            .take_while(|read| self.tree.spans[**read].start <= task_ended_at);
 
         let mut lookups = Vec::new();
-        for index in during {
+        for index in reads_during_task {
             let span = &self.tree.spans[*index];
             let Some(request) = read_request(span) else { continue };
             // A tool has no path to compare, so any tool that reads may be a lookup.
-            let is_related = span.service == own.service
-                && (resource(request) == own.request().and_then(resource) || request.protocol == Protocol::Tool)
+            let is_related = span.service == call_span.service
+                && (resource(request) == call_span.request().and_then(resource) || request.protocol == Protocol::Tool)
                 && self.task_name(*index) == self.task_name(first.span);
             if is_related {
                 lookups.push(lookup(span, request, nodes));
@@ -163,7 +157,40 @@ impl<'a> Surroundings<'a> {
     }
 }
 
-/// The first segment of a request's path.
+fn nearest_annotated(tree: &SpanTree, has: fn(&Annotations) -> bool) -> Nearest<'_> {
+    tree.nearest(|index| tree.spans[index].annotations.as_deref().is_some_and(has))
+}
+
+fn read_request(span: &Span) -> Option<&Request> {
+    if let Activity::Client(request) = &span.activity
+        && request.access == Access::Read
+    {
+        Some(request)
+    } else {
+        None
+    }
+}
+
+/// Identifies a collection within the service and trace of `span`.
+fn collection_id(span: &Span, collection: Collection<'_>) -> Fingerprint {
+    let path = match collection {
+        Collection::Path(path) => Some(path.trim_end_matches('/')),
+        Collection::AllTools => None,
+    };
+    Fingerprint::of((&span.service, &span.trace, path))
+}
+
+/// The collection that a request such as `DELETE /orders/7`, or a tool such as `cancel_order`, deletes from.
+fn deletes_from(request: &Request) -> Option<Collection<'_>> {
+    if let Some(path) = request.target.strip_prefix("DELETE ") {
+        let (collection, _item) = path.trim_end_matches('/').rsplit_once('/')?;
+        return Some(Collection::Path(collection));
+    }
+    let is_undoing_tool = request.protocol == Protocol::Tool && access::undoes(&request.operation);
+    if is_undoing_tool { Some(Collection::AllTools) } else { None }
+}
+
+/// The first segment of a request's path, such as `orders` in `/orders/7`.
 fn resource(request: &Request) -> Option<&str> {
     request.path()?.split('/').nth(1)
 }
@@ -174,6 +201,7 @@ fn lookup(span: &Span, request: &Request, nodes: &[CallNode]) -> Lookup {
     let found = match request.outcome {
         Some(Outcome::Status(404)) => Found::Nothing,
         Some(Outcome::TimedOut) => Found::Lost,
+        // A successful response may be an empty list, so it does not show that anything was found.
         Some(Outcome::Status(..400)) | None => Found::Unknown,
         Some(_) => Found::Failed,
     };
@@ -181,24 +209,24 @@ fn lookup(span: &Span, request: &Request, nodes: &[CallNode]) -> Lookup {
 }
 
 /// A warning about the tasks of an exported run for which nothing was sent.
-pub(super) fn tasks_without_calls(tree: &SpanTree, nodes: &[CallNode]) -> Option<String> {
+pub(super) fn warning_about_unsent_tasks(tree: &SpanTree, nodes: &[CallNode]) -> Option<String> {
     let all_annotations = tree.spans.iter().filter_map(|span| span.annotations.as_deref());
     let reported = all_annotations.filter_map(|annotations| Some((annotations.task?, annotations.report?)));
-    let mut idle: BTreeMap<Fingerprint, Report> = reported.collect();
-    if idle.is_empty() {
+    let mut without_calls: BTreeMap<Fingerprint, Report> = reported.collect();
+    if without_calls.is_empty() {
         return None;
     }
 
-    let tasks = annotated(tree, |annotations| annotations.task.is_some());
+    let tasks = nearest_annotated(tree, |annotations| annotations.task.is_some());
     for span in nodes.iter().filter_map(|node| tasks.at_or_above(node.span)) {
         if let Some(task) = tree.spans[span].annotations.as_ref().and_then(|annotations| annotations.task) {
-            idle.remove(&task);
+            without_calls.remove(&task);
         }
     }
-    if idle.is_empty() {
+    if without_calls.is_empty() {
         return None;
     }
 
-    let completed = idle.values().filter(|report| **report == Report::Completed).count();
-    Some(format!("{} made no call; {completed} of them reported success.", counted(idle.len(), "task")))
+    let completed = without_calls.values().filter(|report| **report == Report::Completed).count();
+    Some(format!("{} made no call; {completed} of them reported success.", counted(without_calls.len(), "task")))
 }

@@ -1,11 +1,12 @@
-//! Links spans to their parents, so that every question about ancestors takes one pass.
+//! Links spans to their parents, and repairs the flaws of real logs: missing times, duplicates, lost links and cycles.
+//!
+//! [`SpanTree::nearest`] then answers a question such as "which server span is above this one?" for all spans at once.
 
-use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
 
 use super::record::Kind;
 use super::request::Protocol;
-use super::span::{Role, Span};
+use super::span::{Activity, Span};
 use crate::evidence::Fingerprint;
 use crate::import::format::Format;
 use crate::import::input::time::LATEST_NS;
@@ -13,26 +14,29 @@ use crate::import::input::time::LATEST_NS;
 /// How many of a service's latest tool runs are checked for being in progress.
 const RECENT_TOOLS_MAX: usize = 10;
 
-/// Spans in order of their start, without duplicates or cycles. A span is named by its index.
+/// An index into [`SpanTree::spans`].
+pub(super) type SpanIndex = usize;
+
+/// Spans in order of their start, without duplicates or cycles.
 pub(super) struct SpanTree {
     pub spans: Vec<Span>,
-    parents: Vec<Option<usize>>,
+    parents: Vec<Option<SpanIndex>>,
     /// All indices, each after its parent's.
-    pub top_down: Vec<usize>,
+    pub top_down: Vec<SpanIndex>,
 }
 
 /// For each span, the nearest span of some kind among itself and its ancestors.
 pub(super) struct Nearest<'a> {
     tree: &'a SpanTree,
-    spans: Vec<Option<usize>>,
+    spans: Vec<Option<SpanIndex>>,
 }
 
 impl Nearest<'_> {
-    pub(super) fn at_or_above(&self, index: usize) -> Option<usize> {
+    pub(super) fn at_or_above(&self, index: SpanIndex) -> Option<SpanIndex> {
         self.spans[index]
     }
 
-    pub(super) fn above(&self, index: usize) -> Option<usize> {
+    pub(super) fn above(&self, index: SpanIndex) -> Option<SpanIndex> {
         self.spans[self.tree.parent(index)?]
     }
 }
@@ -50,14 +54,15 @@ impl SpanTree {
         Self { spans, parents, top_down }
     }
 
-    pub(super) fn parent(&self, index: usize) -> Option<usize> {
+    pub(super) fn parent(&self, index: SpanIndex) -> Option<SpanIndex> {
         self.parents[index]
     }
 
-    pub(super) fn nearest(&self, is_wanted: impl Fn(usize) -> bool) -> Nearest<'_> {
+    pub(super) fn nearest(&self, is_wanted: impl Fn(SpanIndex) -> bool) -> Nearest<'_> {
         let mut spans = vec![None; self.spans.len()];
         for &index in &self.top_down {
-            spans[index] = if is_wanted(index) { Some(index) } else { self.parent(index).and_then(|up| spans[up]) };
+            spans[index] =
+                if is_wanted(index) { Some(index) } else { self.parent(index).and_then(|parent| spans[parent]) };
         }
         Nearest { tree: self, spans }
     }
@@ -87,52 +92,57 @@ fn place_untimed(spans: &mut [Span]) {
     }
 }
 
-fn resolve_parents(spans: &[Span]) -> Vec<Option<usize>> {
-    let mut indices = HashMap::with_capacity(spans.len());
-    // In Zipkin, the client's and the server's side of a request may share an id. Children belong to the server's.
-    let mut shared = Vec::new();
+fn resolve_parents(spans: &[Span]) -> Vec<Option<SpanIndex>> {
+    let mut index_by_id = HashMap::with_capacity(spans.len());
+    // In Zipkin, the client's and the server's side of a request may share an id. The id then names the server's span,
+    // which becomes a child of the client's.
+    let mut clients_and_servers = Vec::new();
     for (index, span) in spans.iter().enumerate() {
-        match indices.entry(span.id) {
-            Entry::Vacant(entry) => _ = entry.insert(index),
-            Entry::Occupied(mut entry) => match (spans[*entry.get()].kind, span.kind) {
-                (Kind::Client, Kind::Server) => shared.push([entry.insert(index), index]),
-                (Kind::Server, Kind::Client) => shared.push([index, *entry.get()]),
-                _ => {}
-            },
-        }
+        // This is `index` itself, unless an earlier span has the same id.
+        let first_with_id = *index_by_id.entry(span.id).or_insert(index);
+        let (client, server) = match (spans[first_with_id].kind, span.kind) {
+            (Kind::Client, Kind::Server) => (first_with_id, index),
+            (Kind::Server, Kind::Client) => (index, first_with_id),
+            _ => continue,
+        };
+        index_by_id.insert(span.id, server);
+        clients_and_servers.push((client, server));
     }
 
-    let mut parents: Vec<Option<usize>> = spans.iter().map(|span| indices.get(&span.parent?).copied()).collect();
-    for [client, server] in shared {
+    let mut parents: Vec<Option<SpanIndex>> =
+        spans.iter().map(|span| index_by_id.get(&span.parent?).copied()).collect();
+    for (client, server) in clients_and_servers {
         parents[server] = Some(client);
     }
     parents
 }
 
-/// Some frameworks do not propagate context into a tool, so its HTTP requests start traces of their own.
+/// Makes a tool run the parent of an HTTP request that names no parent, but was evidently sent by that tool.
 ///
-/// Such requests are adopted only if every run of the tool in a trace made one, on the same route and with a matching
-/// result, while no other tool ran.
-fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<usize>]) {
+/// Some frameworks do not propagate context into a tool, so its requests start traces of their own. For example, if
+/// `pay` ran twice in a trace, and a `POST /charges` was sent during each run, both requests are adopted. If only one
+/// run had such a request, it may be a coincidence, and nothing is adopted.
+fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
     struct Adoption {
-        tool: usize,
-        request: usize,
+        tool: SpanIndex,
+        request: SpanIndex,
     }
 
     // The latest tool runs of each service.
-    let mut recent_tools: HashMap<&str, VecDeque<usize>> = HashMap::new();
+    let mut recent_tools: HashMap<&str, VecDeque<SpanIndex>> = HashMap::new();
     let mut run_counts: HashMap<Fingerprint, usize> = HashMap::new();
     // By the tool in its trace, and the route of the request.
     let mut candidates: HashMap<(Fingerprint, Fingerprint), Vec<Adoption>> = HashMap::new();
     for (index, span) in spans.iter().enumerate() {
-        let Role::Call(request) = &span.role else { continue };
+        let Activity::Client(request) = &span.activity else { continue };
         if request.protocol == Protocol::Tool {
             *run_counts.entry(tool_in_trace(span)).or_default() += 1;
             let recent = recent_tools.entry(&span.service).or_default();
             recent.truncate(RECENT_TOOLS_MAX - 1);
             recent.push_front(index);
-        } else if span.is_root() && request.protocol == Protocol::Http && !request.is_safe() {
+        } else if span.is_root() && request.protocol == Protocol::Http && !request.is_read_by_method() {
             let recent = recent_tools.get(&*span.service).into_iter().flatten().copied();
+            // Those runs started before the request. A missing end compares as earlier than any time.
             let mut running = recent.filter(|tool| spans[*tool].end >= span.end);
             let Some(tool) = running.next() else { continue };
             let is_only_tool = running.next().is_none();
@@ -161,7 +171,7 @@ fn tool_in_trace(tool: &Span) -> Fingerprint {
 }
 
 /// Orders spans parents first. A cycle is cut above its earliest span.
-fn order_and_break_cycles(parents: &mut [Option<usize>]) -> Vec<usize> {
+fn order_and_break_cycles(parents: &mut [Option<SpanIndex>]) -> Vec<SpanIndex> {
     let mut order = Vec::with_capacity(parents.len());
     let mut is_ordered = vec![false; parents.len()];
     let mut is_on_path = vec![false; parents.len()];
@@ -171,6 +181,7 @@ fn order_and_break_cycles(parents: &mut [Option<usize>]) -> Vec<usize> {
         let mut next = Some(start);
         while let Some(index) = next.filter(|index| !is_ordered[*index]) {
             if is_on_path[index] {
+                // The climb has come back to a span on its own path. The lowest index is the earliest span.
                 let cycle = path.iter().copied().skip_while(|member| *member != index);
                 parents[cycle.min().unwrap_or(index)] = None;
                 path.drain(..).for_each(|member| is_on_path[member] = false);

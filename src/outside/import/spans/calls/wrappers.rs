@@ -2,6 +2,9 @@
 //!
 //! Such a span is a *wrapper*. For example, `execute_tool pay` has the arguments that the `POST /charges` inside it
 //! lacks. If the tool timed out, the call counts as timed out too, because its response never reached the agent.
+//!
+//! A wrapper also changes the call's *route*, which identifies what was called. Only calls with the same route can be
+//! attempts at one task.
 
 use std::collections::HashMap;
 
@@ -10,38 +13,40 @@ use crate::evidence::Fingerprint;
 use crate::import::access::Access;
 use crate::import::spans::request::{Protocol, Request};
 use crate::import::spans::span::Span;
-use crate::import::spans::tree::SpanTree;
+use crate::import::spans::tree::{SpanIndex, SpanTree};
 use crate::import::task::{Call, End, Key, Outcome};
 
 impl Builder<'_> {
     pub(super) fn inherit_from_wrappers(&mut self) {
-        // A *route* identifies what was called, such as `POST /charges`. This counts each wrapper's successes on each
-        // route: if one tool run charges twice without a failure, those are two tasks.
-        let mut completed: HashMap<(usize, Fingerprint), usize> = HashMap::new();
+        // The number of successful calls so far, by wrapper and route.
+        let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
         // The first route that each tool calls in a trace.
         let mut first_routes: HashMap<Fingerprint, Fingerprint> = HashMap::new();
 
-        for position in 0..self.calls.nodes.len() {
-            let wrappers = self.wrappers(self.calls.nodes[position].span);
-            let node = &mut self.calls.nodes[position];
+        for node_index in 0..self.calls.nodes.len() {
+            let wrappers = self.wrappers(self.calls.nodes[node_index].span);
+            let node = &mut self.calls.nodes[node_index];
             for wrapper in &wrappers {
-                let is_only_call = self.wrapped[wrapper].len() == 1;
-                inherit(node, self.tree, *wrapper, is_only_call);
+                inherit(node, self.tree, *wrapper, self.nodes_by_wrapper[wrapper].len());
             }
 
-            // Only calls on one route can be one task, so the wrapper and the count become part of the route.
-            if let Some(&wrapper) = wrappers.first()
+            // Equal requests from different tools are different tasks. So are two successful charges in one run of a
+            // tool. The wrapper's route and its number of earlier successes therefore become part of the call's route.
+            if let Some(&nearest) = wrappers.first()
                 && self.tree.spans[node.span].request().is_some_and(|request| request.protocol != Protocol::Tool)
             {
-                let wrapper_route = self.tree.spans[wrapper].request().map(|request| request.route);
-                let count = completed.entry((wrapper, node.route)).or_default();
-                node.route = Fingerprint::of((wrapper_route, node.route, *count));
-                *count += usize::from(node.call.succeeded());
-                first_routes.entry(tool_in_trace(&self.tree.spans[wrapper])).or_insert(node.route);
+                let wrapper_route = self.tree.spans[nearest].request().map(|request| request.route);
+                let successes = success_counts.entry((nearest, node.route)).or_default();
+                node.route = Fingerprint::of((wrapper_route, node.route, *successes));
+                if node.call.succeeded() {
+                    *successes += 1;
+                }
+                first_routes.entry(tool_in_trace(&self.tree.spans[nearest])).or_insert(node.route);
             }
         }
 
-        // A run that timed out may lack the request that the tool's other runs have.
+        // If a tool timed out, the span of its request may be missing, so that the tool's own span is the call. That
+        // call gets the route of the request in the tool's other runs, so that it can be linked to its retry.
         for node in self.calls.nodes.iter_mut().filter(|node| node.is_from_tool) {
             if let Some(&route) = first_routes.get(&tool_in_trace(&self.tree.spans[node.span])) {
                 node.route = route;
@@ -59,70 +64,84 @@ fn has_payload(call: &Call) -> bool {
     call.arguments.as_ref().is_some_and(|arguments| arguments.payload.is_some())
 }
 
-/// Applies the next wrapper, going outwards. Its ending counts only if it made no other call.
-fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper: usize, is_only_call: bool) {
-    let span = &tree.spans[wrapper];
-    let (Some(own), Some(outer)) = (tree.spans[node.span].request(), span.request()) else { return };
-    let is_nearest = node.outermost == node.span;
-    // An agent that runs as a tool has another name than its own tools, and other arguments.
-    let inner_tool = tree.spans[node.outermost].request().filter(|inner| inner.protocol == Protocol::Tool);
-    let is_same_call = inner_tool.is_none_or(|inner| outer.operation.ends_with(&*inner.operation));
-    node.outermost = wrapper;
-    node.is_from_tool |= outer.protocol == Protocol::Tool;
-    if !is_same_call {
+/// Applies one wrapper to a call. Wrappers are applied from the inside out, so `node.outermost_span` is the span that
+/// this wrapper encloses.
+fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls_in_wrapper: usize) {
+    let wrapper_span = &tree.spans[wrapper_index];
+    let (Some(request), Some(wrapper)) = (tree.spans[node.span].request(), wrapper_span.request()) else { return };
+    let is_nearest = node.outermost_span == node.span;
+    let enclosed_tool = tree.spans[node.outermost_span].tool_request();
+    node.outermost_span = wrapper_index;
+    node.is_from_tool |= wrapper.protocol == Protocol::Tool;
+
+    // Two nested tool spans such as `shop_pay` and `pay` describe one call. With unrelated names, the outer one is an
+    // agent that runs as a tool, and its arguments are not those of this call.
+    if enclosed_tool.is_some_and(|tool| !wrapper.operation.ends_with(&*tool.operation)) {
         return;
     }
 
-    if outer.arguments.is_some() && !has_payload(&node.call) {
-        node.call.arguments.clone_from(&outer.arguments);
-        // The key was unknown only for lack of arguments.
-        if node.call.key == Key::Unknown && inner_tool.is_some() {
+    if wrapper.arguments.is_some() && !has_payload(&node.call) {
+        node.call.arguments.clone_from(&wrapper.arguments);
+        // A tool that logs no arguments has an unknown key. Now the arguments are known, and would show a key.
+        if node.call.key == Key::Unknown && enclosed_tool.is_some() {
             node.call.key = Key::Absent;
         }
     }
-    // A tool that logs no arguments has an unknown key. That is ignored if the call's own payload was logged.
-    if outer.key != Key::Unknown || outer.arguments.is_some() || !has_payload(&node.call) {
-        node.call.key.merge(&outer.key);
+    // Likewise, a wrapper without arguments must not make the key unknown if the call's own payload was logged.
+    let wrapper_hides_key = wrapper.key == Key::Unknown && wrapper.arguments.is_none();
+    if !(wrapper_hides_key && has_payload(&node.call)) {
+        node.call.key.merge(&wrapper.key);
+    }
+    node.task_name = node.task_name.or(wrapper.task_name);
+
+    let tool_names_this_call = wrapper.protocol == Protocol::Tool && (is_nearest || enclosed_tool.is_some());
+    if tool_names_this_call {
+        node.access = access_inside_tool(node.access, wrapper.access);
     }
 
-    node.task_name = node.task_name.or(outer.task_name);
-    // A tool's name may say more than `POST` does. `MayWrite` adds nothing to that.
-    if outer.protocol == Protocol::Tool && (is_nearest || inner_tool.is_some()) && outer.access != Access::MayWrite {
-        node.access = if node.access == Access::Idempotent { node.access.min(outer.access) } else { outer.access };
-    }
-
-    if is_only_call {
-        inherit_ending(node, own, outer, span.end);
+    // If the wrapper made several calls, its result or error may be that of another call.
+    if calls_in_wrapper == 1 {
+        inherit_ending(node, request, wrapper, wrapper_span.end);
     }
 }
 
-/// `own` is the request of the call, and `outer` that of its wrapper.
-fn inherit_ending(node: &mut CallNode, own: &Request, outer: &Request, outer_end: Option<u64>) {
-    let failure = outer.outcome.filter(|outcome| !outcome.is_success());
+/// A tool's name usually says more than its request does: `search_orders` only reads, even if it sends a `POST`.
+const fn access_inside_tool(by_request: Access, by_tool_name: Access) -> Access {
+    match (by_request, by_tool_name) {
+        // `MayWrite` adds nothing, and a `PUT` is safe to repeat even inside `create_order`.
+        (_, Access::MayWrite) | (Access::Idempotent, Access::Create) => by_request,
+        _ => by_tool_name,
+    }
+}
+
+/// Gives a successful call the result or the failure of its wrapper. A failed call keeps its own error.
+fn inherit_ending(node: &mut CallNode, request: &Request, wrapper: &Request, wrapper_ended_at: Option<u64>) {
+    let failure = wrapper.outcome.filter(|outcome| !outcome.is_success());
     if failure.is_some() {
-        node.tool_failed_at = node.tool_failed_at.or(outer_end);
+        node.tool_failed_at = node.tool_failed_at.or(wrapper_ended_at);
     }
 
     let call = &mut node.call;
     if !call.succeeded() {
         return;
     }
-    if outer.result.is_some() {
-        call.result.clone_from(&outer.result);
+    if wrapper.result.is_some() {
+        call.result.clone_from(&wrapper.result);
     }
-    let (Some(at), Some(failure)) = (outer_end, failure) else {
+    let (Some(at), Some(failure)) = (wrapper_ended_at, failure) else {
         if call.response.is_none() {
-            call.response.clone_from(&outer.response);
+            call.response.clone_from(&wrapper.response);
         }
         return;
     };
 
-    // Over MCP, a tool's error arrives in a successful HTTP response.
-    let carries_tool = own.protocol == Protocol::Tool || own.target.contains("mcp");
-    let outcome = if carries_tool {
+    // The request succeeded, but its wrapper failed.
+    let request_runs_tool = request.protocol == Protocol::Tool || request.target.contains("mcp");
+    let outcome = if request_runs_tool {
+        // Over MCP, a tool's error arrives in a successful HTTP response, so the wrapper has the true outcome.
         failure
     } else {
-        // Any other request has succeeded, so the tool failed after its work. A rejection cannot undo that.
+        // The tool failed after its request took effect. The call must not get an outcome that means "no effect".
         match failure {
             Outcome::Status(..500) | Outcome::Declined | Outcome::NotSent => return,
             Outcome::Failed => Outcome::AmbiguousError,

@@ -1,0 +1,160 @@
+//! Attaches each server span to the call that caused it, as one *delivery* of that call.
+//!
+//! The call is found in the first of these ways that works:
+//!
+//! 1. It is an ancestor of the server span. This is the ordinary case.
+//! 2. It has the same *content*: the same idempotency key, or else exactly the same payload. This is needed if the
+//!    client passed on no trace context, or if a span in between is missing.
+//! 3. It is not in the log, so a call is made from the server span alone.
+
+use std::collections::HashMap;
+
+use super::{Builder, CallNode, NodeIndex};
+use crate::evidence::Fingerprint;
+use crate::import::access::Access;
+use crate::import::limit::{CALLERS_MAX, Limit};
+use crate::import::spans::request::{Protocol, Request};
+use crate::import::spans::roles::PathRole;
+use crate::import::spans::span::Span;
+use crate::import::spans::tree::SpanIndex;
+use crate::import::task::{Delivery, Key, Outcome};
+
+impl Builder<'_> {
+    pub(super) fn add_deliveries(&mut self) {
+        // A proxy's span is no delivery, but it may be the only span that recorded the key.
+        for (index, _, request) in self.spans_with_role(PathRole::Proxy) {
+            if let Some(caller) = self.caller_by_ancestry(index) {
+                self.calls.nodes[caller].call.key.merge(&request.key);
+            }
+        }
+
+        let mut unmatched = Vec::new();
+        for (index, span, request) in self.spans_with_role(PathRole::Delivery) {
+            match self.caller_by_ancestry(index) {
+                Some(caller) => self.deliver(caller, index, span, request),
+                None => unmatched.push((index, span, request)),
+            }
+        }
+        if unmatched.is_empty() {
+            return;
+        }
+
+        let calls_by_content = self.calls_by_content();
+        for (index, span, request) in unmatched {
+            let same_content = content(&request.key, request).and_then(|content| calls_by_content.get(&content));
+            let candidates = same_content.map(Vec::as_slice).unwrap_or_default();
+            if let Some(caller) = self.choose_caller(candidates, span) {
+                self.deliver(caller, index, span, request);
+                continue;
+            }
+
+            let has_untried_callers = candidates.len() > CALLERS_MAX;
+            if has_untried_callers && request.access >= Access::MayWrite {
+                self.calls.limits.push(span.reached_limit(Limit::Callers));
+            }
+            let caller = self.add_call_without_client(index, span, request);
+            self.deliver(caller, index, span, request);
+        }
+    }
+
+    /// The call above a server's or proxy's span.
+    fn caller_by_ancestry(&self, server: SpanIndex) -> Option<NodeIndex> {
+        let owner = self.owners.above(server)?;
+        if let Some(&node) = self.calls.node_by_span.get(&owner) {
+            return Some(node);
+        }
+
+        // The server may name a tool or SDK span as its parent, and not the request inside that wrapper. Take the last
+        // call that the wrapper sent before the server's span began, or else its first.
+        let nodes = self.nodes_by_wrapper.get(&owner)?;
+        let arrived_at = self.tree.spans[server].start;
+        let sent_count = nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= arrived_at);
+        Some(nodes[sent_count.saturating_sub(1)])
+    }
+
+    /// The calls in sending order, except those that a service made while it handled another call.
+    fn calls_by_content(&self) -> HashMap<Fingerprint, Vec<NodeIndex>> {
+        let mut by_content: HashMap<Fingerprint, Vec<NodeIndex>> = HashMap::new();
+        for (node_index, node) in self.calls.nodes.iter().enumerate() {
+            let owner = self.owners.above(node.outermost_span);
+            let is_made_by_service = owner.is_some_and(|owner| self.roles[owner] == PathRole::Delivery);
+            if !is_made_by_service
+                && let Some(request) = self.tree.spans[node.span].request()
+                && let Some(content) = content(&node.call.key, request)
+            {
+                by_content.entry(content).or_default().push(node_index);
+            }
+        }
+        by_content
+    }
+
+    /// Chooses among the calls with the content of a server span. The first that has no delivery yet is preferred.
+    fn choose_caller(&self, candidates: &[NodeIndex], server: &Span) -> Option<NodeIndex> {
+        let nodes = &self.calls.nodes;
+        let sent_count = candidates.partition_point(|node| nodes[*node].call.sent_at <= server.start);
+
+        // To bound the time, only a window of `CALLERS_MAX` calls around the request's arrival is tried.
+        let centred_start = sent_count.saturating_sub(CALLERS_MAX / 2);
+        let latest_start = candidates.len().saturating_sub(CALLERS_MAX);
+        let window = candidates.iter().skip(centred_start.min(latest_start)).take(CALLERS_MAX).copied();
+        let mut undelivered = window.filter(|node| nodes[*node].call.deliveries.is_empty());
+
+        if server.is_root() {
+            // If all calls have been delivered, the last one that was sent has arrived again.
+            return undelivered.next().or(candidates[..sent_count].last().copied());
+        }
+        // The span names a parent, so its caller is in the same trace. If no call there fits, the client was killed
+        // before it exported its span.
+        undelivered.find(|node| self.tree.spans[nodes[*node].span].trace == server.trace)
+    }
+
+    /// Adds a call of which the log has only the server's span.
+    fn add_call_without_client(&mut self, index: SpanIndex, span: &Span, request: &Request) -> NodeIndex {
+        let mut node = CallNode::new(index, span, request);
+        // These spans are taken for reads, so that they become tasks only if the log shows their effects.
+        let is_unknown_inner_span = request.protocol == Protocol::Unknown && !span.is_root();
+        if request.protocol == Protocol::Message || is_unknown_inner_span {
+            node.access = Access::Read;
+        }
+        self.calls.nodes.push(node);
+        self.calls.nodes.len() - 1
+    }
+
+    /// Adds the server span at `index` to a call as a delivery, and fills in the facts that only the server logged.
+    fn deliver(&mut self, caller: NodeIndex, index: SpanIndex, span: &Span, request: &Request) {
+        let node = &mut self.calls.nodes[caller];
+        let is_message = request.protocol == Protocol::Message;
+        node.server_span.get_or_insert(index);
+        node.task_name = node.task_name.or(request.task_name);
+        node.call.key.merge(&request.key);
+        if node.call.arguments.is_none() {
+            // Only a real payload is taken. Other attributes, such as a new order's ID, differ between duplicates.
+            node.call.arguments = request.arguments.clone().filter(|arguments| arguments.payload.is_some());
+        }
+        // The server's span may show that a `POST` only reads, as for a GraphQL query.
+        if request.access == Access::Read && !is_message {
+            node.access = Access::Read;
+        }
+
+        let has_span_in_between = self.tree.parent(index).is_some_and(|parent| parent != node.span);
+        let delivery = Delivery {
+            arrived_at: span.start,
+            responded_at: span.end,
+            status: request.outcome.and_then(Outcome::status),
+            is_replay: request.is_replay,
+            is_direct: request.protocol == Protocol::Http && !has_span_in_between,
+            consumer: is_message.then(|| Fingerprint::of((&span.service, span.name, request.message_id))),
+            ..Delivery::default()
+        };
+        let reference = self.calls.add_delivery(caller, delivery);
+        self.calls.delivery_by_span.insert(index, reference);
+    }
+}
+
+/// Identifies the idempotency key, or else the exact payload.
+fn content(key: &Key, request: &Request) -> Option<Fingerprint> {
+    match key.text() {
+        Some(key) => Some(Fingerprint::of(key)),
+        None => Some(request.arguments.as_ref()?.payload?.exact),
+    }
+}

@@ -1,0 +1,73 @@
+//! Decides whether a database write outlived its transaction.
+//!
+//! A *boundary* is a statement such as `BEGIN` or `COMMIT`. The boundaries after the write decide: in
+//! `INSERT; SAVEPOINT a; ROLLBACK TO a; COMMIT` the write is committed, but if the savepoint comes before the `INSERT`,
+//! it is rolled back.
+
+use crate::import::spans::sql::Boundary;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TimedBoundary {
+    pub at: u64,
+    pub boundary: Boundary,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Durability {
+    Committed,
+    RolledBack,
+    Unknown,
+}
+
+/// How the work around a write ended, such as the handling of a request.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum WorkOutcome {
+    Succeeded,
+    Failed,
+    NotLogged,
+}
+
+impl Durability {
+    /// `boundaries` are those of the same work and database, in time order.
+    pub(super) fn of_write(boundaries: &[TimedBoundary], written_at: u64, work: WorkOutcome) -> Self {
+        /// Keeps the time linear in a request with very many savepoints. A write before more of them is uncertain.
+        const FOLLOWING_MAX: usize = 200;
+
+        // At one instant, a transaction opens before the write and closes after it.
+        let earlier_count = boundaries.partition_point(|timed| match timed.boundary {
+            Boundary::Begin | Boundary::Savepoint(_) => timed.at <= written_at,
+            Boundary::Commit | Boundary::Rollback | Boundary::RollbackTo(_) => timed.at < written_at,
+        });
+        let (before, after) = boundaries.split_at(earlier_count);
+        let is_in_transaction =
+            before.last().is_some_and(|last| !matches!(last.boundary, Boundary::Commit | Boundary::Rollback));
+
+        for (index, timed) in after.iter().enumerate() {
+            if index == FOLLOWING_MAX {
+                return Self::Unknown;
+            }
+            match timed.boundary {
+                // The end of the write's own transaction was not logged.
+                Boundary::Begin if is_in_transaction => break,
+                // A write outside a transaction has committed itself by the next `BEGIN`.
+                Boundary::Begin | Boundary::Commit => return Self::Committed,
+                Boundary::Rollback => return Self::RolledBack,
+                Boundary::RollbackTo(name) => {
+                    let was_saved_after_write =
+                        after[..index].iter().any(|other| other.boundary == Boundary::Savepoint(name));
+                    if !was_saved_after_write {
+                        return Self::RolledBack;
+                    }
+                }
+                Boundary::Savepoint(_) => {}
+            }
+        }
+
+        // Many libraries log neither `COMMIT` nor `ROLLBACK`, so the outcome of the work has to decide.
+        match work {
+            WorkOutcome::Failed => Self::Unknown,
+            WorkOutcome::NotLogged if is_in_transaction => Self::Unknown,
+            WorkOutcome::NotLogged | WorkOutcome::Succeeded => Self::Committed,
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Sorts a span's attributes into three kinds.
+//!
+//! - The idempotency key, such as `http.request.header.idempotency-key`.
+//! - *Technical* attributes, such as `net.peer.port`, which say how the call was made.
+//! - *Application* attributes, such as `order.id`. Spans rarely record a body, so these serve as the call's arguments.
+
+use std::sync::Arc;
+
+use serde_json::{Map, Value};
+
+use crate::evidence::arguments::{Arguments, LabelKind};
+use crate::evidence::{fields, spelling, words};
+use crate::import::limit::{ATTRIBUTES_MAX, Limit};
+use crate::import::options::TrackedOptions;
+use crate::import::spans::record::{SpanRecord, text_of};
+use crate::import::task::Key;
+use crate::import::unmatched::OptionValue;
+
+const TECHNICAL_NAMESPACES: &str = "http url net network server client user_agent db rpc grpc otel thread code \
+    telemetry service process host error exception peer span internal component messaging retryscope os k8s \
+    container cloud sampler sampling deployment tls enduser session w3c zone gen_ai mcp graphql";
+
+/// If several attributes hold a key, the first by name is taken, so that their order in the file does not matter.
+pub(super) fn idempotency_key(record: &SpanRecord, options: &TrackedOptions) -> Key {
+    let attribute = record.attributes.iter().filter(|(name, _)| holds_key(name, options)).min_by_key(|(name, _)| name);
+    if attribute.is_some() && options.given.selection.key.is_some() {
+        // An option that never matches is reported to the user, so note that this one has.
+        options.matched.add(OptionValue::KeyAttribute);
+    }
+    attribute.and_then(|(_, value)| text_of(value)).map_or(Key::Absent, |key| Key::new(&key))
+}
+
+fn is_usual_key_name(name: &str) -> bool {
+    // The endings are those of "key", "token" and "id". This cheap test rules out most attributes.
+    ["ey", "EY", "en", "EN", "id", "Id", "ID"].iter().any(|ending| name.ends_with(ending))
+        && !name.contains("response")
+        && (fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last)))
+}
+
+/// Whether an attribute is the one that `--key-attribute` names, or else has a usual name for a key.
+fn holds_key(name: &str, options: &TrackedOptions) -> bool {
+    match &options.given.selection.key {
+        Some(wanted) => {
+            name == wanted
+                || name.strip_prefix("http.request.header.").is_some_and(|name| name.eq_ignore_ascii_case(wanted))
+        }
+        None => is_usual_key_name(name),
+    }
+}
+
+fn is_technical(attribute: &str) -> bool {
+    match attribute.split_once('.') {
+        Some((namespace, _)) => words::lists(TECHNICAL_NAMESPACES, namespace),
+        None => words::lists("error component", attribute),
+    }
+}
+
+/// The application attributes as arguments, without any copy of the call's `key`. `None` if there are none.
+pub(super) fn as_arguments(
+    record: &SpanRecord,
+    key: &Key,
+    options: &TrackedOptions,
+    limits: &mut Vec<Limit>,
+) -> Option<Arc<Arguments>> {
+    let of_application = record.attributes.iter().filter(|(name, value)| {
+        let is_scalar = matches!(value, Value::String(_) | Value::Number(_) | Value::Bool(_));
+        if !is_scalar || is_technical(name) {
+            return false;
+        }
+        let is_named_like_key = is_usual_key_name(name) || options.given.selection.key.as_ref() == Some(name);
+        let repeats_key = key.text().is_some_and(|key| value.as_str() == Some(key));
+        !is_named_like_key && !repeats_key
+    });
+    let mut attributes: Map<String, Value> = of_application.cloned().collect();
+    if attributes.is_empty() {
+        return None;
+    }
+
+    // The attributes that tell calls apart are kept first, and only the loss of one of those is reported.
+    if attributes.len() > ATTRIBUTES_MAX {
+        let (identifying, others): (Vec<_>, Vec<_>) =
+            attributes.into_iter().partition(|(name, _)| LabelKind::of(name).is_some());
+        if identifying.len() > ATTRIBUTES_MAX {
+            limits.push(Limit::Attributes);
+        }
+        attributes = identifying.into_iter().chain(others).take(ATTRIBUTES_MAX).collect();
+    }
+    Some(Arc::new(Arguments::from_attributes(&record.operation(), attributes)))
+}
+
+impl SpanRecord {
+    /// Gives one Unicode form to the texts that say what was called. Arguments keep theirs, because they are shown.
+    pub(in crate::import) fn unify_spelling(&mut self, options: &TrackedOptions) {
+        spelling::unify_in_place(&mut self.name);
+        spelling::unify_in_place(&mut self.service);
+        for (name, value) in &mut self.attributes {
+            spelling::unify_in_place(name);
+            let Value::String(text) = value else { continue };
+            // ASCII has only one form. In JSON, a full-width quotation mark would become a real one.
+            if text.is_ascii() || text.starts_with(['{', '[']) {
+                continue;
+            }
+
+            // For example, `url.path` or `tool.name`.
+            let says_what_was_called = is_technical(name) || name.ends_with("name");
+            if says_what_was_called && !holds_key(name, options) {
+                spelling::unify_in_place(text);
+            }
+        }
+    }
+}
