@@ -34,8 +34,8 @@ use crate::http::{ApiError, Reply, closing, into_reply, reset};
 
 /// The limit on a request's *head*: its URL and headers.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
-const TOO_LONG: &str = "the request head exceeds 64 KiB";
-const NO_BODY: &str = "The response had no body to break off in, so the lab reset the connection instead.";
+const HEAD_TOO_LONG: &str = "the request head exceeds 64 KiB";
+const NO_BODY_TO_BREAK: &str = "The response had no body to break off in, so the lab reset the connection instead.";
 
 /// A running lab. Dropping it stops the server.
 #[derive(Debug)]
@@ -44,7 +44,7 @@ pub struct Lab {
     pub engine: Engine,
     /// The address that it listens on.
     pub address: SocketAddr,
-    _serving: Serving,
+    _server_thread: ServerThread,
 }
 
 impl Lab {
@@ -67,13 +67,14 @@ impl Lab {
 
         let listener = listen(address)?;
         let address = listener.local_addr()?;
-        let serving = start(engine.clone(), move |engine| {
+        let server_thread = start_thread(engine.clone(), move |engine| {
             if let Some(proxy) = proxy.clone() {
+                // Each turn waits until the engine asks for the final count of a run's effects, and takes it.
                 tokio::spawn(async move { while proxy.count_at_end().await {} });
             }
             tokio::spawn(serve(listener, engine.clone(), proxy));
         })?;
-        Ok(Self { engine, address, _serving: serving })
+        Ok(Self { engine, address, _server_thread: server_thread })
     }
 
     /// The base URL for clients.
@@ -84,28 +85,31 @@ impl Lab {
 
 /// The server thread. Dropping it stops the thread and its child processes.
 #[derive(Debug)]
-pub(super) struct Serving {
+pub(super) struct ServerThread {
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
-/// Starts a thread that runs the engine's clock and the tasks that `begin` spawns.
-pub(super) fn start(engine: Engine, begin: impl FnOnce(&Engine) + Send + 'static) -> io::Result<Serving> {
+/// Starts a thread that runs the engine's clock and the tasks that `spawn_tasks` spawns.
+pub(super) fn start_thread(
+    engine: Engine,
+    spawn_tasks: impl FnOnce(&Engine) + Send + 'static,
+) -> io::Result<ServerThread> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let (stop, stopped) = oneshot::channel();
     let thread = thread::Builder::new().name("lab".to_owned()).spawn(move || {
         runtime.block_on(async move {
-            begin(&engine);
+            spawn_tasks(&engine);
             tokio::spawn(async move { engine.run_clock().await });
             // Resolves when the sender is dropped.
             _ = stopped.await;
         });
         runtime.shutdown_background();
     })?;
-    Ok(Serving { stop: Some(stop), thread: Some(thread) })
+    Ok(ServerThread { stop: Some(stop), thread: Some(thread) })
 }
 
-impl Drop for Serving {
+impl Drop for ServerThread {
     /// Joins the thread, so that an MCP server that it started has exited.
     fn drop(&mut self) {
         drop(self.stop.take());
@@ -117,7 +121,7 @@ impl Drop for Serving {
 
 async fn serve(listener: StdListener, engine: Engine, proxy: Option<Arc<Proxy>>) -> io::Result<Infallible> {
     let router = Router { mock: Mock::new(engine.clone()), engine, proxy };
-    accept(listener, |stream, peer, has_request| router.clone().serve(stream, peer.ip(), has_request)).await
+    accept(listener, |stream, peer, has_request| router.clone().serve_connection(stream, peer.ip(), has_request)).await
 }
 
 /// Serves the proxy if there is one, otherwise the mock service.
@@ -129,14 +133,15 @@ struct Router {
 }
 
 impl Router {
-    async fn serve(self, stream: TcpStream, peer: IpAddr, has_request: Arc<AtomicBool>) {
+    /// Serves one client until it disconnects. Sets `has_request` to tell the listener that a request has arrived.
+    async fn serve_connection(self, stream: TcpStream, peer: IpAddr, has_request: Arc<AtomicBool>) {
         _ = stream.set_nodelay(true);
         let client = Connection::new(stream);
         let tunnel = Tunnel::default();
         let service = service_fn(|mut request: Request<Body>| {
             has_request.store(true, Ordering::Relaxed);
             let interim = client.begin_request();
-            // HTTP/1.0 has no interim responses.
+            // Lets the proxy pass on interim (1xx) responses, which HTTP/1.0 does not have.
             if self.proxy.is_some() && request.version() == Version::HTTP_11 {
                 request.extensions_mut().insert(interim);
             }
@@ -147,7 +152,7 @@ impl Router {
                 client.end_request();
                 let reply = reply?;
                 if breaker.is_tripped() && reply.body().is_end_stream() {
-                    self.engine.warn(NO_BODY);
+                    self.engine.warn(NO_BODY_TO_BREAK);
                     return Err(reset());
                 }
                 Ok(breaker.guard(tunnel.prepare(reply), client.clone()))
@@ -158,7 +163,7 @@ impl Router {
         settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
         settings.half_close(true).preserve_header_case(self.proxy.is_some());
         let mut connection = settings.serve_connection(TokioIo::new(client.clone()), service);
-        // Dropping the handler of a client that has gone tells the engine.
+        // If the client disconnects first, returning drops its pending request, which tells the engine that it gave up.
         let Some(ended) = client.drive(poll_fn(|context| connection.poll_without_shutdown(context))).await else {
             return;
         };
@@ -166,6 +171,7 @@ impl Router {
             return self.handle_error(&error, &client);
         }
 
+        // If the last reply accepted a WebSocket upgrade, the tunnel takes over. Otherwise it returns at once.
         let parts = connection.into_parts();
         let mut client = parts.io.into_inner();
         tunnel.run(&mut client, &parts.read_buf).await;
@@ -176,33 +182,35 @@ impl Router {
     async fn route(&self, request: Request<Body>, peer: IpAddr) -> io::Result<Reply> {
         let path = request.uri().path();
         if head_bytes(&request) > HEAD_BYTES_MAX {
-            let too_long = self.refuse_head();
+            let too_long = self.refuse_long_head();
             return Ok(into_reply(closing(ErrorFormat::of(path).error(&too_long))));
         }
         if control::handles(path) {
             return Ok(control::respond(request, peer, &self.engine).await);
         }
 
+        // A client reports its status to the lab itself, so the mock handles that path even if there is a proxy.
         match &self.proxy {
             Some(proxy) if path != REPORT_PATH => proxy.handle(request).await,
             _ => self.mock.handle(request).await,
         }
     }
 
-    /// The request may have been a write, which is lost through no fault of the client.
-    fn refuse_head(&self) -> ApiError {
-        let error = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, TOO_LONG);
+    /// Records the request as a refused write, because it may have been one, and returns the error for the client.
+    fn refuse_long_head(&self) -> ApiError {
+        let error = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, HEAD_TOO_LONG);
         self.engine.refuse_write(&error);
         error
     }
 
-    /// A handler's error asks for a TCP reset, unless a body has ended early. hyper has already responded to a
-    /// malformed request.
+    /// Handles the error that ended a connection. hyper has already responded to a malformed request.
     fn handle_error(&self, error: &hyper::Error, client: &Connection) {
+        // hyper calls an error from `route` or from a reply's body a "user" error. Such an error asks for a TCP reset,
+        // except that a body which ends early closes the connection normally.
         if error.is_user() && !is_early_close(error) {
             client.reset_on_close();
         } else if error.is_parse_too_large() {
-            self.refuse_head();
+            self.refuse_long_head();
         } else if error.is_parse() {
             self.engine.note_refused(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
         }
@@ -212,6 +220,10 @@ impl Router {
 /// The size of a request head. hyper's own limit is approximate, because its buffer grows in steps.
 fn head_bytes(request: &Request<Body>) -> usize {
     let target_bytes = request.uri().path_and_query().map_or(0, |target| target.as_str().len());
-    // A colon, a space and the end of the line.
-    request.headers().iter().fold(target_bytes, |sum, (name, value)| sum + name.as_str().len() + value.len() + 4)
+    let header_bytes: usize = request
+        .headers()
+        .iter()
+        .map(|(name, value)| name.as_str().len() + ": ".len() + value.len() + "\r\n".len())
+        .sum();
+    target_bytes + header_bytes
 }

@@ -1,4 +1,11 @@
 //! Drives one run: starts the client, waits for an end condition, and collects the result.
+//!
+//! A [`Session`] goes through three phases:
+//!
+//! 1. It *runs* until the client exits, the time of `--for` is over, or the client reports under `--until-report`.
+//! 2. It *closes* on another thread, which stops the client and waits for the requests in flight. That can take
+//!    minutes, during which the caller keeps polling.
+//! 3. It has *ended*, and holds the result.
 
 pub(super) mod child;
 pub(super) mod stdio;
@@ -50,30 +57,6 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 const CUT_OFF: &str = "The lab stopped the client before it finished, so it might still have retried.";
 
-/// Records termination signals instead of exiting.
-#[derive(Clone, Debug)]
-pub struct Signals(Arc<AtomicUsize>);
-
-impl Signals {
-    /// Installs the signal handlers.
-    pub fn capture() -> Self {
-        Self(signals::record_termination())
-    }
-
-    /// Raises the last signal again, for a TUI that was not yet listening.
-    pub fn reraise(&self) {
-        if let Ok(signal @ 1..) = i32::try_from(self.0.swap(0, Ordering::Relaxed)) {
-            signals::raise(signal);
-        }
-    }
-
-    /// 128 plus the number of the last signal, if there was one.
-    pub fn status(&self) -> Option<u8> {
-        let number = u8::try_from(self.0.load(Ordering::Relaxed)).ok().filter(|number| *number > 0);
-        number.map(|number| number.saturating_add(128))
-    }
-}
-
 /// One run, from the start of its client to its end.
 #[derive(Debug)]
 pub struct Session {
@@ -87,12 +70,12 @@ pub struct Session {
     output: Output,
     child: Option<Child>,
     started: Instant,
-    /// The thread that is ending the run.
+    /// The closing thread, or the error in starting it. `None` in the other two phases.
     closing: Option<io::Result<JoinHandle<LabResult>>>,
     /// Set to kill the client without a grace period.
-    hurry: Arc<AtomicBool>,
+    kill_now: Arc<AtomicBool>,
     /// The result, once the run has ended.
-    ended: Option<LabResult>,
+    result: Option<LabResult>,
 }
 
 impl Session {
@@ -115,8 +98,8 @@ impl Session {
             child: None,
             started: Instant::now(),
             closing: None,
-            hurry: Arc::default(),
-            ended: None,
+            kill_now: Arc::default(),
+            result: None,
         }
     }
 
@@ -136,42 +119,51 @@ impl Session {
     /// Resets the ledger and runs the client again.
     pub fn restart(&mut self) {
         // Kill a running client, so that it cannot write to the new ledger.
-        self.hurry.store(true, Ordering::Relaxed);
+        self.kill_now.store(true, Ordering::Relaxed);
         if self.child.take().is_some() {
             drain_requests(&self.url);
         }
-        // The closing thread holds a reference until the client has exited.
-        while Arc::strong_count(&self.hurry) > 1 {
+        // If the closing thread has the client, wait for that thread to drop its clone of `kill_now`. It does so once
+        // the client has exited.
+        while Arc::strong_count(&self.kill_now) > 1 {
             thread::sleep(Duration::from_millis(1));
         }
-        self.save();
+
+        self.save_new_events();
         self.engine.reset(None);
         self.started = Instant::now();
         self.closing = None;
-        self.ended = None;
-        self.hurry = Arc::default();
-        // An earlier error with the record still applies.
-        self.trouble = self.start_client().err().map(|error| error.to_string()).or_else(|| self.trouble.take());
+        self.result = None;
+        self.kill_now = Arc::default();
+        // `trouble` is not cleared, because an earlier error in saving the record still applies.
+        if let Err(error) = self.start_client() {
+            self.trouble = Some(error.to_string());
+        }
     }
 
     /// Whether an end condition was met, so that the result counts.
     pub const fn is_ending(&self) -> bool {
-        self.closing.is_some() || self.ended.is_some()
+        self.closing.is_some() || self.result.is_some()
     }
 
     /// Checks the end conditions without blocking, and returns whether the run has ended.
     pub fn poll_ended(&mut self) -> bool {
-        if self.ended.is_none() && self.closing.is_none() && self.should_end() {
-            self.closing = Some(self.close());
+        if !self.is_ending() && self.should_end() {
+            self.closing = Some(self.start_closing());
         }
-        if self.closing.as_ref().is_some_and(|closing| closing.as_ref().map_or(true, JoinHandle::is_finished)) {
+        let is_ready_to_end = match &self.closing {
+            None => false,
+            Some(Ok(thread)) => thread.is_finished(),
+            Some(Err(_)) => true,
+        };
+        if is_ready_to_end {
             self.end();
         }
-        self.save();
-        self.ended.is_some()
+        self.save_new_events();
+        self.result.is_some()
     }
 
-    fn save(&mut self) {
+    fn save_new_events(&mut self) {
         if let Some(trouble) = self.save.as_mut().and_then(|save| save.catch_up(&self.engine)) {
             self.trouble = Some(format!("{}.", capital(&trouble)));
         }
@@ -185,39 +177,41 @@ impl Session {
     }
 
     /// Stops the client and finishes the run on another thread, because both can take a while.
-    fn close(&mut self) -> io::Result<JoinHandle<LabResult>> {
+    fn start_closing(&mut self) -> io::Result<JoinHandle<LabResult>> {
         let engine = self.engine.clone();
         let run = self.engine.run();
-        let hurry = Arc::clone(&self.hurry);
+        let kill_now = Arc::clone(&self.kill_now);
         let url = self.url.clone();
         let child = self.child.take();
-        let wall = self.started.elapsed();
+        let since_client_start = self.started.elapsed();
         let since_first_request = self.engine.inspect(|_, now| now);
         thread::Builder::new().spawn(move || {
-            let cut_off = child.is_some_and(|child| !stop_client(child, &engine, &url, &hurry));
-            drop(hurry);
+            let client_end = child.map(|child| stop_client(child, &engine, &url, &kill_now));
+            // Tells `restart` that the client has exited.
+            drop(kill_now);
             engine.finish(run);
-            LabResult::of(
-                &engine,
-                if cut_off { wall } else { Duration::from_millis(since_first_request.as_ms()) },
-                cut_off,
-            )
+
+            let cut_off = client_end == Some(ClientEnd::CutOff);
+            let elapsed = if cut_off { since_client_start } else { Duration::from_millis(since_first_request.as_ms()) };
+            LabResult::of(&engine, elapsed, cut_off)
         })
     }
 
     /// Stops the client, finishes the run and waits for the result.
     pub fn end(&mut self) -> LabResult {
-        if let Some(ended) = &self.ended {
-            return ended.clone();
+        if let Some(result) = &self.result {
+            return result.clone();
         }
-        let closing = self.closing.take().unwrap_or_else(|| self.close());
-        let ended = closing.ok().and_then(|closing| closing.join().ok()).unwrap_or_else(|| {
+
+        let closing = self.closing.take().unwrap_or_else(|| self.start_closing());
+        let result = closing.ok().and_then(|closing| closing.join().ok()).unwrap_or_else(|| {
+            // The closing thread could not start, or has panicked.
             self.engine.finish(self.engine.run());
             let cut_off = false;
             LabResult::of(&self.engine, self.started.elapsed(), cut_off)
         });
-        self.save();
-        self.ended.insert(ended).clone()
+        self.save_new_events();
+        self.result.insert(result).clone()
     }
 
     /// The last line that the client has written, safe to show.
@@ -230,32 +224,49 @@ fn has_reported(engine: &Engine) -> bool {
     engine.inspect(|live, _| live.report_so_far().is_some())
 }
 
-/// Stops a client and records its status. Returns whether it had already exited or reported.
-fn stop_client(mut child: Child, engine: &Engine, url: &str, hurry: &AtomicBool) -> bool {
-    let status = child.process.ended();
-    engine.suite().command_succeeded = Some(status.is_some_and(|status| status.success()));
-    // It may have reported just before exiting.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ClientEnd {
+    /// The client had exited or reported before the lab stopped it.
+    Finished,
+    CutOff,
+}
+
+/// Stops a client and records its report.
+fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now: &AtomicBool) -> ClientEnd {
+    let exit_status = child.process.ended();
+    engine.suite().command_succeeded = Some(exit_status.is_some_and(|status| status.success()));
+    // The client may have sent its report just before exiting.
     drain_requests(url);
-    let reported = has_reported(engine);
-    if let Some(error) = status.and_then(|status| child::start_error(status.code()?)) {
+    let has_sent_report = has_reported(engine);
+    if let Some(error) = exit_status.and_then(|status| child::start_error(status.code()?)) {
         engine.record_start_error(error);
     }
-    // Without a status, the client is still running. If it has sent a write, it might yet have repeated it.
-    match status {
-        Some(status) if !reported => engine.report(child.report(status)),
-        None if !reported && engine.inspect(|live, _| live.calls()) == 0 => engine.warn(CUT_OFF),
-        None if !reported => engine.warn_unknown(CUT_OFF),
-        _ => {}
-    }
-    child.end(hurry);
+
+    let client_end = if has_sent_report {
+        ClientEnd::Finished
+    } else if let Some(exit_status) = exit_status {
+        engine.report(child.report(exit_status));
+        ClientEnd::Finished
+    } else {
+        // The client is still running. If it has sent a write, it might yet repeat it, so the verdict is unknown.
+        let has_sent_write = engine.inspect(|live, _| live.calls()) > 0;
+        if has_sent_write {
+            engine.warn_unknown(CUT_OFF);
+        } else {
+            engine.warn(CUT_OFF);
+        }
+        ClientEnd::CutOff
+    };
+
+    child.end(kill_now);
     drain_requests(url);
-    reported || status.is_some()
+    client_end
 }
 
 /// Waits until the lab has handled everything that an exited client sent.
 ///
-/// It sends a request of its own, and waits for the response. Connections are served in order, but a request with a
-/// body takes an extra turn of the event loop, in which this one can overtake it. So it does that twice.
+/// The lab serves connections in order, so this sends a HEAD request and waits for the response. A client's request
+/// with a body takes an extra turn of the event loop, so the first HEAD may overtake it. That is why there are two.
 fn drain_requests(url: &str) {
     let round_trip = || {
         let mut lab = TcpStream::connect(url.trim_start_matches("http://"))?;
@@ -277,7 +288,7 @@ pub fn follow(
     while !session.poll_ended() && signals.status().is_none() {
         // Ending can take minutes, so keep handling signals and output meanwhile.
         if session.closing.is_none() && is_gone() {
-            session.closing = Some(session.close());
+            session.closing = Some(session.start_closing());
         }
         on_poll()?;
         thread::sleep(POLL_INTERVAL);
@@ -288,4 +299,28 @@ pub fn follow(
     let result = session.end();
     on_poll()?;
     Ok(result)
+}
+
+/// Records termination signals instead of exiting. Holds the number of the last signal, or 0 if there was none.
+#[derive(Clone, Debug)]
+pub struct Signals(Arc<AtomicUsize>);
+
+impl Signals {
+    /// Installs the signal handlers.
+    pub fn capture() -> Self {
+        Self(signals::record_termination())
+    }
+
+    /// Raises the last signal again, for a TUI that was not yet listening.
+    pub fn reraise(&self) {
+        if let Ok(signal @ 1..) = i32::try_from(self.0.swap(0, Ordering::Relaxed)) {
+            signals::raise(signal);
+        }
+    }
+
+    /// The exit status for the last signal, if there was one: 128 plus its number, as in a shell.
+    pub fn status(&self) -> Option<u8> {
+        let number = u8::try_from(self.0.load(Ordering::Relaxed)).ok().filter(|number| *number > 0);
+        number.map(|number| number.saturating_add(128))
+    }
 }

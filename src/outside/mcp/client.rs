@@ -2,6 +2,9 @@
 //!
 //! A [`Session`] builds requests and does no I/O, so a proxy can slip them into its own client's connection.
 //! [`initialize`] and [`list_tools`] run whole exchanges over any [`Channel`].
+//!
+//! MCP names its revisions by date. Up to 2025-11-25, a session starts with a *handshake*, the `initialize` request.
+//! Revision 2026-07-28 is *stateless*: each request carries the version and the capabilities in its `_meta` field.
 
 mod headers;
 
@@ -69,7 +72,8 @@ impl Session {
         Self { meta, version: Some(HeaderValue::from_static(STATELESS_VERSION)), id: None }
     }
 
-    /// Speaks as the client that sent `request`, on a connection that needs no session id.
+    /// A session that imitates the client that sent `request`, by copying its version, capabilities and name from
+    /// `_meta`. It has no session id.
     pub(crate) fn like(request: &Message) -> Self {
         let field = |name: &str| Some((name.to_owned(), request.meta().get(name)?.clone()));
         Self {
@@ -89,19 +93,25 @@ impl Session {
 
     /// Asks for one page of tools. [`next_cursor`] reads the cursor of the next.
     pub(crate) fn list_tools(&self, id: Value, cursor: Option<&str>) -> Request {
-        let mut params = Map::from_iter(cursor.map(|cursor| ("cursor".to_owned(), cursor.into())));
+        let mut params = Map::new();
+        if let Some(cursor) = cursor {
+            params.insert("cursor".to_owned(), cursor.into());
+        }
         if !self.meta.is_empty() {
             params.insert("_meta".to_owned(), self.meta.clone().into());
         }
-        self.message("tools/list", Some(id), &Value::from(params).to_string())
+        self.build_request("tools/list", Some(id), &Value::from(params).to_string())
     }
 
     pub(crate) fn call_tool(&self, id: Value, call: ToolCall<'_>) -> Request {
         let ToolCall { name, arguments, mut meta, definitions } = call;
         meta.extend(self.meta.clone());
-        let meta = if meta.is_empty() { String::new() } else { format!(r#","_meta":{}"#, Value::from(meta)) };
-        let params = format!(r#"{{"name":{},"arguments":{arguments}{meta}}}"#, Value::from(name));
-        let mut request = Request { tool: Some(name.to_owned()), ..self.message("tools/call", Some(id), &params) };
+        let meta_member = if meta.is_empty() { String::new() } else { format!(r#","_meta":{}"#, Value::from(meta)) };
+        let params = format!(r#"{{"name":{},"arguments":{arguments}{meta_member}}}"#, Value::from(name));
+        let mut request =
+            Request { tool: Some(name.to_owned()), ..self.build_request("tools/call", Some(id), &params) };
+
+        // The stateless revision repeats parts of the call in HTTP headers, so that gateways can route it.
         if self.is_stateless() {
             request.headers.insert("mcp-name", headers::encode(name));
             if let Some(tool) = definitions.iter().find(|tool| tool["name"] == name) {
@@ -113,10 +123,10 @@ impl Session {
     }
 
     pub(crate) fn cancel(&self, id: &Value) -> Request {
-        self.message("notifications/cancelled", None, &json!({ "requestId": id }).to_string())
+        self.build_request("notifications/cancelled", None, &json!({ "requestId": id }).to_string())
     }
 
-    fn message(&self, method: &'static str, id: Option<Value>, params: &str) -> Request {
+    fn build_request(&self, method: &'static str, id: Option<Value>, params: &str) -> Request {
         let id_member = id.as_ref().map_or_else(String::new, |id| format!(r#""id":{id},"#));
         let text = format!(r#"{{"jsonrpc":"2.0",{id_member}"method":"{method}","params":{params}}}"#);
 
@@ -143,12 +153,13 @@ pub(crate) fn next_cursor(response: &Message) -> Option<&str> {
 pub(crate) async fn initialize<C: Channel>(channel: &mut C, version: &str) -> Result<Session, C::Error> {
     let client = json!({ "name": "retryscope", "version": env!("CARGO_PKG_VERSION") });
     let params = json!({ "protocolVersion": version, "capabilities": {}, "clientInfo": client });
-    let request = Session::default().message("initialize", Some(fresh_id()), &params.to_string());
+    let request = Session::default().build_request("initialize", Some(fresh_id()), &params.to_string());
     let (response, headers) = channel.request(request).await?;
+
     let Some(result) = response.json["result"].as_object() else { return Ok(Session::stateless()) };
     let version = result.get("protocolVersion").and_then(|version| version.as_str()?.parse().ok());
     let session = Session { meta: Map::new(), version, id: headers.get(SESSION_HEADER).cloned() };
-    channel.notify(session.message("notifications/initialized", None, "{}")).await?;
+    channel.notify(session.build_request("notifications/initialized", None, "{}")).await?;
     Ok(session)
 }
 

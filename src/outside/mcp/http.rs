@@ -1,4 +1,5 @@
-//! Reads JSON-RPC responses from Streamable HTTP.
+//! Reads JSON-RPC responses from MCP's Streamable HTTP transport. A body is either one JSON message, or a stream of
+//! server-sent events (SSE), in which other messages may come before the response.
 
 use hyper::Response;
 use hyper::body::{Bytes, Incoming};
@@ -31,7 +32,8 @@ pub(crate) fn is_plain_stream<B>(response: &Response<B>) -> bool {
 /// Skips a stream's events up to the next response.
 pub(crate) async fn next_response(stream: &mut EventReader<Incoming>) -> Result<Message, ClientError> {
     loop {
-        let message = Message::parse(stream.next().await?.ok_or(ClientError::NoResponse)?.data);
+        let event = stream.next().await?.ok_or(ClientError::NoResponse)?;
+        let message = Message::parse(event.data);
         if message.is_response() {
             return Ok(message);
         }

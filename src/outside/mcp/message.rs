@@ -7,6 +7,7 @@ use serde_json::value::{RawValue, to_raw_value};
 
 use crate::evidence::payload;
 
+const BYTE_ORDER_MARK: char = '\u{feff}';
 const TOOL_CALL: &str = "tools/call";
 /// The method names and prefixes that clients send, in any revision.
 const METHODS: [&str; 3] = ["initialize", "ping", "server/discover"];
@@ -48,19 +49,15 @@ impl Message {
 
     /// The message itself, or each message of a batch.
     pub(crate) fn items(&self) -> impl Iterator<Item = &Value> {
-        self.json.as_array().map_or(std::slice::from_ref(&self.json), Vec::as_slice).iter()
+        match &self.json {
+            Value::Array(batch) => batch.iter(),
+            single => std::slice::from_ref(single).iter(),
+        }
     }
 
     /// Whether the message alone shows that it is MCP, and not another JSON-RPC protocol.
     pub(crate) fn is_mcp(&self) -> bool {
-        let is_known =
-            |name: &str| METHODS.contains(&name) || METHOD_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
-        let is_mcp = |item: &Value| {
-            let is_task_method = |name: &str| name.starts_with("tasks/") && item["params"].get("taskId").is_some();
-            item["jsonrpc"].is_string()
-                && item["method"].as_str().is_none_or(|name| is_known(name) || is_task_method(name))
-        };
-        self.items().all(is_mcp)
+        self.items().all(is_mcp_item)
     }
 
     pub(crate) fn is_response(&self) -> bool {
@@ -76,12 +73,13 @@ impl Message {
         if self.is_request() && self.json["method"] == TOOL_CALL { self.json["params"]["name"].as_str() } else { None }
     }
 
-    /// Whether this is invalid JSON in which a lenient server may find a tool call. Some encoders escape the slash.
+    /// Whether this is invalid JSON, for example with `NaN`, in which a lenient server may find a tool call.
+    /// Backslashes are ignored, because some encoders write `tools\/call`.
     pub(crate) fn is_unreadable_tool_call(&self) -> bool {
         self.json.is_null() && self.text.replace('\\', "").contains(TOOL_CALL)
     }
 
-    /// Whether the server may find a tool call in a message that the proxy cannot intercept.
+    /// Whether the server may find a tool call that the proxy cannot intercept, as in a batch or in invalid JSON.
     pub(crate) fn hides_tool_call(&self) -> bool {
         self.tool().is_none()
             && (self.is_unreadable_tool_call() || self.items().any(|item| item["method"] == TOOL_CALL))
@@ -101,15 +99,37 @@ impl Message {
 
     /// A tool result's structured content, or else its text, parsed if it is JSON.
     pub(crate) fn output(&self) -> Value {
-        let result = &self.json["result"];
-        let output = match (&result["structuredContent"], result["content"].as_array().map(Vec::as_slice)) {
-            // The Python SDK wraps a return value that is not an object.
-            (Value::Object(fields), _) if fields.len() == 1 && fields.contains_key("result") => &fields["result"],
-            (Value::Null, Some([block])) => block.get("text").unwrap_or(block),
-            (Value::Null, _) => result.get("content").unwrap_or(result),
-            (structured, _) => structured,
-        };
+        let output = tool_output(&self.json["result"]);
         output.as_str().and_then(|text| payload::parse(text.as_bytes())).unwrap_or_else(|| output.clone())
+    }
+}
+
+fn is_mcp_item(item: &Value) -> bool {
+    if !item["jsonrpc"].is_string() {
+        return false;
+    }
+    // A response has no method to check.
+    let Some(method) = item["method"].as_str() else { return true };
+    if method.starts_with("tasks/") {
+        return item["params"].get("taskId").is_some();
+    }
+    METHODS.contains(&method) || METHOD_PREFIXES.iter().any(|prefix| method.starts_with(prefix))
+}
+
+/// The part of a tool's result that holds its return value.
+fn tool_output(result: &Value) -> &Value {
+    let structured = &result["structuredContent"];
+    if !structured.is_null() {
+        // The Python SDK wraps a return value that is not an object, as in `{"result": 7}`.
+        let is_wrapped =
+            structured.as_object().is_some_and(|fields| fields.len() == 1 && fields.contains_key("result"));
+        return if is_wrapped { &structured["result"] } else { structured };
+    }
+
+    let Some(content) = result.get("content") else { return result };
+    match content.as_array().map(Vec::as_slice) {
+        Some([only_block]) => only_block.get("text").unwrap_or(only_block),
+        _ => content,
     }
 }
 
@@ -131,12 +151,12 @@ fn parse_leniently(text: &str) -> Value {
 }
 
 fn parse_json(text: &str) -> Option<Value> {
-    serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()
+    serde_json::from_str(text.trim_start_matches(BYTE_ORDER_MARK)).ok()
 }
 
 /// The fields of a JSON object, each with its original text.
 pub(crate) fn raw_fields(text: &str) -> Option<BTreeMap<String, &RawValue>> {
-    serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()
+    serde_json::from_str(text.trim_start_matches(BYTE_ORDER_MARK)).ok()
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Turns the response to a tool call into [`evidence`].
+//! Turns the response to a tool call into [`evidence`] of whether the tool ran, such as a success or a replay.
 
 use hyper::StatusCode;
 use hyper::header::HeaderMap;
@@ -17,32 +17,40 @@ impl Message {
             Outcome::Success if result["_meta"]["idempotentReplayed"] == true => Outcome::Replay,
             outcome => outcome,
         };
-        let body = reader::task_id(result).map_or_else(|| self.output(), |id| json!({ "id": id }));
+        let body = match reader::task_id(result) {
+            // The server has started a background task instead of returning the tool's output.
+            Some(task_id) => json!({ "id": task_id }),
+            None => self.output(),
+        };
         evidence::Response::new(outcome).with_body(&body)
     }
 }
 
-/// A 2xx status is no evidence by itself: only the JSON-RPC response says whether the tool ran.
+/// Classifies the HTTP response to a tool call. `message` is the JSON-RPC response in its body, if there is one.
 pub(crate) fn classify(status: StatusCode, headers: &HeaderMap, message: Option<&Message>) -> evidence::Response {
-    let by_status = evidence::Response::http(status.as_u16(), header_pairs(headers), Some(b"{}"));
-    let has_invalid_params = message.is_some_and(|message| message.json["error"]["code"] == reader::INVALID_PARAMS);
-    match message.map(Message::evidence) {
+    let mut by_http = evidence::Response::http(status.as_u16(), header_pairs(headers), Some(b"{}"));
+    if !status.is_success() {
         // MCP 2026-07-28 sends "invalid params" under status 400, even if the tool has run.
-        Some(evidence) if status == StatusCode::BAD_REQUEST && has_invalid_params => {
-            let mut response = by_status;
-            response.outcome = evidence.outcome;
-            response
+        if status == StatusCode::BAD_REQUEST
+            && let Some(message) = message
+            && message.json["error"]["code"] == reader::INVALID_PARAMS
+        {
+            by_http.outcome = message.evidence().outcome;
         }
-        _ if !status.is_success() => by_status,
-        Some(mut evidence) => {
-            if evidence.outcome == Outcome::Success && by_status.outcome == Outcome::Replay {
-                evidence.outcome = Outcome::Replay;
-            }
-            evidence
-        }
-        None if status == StatusCode::ACCEPTED => evidence::Response::new(Outcome::Accepted),
-        None => evidence::Response::new(Outcome::Ambiguous),
+        return by_http;
     }
+
+    // A 2xx status is no evidence by itself: only the JSON-RPC response says whether the tool ran.
+    let Some(message) = message else {
+        let outcome = if status == StatusCode::ACCEPTED { Outcome::Accepted } else { Outcome::Ambiguous };
+        return evidence::Response::new(outcome);
+    };
+    let mut by_message = message.evidence();
+    // An HTTP header may mark the success as a replay.
+    if by_message.outcome == Outcome::Success && by_http.outcome == Outcome::Replay {
+        by_message.outcome = Outcome::Replay;
+    }
+    by_message
 }
 
 #[cfg(test)]

@@ -1,4 +1,6 @@
 //! Matches responses to requests on the transports that have one stream for all responses: stdio and HTTP+SSE.
+//!
+//! A proxy calls `register` before it sends a request, and passes every message from the server to `route`.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,7 +20,7 @@ pub(crate) fn fresh_id() -> Value {
 }
 
 /// Whether `fresh_id` made this id in this process, and not in another proxy of the same chain.
-fn is_own(id: &Value) -> bool {
+fn is_from_this_process(id: &Value) -> bool {
     id.as_str().is_some_and(|id| id.starts_with(&format!("{ID_PREFIX}{}-", std::process::id())))
 }
 
@@ -36,12 +38,13 @@ pub(crate) struct PendingRequest {
 }
 
 impl PendingRequests {
-    /// Uses `id` unless a request with that id is still pending.
+    /// Starts waiting for the response to `id`. If that id is already pending, the request gets a fresh one.
     pub(crate) fn register(&self, id: Value) -> PendingRequest {
         let (waiter, response) = oneshot::channel();
         let mut waiters = self.waiters.lock();
         waiters.retain(|_, waiter| !waiter.is_closed());
         let id = if waiters.contains_key(&id) { fresh_id() } else { id };
+        // After `close`, the waiter is dropped instead, so that `response` fails at once.
         if !*self.is_closed.borrow() {
             waiters.insert(id.clone(), waiter);
         }
@@ -53,13 +56,18 @@ impl PendingRequests {
         if !message.is_response() {
             return Some(message);
         }
+
         let waiter = self.waiters.lock().remove(message.id());
-        // A response for which nobody waits here goes to the client, unless this process made up its id.
         let unclaimed = match waiter {
-            Some(waiter) => waiter.send(message).err()?,
+            Some(waiter) => match waiter.send(message) {
+                Ok(()) => return None,
+                // The waiter has given up.
+                Err(message) => message,
+            },
             None => message,
         };
-        (!is_own(unclaimed.id())).then_some(unclaimed)
+        // The client would not recognise an id that this process made up.
+        if is_from_this_process(unclaimed.id()) { None } else { Some(unclaimed) }
     }
 
     /// Fails one request. Returns whether it was pending.

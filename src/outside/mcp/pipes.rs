@@ -36,19 +36,19 @@ impl Pipes {
         mut output: impl Write + Send + 'static,
         bytes_max: usize,
     ) -> io::Result<(Self, JoinHandle<()>)> {
-        let (received, incoming) = channel(QUEUE_MAX);
-        let (outgoing, mut unsent) = channel::<String>(QUEUE_MAX);
+        let (incoming_sender, incoming) = channel(QUEUE_MAX);
+        let (outgoing, mut outgoing_receiver) = channel::<String>(QUEUE_MAX);
         Builder::new().spawn(move || {
             let mut input = BufReader::new(input);
             while let Some(line) = read_line(&mut input, bytes_max) {
                 let is_blank = line.as_ref().is_ok_and(|text| text.trim().is_empty());
-                if !is_blank && received.blocking_send(line).is_err() {
+                if !is_blank && incoming_sender.blocking_send(line).is_err() {
                     break;
                 }
             }
         })?;
         let writer = Builder::new().spawn(move || {
-            while let Some(line) = unsent.blocking_recv() {
+            while let Some(line) = outgoing_receiver.blocking_recv() {
                 if writeln!(output, "{line}").and_then(|()| output.flush()).is_err() {
                     break;
                 }
@@ -70,18 +70,15 @@ pub(crate) fn start_server(command: &[OsString]) -> Result<(Process, Pipes), Sta
 
 /// `None` at the end of the input.
 pub(crate) fn read_line(input: &mut impl BufRead, bytes_max: usize) -> Option<Line> {
-    let not_utf8 = |_| rpc::error(ErrorCode::Parse, &Value::Null, "the message is not valid UTF-8");
-    Some(read_bytes(input, bytes_max)?.and_then(|line| String::from_utf8(line).map_err(not_utf8)))
-}
-
-fn read_bytes(input: &mut impl BufRead, bytes_max: usize) -> Option<Result<Vec<u8>, Value>> {
     let mut line = Vec::new();
-    if input.by_ref().take(OVERSIZE_FACTOR * bytes_max as u64).read_until(b'\n', &mut line).ok()? == 0 {
+    let bytes_read = input.by_ref().take(OVERSIZE_FACTOR * bytes_max as u64).read_until(b'\n', &mut line).ok()?;
+    if bytes_read == 0 {
         return None;
     }
-    let is_complete = line.ends_with(b"\n");
-    if line.len() > bytes_max + usize::from(is_complete) {
-        if !is_complete {
+
+    let without_newline = line.strip_suffix(b"\n").unwrap_or(&line);
+    if without_newline.len() > bytes_max {
+        if !line.ends_with(b"\n") {
             _ = input.skip_until(b'\n');
         }
         // Without the id, the peer could not match the error to its request.
@@ -89,8 +86,12 @@ fn read_bytes(input: &mut impl BufRead, bytes_max: usize) -> Option<Result<Vec<u
         let message = format!("the message has more than {bytes_max} bytes");
         return Some(Err(rpc::error(ErrorCode::InvalidRequest, &id, &message)));
     }
-    while line.pop_if(|byte| matches!(byte, b'\r' | b'\n')).is_some() {}
-    Some(Ok(line))
+
+    while matches!(line.last(), Some(b'\r' | b'\n')) {
+        line.pop();
+    }
+    let text = String::from_utf8(line);
+    Some(text.map_err(|_| rpc::error(ErrorCode::Parse, &Value::Null, "the message is not valid UTF-8")))
 }
 
 #[derive(Deserialize)]

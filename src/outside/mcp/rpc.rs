@@ -10,6 +10,7 @@ const PARSE_ERROR_COLUMNS_MAX: usize = 300;
 pub(crate) const CALLS_MAX: usize = 256;
 /// The rule for request ids and progress tokens.
 pub(crate) const TOKEN_RULE: &str = "must be an integer or a string of at most 256 bytes";
+const TOKEN_BYTES_MAX: usize = 256;
 
 #[derive(Debug)]
 pub(crate) struct Message {
@@ -65,11 +66,12 @@ pub(crate) fn too_many_calls(id: &Value) -> Value {
 
 /// Untrusted text, made safe to display and cut to `columns`.
 pub(crate) fn excerpt(text: &str, columns: usize) -> String {
+    // Only the start of a long text is worth cleaning and measuring.
     let start: String = text.chars().take(columns * 2).collect();
     fit(&Text::new(&start), columns, "...")
 }
 
-/// The error is the response to send.
+/// Reads one message from a client. If it is invalid, returns the error response to send.
 pub(crate) fn parse(bytes: &[u8]) -> Result<Message, Value> {
     let parse_error = |message: &str| error(ErrorCode::Parse, &Value::Null, &excerpt(message, PARSE_ERROR_COLUMNS_MAX));
     let text = std::str::from_utf8(bytes).map_err(|_| parse_error("the message is not valid UTF-8"))?;
@@ -88,9 +90,10 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<Message, Value> {
         return invalid(&format!("id {TOKEN_RULE}"));
     }
 
+    let is_response = id.is_some() && (fields.contains_key("result") || fields.contains_key("error"));
     let method = match fields.remove("method") {
         Some(Value::String(method)) => method,
-        None if id.is_some() && (fields.contains_key("result") || fields.contains_key("error")) => {
+        None if is_response => {
             return Ok(Message { id: None, method: String::new(), params: Map::new() });
         }
         _ => return invalid("method must be a string"),
@@ -102,6 +105,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<Message, Value> {
     }
 }
 
+/// Whether a value is valid as a request id or a progress token.
 pub(crate) fn is_token(token: &Value) -> bool {
-    token.is_i64() || token.as_str().is_some_and(|text| text.len() <= 256)
+    token.is_i64() || token.as_str().is_some_and(|text| text.len() <= TOKEN_BYTES_MAX)
 }

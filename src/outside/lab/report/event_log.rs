@@ -17,16 +17,18 @@ pub struct EventLog<W> {
     trace: Trace,
     /// The number of the run that is followed.
     run: u32,
-    printed: usize,
-    /// The latest notices about dropped events and invalid requests.
-    remarks: [Option<String>; 2],
+    printed_events: usize,
+    /// Whether the engine was dropping events at the last call of `catch_up`.
+    was_full: bool,
+    /// The notice about invalid requests at the last call of `catch_up`.
+    last_refusal_notice: Option<String>,
 }
 
 impl<W: Write> EventLog<W> {
     /// Starts at the beginning of the first run.
     pub fn new(json: bool, out: W, scenario: Scenario) -> Self {
         let trace = Trace::new(std::sync::Arc::new(scenario));
-        Self { json, out, trace, run: 0, printed: 0, remarks: [None, None] }
+        Self { json, out, trace, run: 0, printed_events: 0, was_full: false, last_refusal_notice: None }
     }
 
     /// The first line, with the lab's URL.
@@ -34,35 +36,39 @@ impl<W: Write> EventLog<W> {
         if self.json { json::line(&serde_json::json!({ "serves": url })) } else { format!("The lab serves on {url}\n") }
     }
 
+    /// Prints the engine's new events. As text, it also prints any new notice about dropped events or invalid requests.
     pub fn catch_up(&mut self, engine: &Engine) -> io::Result<()> {
         self.follow(|trace, run| engine.catch_up(trace, run))?;
-        let overflow = engine.inspect(|live, _| live.dropped_events() > 0);
-        let overflow = overflow.then(|| "The event log is full. Effects are still counted.".to_owned());
-        let remarks = [overflow, engine.refused().message()];
-        for (remark, before) in remarks.iter().zip(&self.remarks) {
-            if !self.json
-                && remark != before
-                && let Some(new) = remark
+
+        let is_full = engine.inspect(|live, _| live.dropped_events() > 0);
+        let refusal_notice = engine.refused().message();
+        if !self.json {
+            if is_full && !self.was_full {
+                writeln!(self.out, "The event log is full. Effects are still counted.")?;
+            }
+            if let Some(notice) = &refusal_notice
+                && refusal_notice != self.last_refusal_notice
             {
-                writeln!(self.out, "{new}")?;
+                writeln!(self.out, "{notice}")?;
             }
         }
-        self.remarks = remarks;
+        self.was_full = is_full;
+        self.last_refusal_notice = refusal_notice;
         self.out.flush()
     }
 
-    /// Prints the events that `catch_up` adds to the trace, starting over after a reset.
+    /// Prints the new events from any source. `catch_up` must bring the trace and the run's number up to date.
     pub fn follow(&mut self, catch_up: impl FnOnce(&mut Trace, &mut u32) -> Time) -> io::Result<()> {
-        let before = self.run;
+        let previous_run = self.run;
         catch_up(&mut self.trace, &mut self.run);
-        if self.run != before {
-            self.printed = 0;
+        if self.run != previous_run {
+            self.printed_events = 0;
         }
-        for event in &self.trace.events()[self.printed..] {
+        for event in &self.trace.events()[self.printed_events..] {
             let line = if self.json { json::event(&self.trace, event) } else { story::line(&self.trace, event) + "\n" };
             self.out.write_all(line.as_bytes())?;
         }
-        self.printed = self.trace.event_count();
+        self.printed_events = self.trace.event_count();
         self.out.flush()
     }
 }

@@ -1,5 +1,9 @@
-//! The result of one run of the lab.
+//! The result of one run of the lab: its counts, its verdict and its warnings.
+//!
+//! It is read from `Live`, which has the run's write requests (*calls*) and effects (*charges*), and from the
+//! `Judgement`, which groups the requests into tasks. If there is no judgement, the effects alone decide the verdict.
 
+use std::fmt::Write as _;
 use std::time::Duration;
 
 use retryscope_core::model::Text;
@@ -35,6 +39,7 @@ pub struct LabResult {
     /// The client's reported status, if any.
     pub report: Option<String>,
     pub attempts: usize,
+    /// The number of different idempotency keys.
     pub keys: usize,
     pub key_use: KeyUse,
     /// The number of requests that the service deduplicated.
@@ -68,11 +73,17 @@ pub enum KeyUse {
 impl KeyUse {
     /// A client that reuses its keys has at most one per task.
     fn of(live: &Live, tasks: usize) -> Self {
-        match (live.calls(), live.calls_keyed(), live.keys()) {
-            (_, 0, _) => Self::None,
-            (calls, keyed, keys) if calls == keyed && keys <= tasks => Self::Same,
-            (calls, keyed, keys) if calls == keyed && keys == calls => Self::NewEachTime,
-            _ => Self::Mixed,
+        let calls_with_key = live.calls_keyed();
+        let distinct_keys = live.keys();
+        let are_all_keyed = calls_with_key == live.calls();
+        if calls_with_key == 0 {
+            Self::None
+        } else if are_all_keyed && distinct_keys <= tasks {
+            Self::Same
+        } else if are_all_keyed && distinct_keys == live.calls() {
+            Self::NewEachTime
+        } else {
+            Self::Mixed
         }
     }
 
@@ -140,11 +151,14 @@ impl LabResult {
             return Some(format!("the client did not finish within {}", seconds(self.wall_ms)));
         }
         let Some(expected) = expected else {
-            return (self.verdict != Some(Verdict::ExactlyOnce)).then(|| self.describe());
+            return if self.verdict == Some(Verdict::ExactlyOnce) { None } else { Some(self.describe()) };
         };
-        let charges = expected.charges.map_or(self.charges, |charges| charges.get() as usize);
-        let as_expected = self.outcome == Some(expected.outcome) && self.charges == charges;
-        (!as_expected).then(|| format!("{}; expected: {}", self.describe(), expected.describe()))
+
+        let has_expected_charges = expected.charges.is_none_or(|charges| charges.get() as usize == self.charges);
+        if self.outcome == Some(expected.outcome) && has_expected_charges {
+            return None;
+        }
+        Some(format!("{}; expected: {}", self.describe(), expected.describe()))
     }
 
     fn describe(&self) -> String {
@@ -177,28 +191,33 @@ impl LabResult {
             self.key_use.label(),
             seconds(self.wall_ms)
         );
-        let refused = self.refused.message();
-        let definition = (self.outcome == Some(OutcomeKind::QuietDuplicate)).then_some(QUIET_DUPLICATE);
-        let warnings = refused.iter().map(String::as_str).chain(self.notes.iter().map(|note| &**note));
-        for sentence in definition.into_iter().chain(warnings) {
-            line.push(' ');
-            line.push_str(sentence);
+
+        if self.outcome == Some(OutcomeKind::QuietDuplicate) {
+            _ = write!(line, " {QUIET_DUPLICATE}");
+        }
+        if let Some(warning) = self.refused.message() {
+            _ = write!(line, " {warning}");
+        }
+        for note in &self.notes {
+            _ = write!(line, " {}", note.as_str());
         }
         line + "\n"
     }
 }
 
 fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
-    let in_trace = live.charged_each().len();
-    let Some(Judgement { assessment, .. }) = judgement else { return in_trace };
-    let known = assessment.effective + assessment.missing;
-    // The trace may show a changed retry as a second task, so it only decides between no task and one.
-    if known > 1 { known } else { in_trace.min(1) }
+    let tasks_in_trace = live.charged_each().len();
+    let Some(Judgement { assessment, .. }) = judgement else { return tasks_in_trace };
+    let assessed_tasks = assessment.effective + assessment.missing;
+    // The trace may show a reworded retry as a second task. So only the assessment can establish several tasks, and the
+    // trace only decides between none and one.
+    if assessed_tasks > 1 { assessed_tasks } else { tasks_in_trace.min(1) }
 }
 
 fn verdict(live: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
     let verdict = match judgement {
         Some(judgement) => judgement.assessment.verdict?,
+        // The task with the worst verdict decides.
         None => live.charged_each().iter().copied().map(Verdict::of).max().unwrap_or(Verdict::Missing),
     };
     // Effects that the lab has missed could change any verdict but a duplicate.
@@ -215,6 +234,7 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
         }
     }
 
+    // `SameAs` is the count of a fault-free run that failed, which does not show how many tasks the client has.
     let is_count_inferred = matches!(judgement.expectation, None | Some(Expectation::SameAs(_)));
     if is_count_inferred && task_count(live, Some(judgement)) > 1 {
         let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
@@ -227,7 +247,8 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
     notes
 }
 
-/// "False failure" would read as if the lab had erred, and "loud duplicate" would need a definition.
+/// The lab's name for an outcome. Two differ from the usual names: "false failure" would read as if the lab had erred,
+/// and "loud duplicate" would need a definition.
 pub(super) const fn outcome_words(outcome: OutcomeKind) -> &'static str {
     match outcome {
         OutcomeKind::FalseFailure => "but took effect",
@@ -236,6 +257,7 @@ pub(super) const fn outcome_words(outcome: OutcomeKind) -> &'static str {
     }
 }
 
+/// Rounds down to a tenth of a second: 1,290 ms is "1.2 s".
 pub(super) fn seconds(ms: u64) -> String {
     format!("{}.{} s", ms / 1_000, ms / 100 % 10)
 }

@@ -1,4 +1,5 @@
-//! Saves a run's record incrementally, so that killing the lab loses nothing that was shown.
+//! Saves a run's *record*, which is its events as JSON Lines. The file grows during the run, so that killing the lab
+//! loses nothing that was shown.
 
 use std::fs::File;
 use std::io::Write;
@@ -15,20 +16,28 @@ const RUNS_MAX: u32 = 10_000;
 
 /// Turns a lab's runs into record lines.
 #[derive(Debug, Default)]
-pub(in crate::lab) struct Follower {
+pub(in crate::lab) struct RecordFollower {
     writer: Writer,
     run: Option<u32>,
 }
 
-impl Follower {
-    /// Returns the new lines, whether they start a new run, and the run's time.
-    pub(in crate::lab) fn catch_up(&mut self, engine: &Engine) -> (String, bool, Time) {
+/// What has happened since the last call of [`RecordFollower::catch_up`].
+pub(in crate::lab) struct RecordUpdate {
+    pub lines: String,
+    /// Whether `lines` are the beginning of another run's record.
+    pub is_new_run: bool,
+    /// The run's current time.
+    pub now: Time,
+}
+
+impl RecordFollower {
+    pub(in crate::lab) fn catch_up(&mut self, engine: &Engine) -> RecordUpdate {
         engine.inspect_run(|run, live, now| {
-            let is_fresh = self.run.replace(run) != Some(run);
-            if is_fresh {
+            let is_new_run = self.run.replace(run) != Some(run);
+            if is_new_run {
                 self.writer = Writer::default();
             }
-            (self.writer.lines(live.trace()), is_fresh, now)
+            RecordUpdate { lines: self.writer.lines(live.trace()), is_new_run, now }
         })
     }
 }
@@ -39,14 +48,14 @@ pub struct RecordFile {
     path: PathBuf,
     /// `None` after a write has failed.
     file: Option<File>,
-    follower: Follower,
+    follower: RecordFollower,
 }
 
 impl RecordFile {
     /// Creates the file, which must not exist.
     pub fn begin(path: &Path, engine: &Engine) -> Result<Self, String> {
-        let mut follower = Follower::default();
-        let (lines, ..) = follower.catch_up(engine);
+        let mut follower = RecordFollower::default();
+        let lines = follower.catch_up(engine).lines;
         let file = new_file(path, &lines).map_err(|error| problem(path, &error))?;
         Ok(Self { path: path.to_owned(), file: Some(file), follower })
     }
@@ -54,9 +63,10 @@ impl RecordFile {
     /// Appends the new events. A failure is returned once, and the run continues unsaved.
     pub fn catch_up(&mut self, engine: &Engine) -> Option<String> {
         let file = self.file.as_mut()?;
-        let (lines, is_fresh, _) = self.follower.catch_up(engine);
-        let written = if is_fresh {
-            numbered(&self.path, 2..RUNS_MAX, &lines).map(|(_, fresh)| *file = fresh)
+        let RecordUpdate { lines, is_new_run, .. } = self.follower.catch_up(engine);
+        let written = if is_new_run {
+            // The first run's file has no number, so create the first free one from 2 on.
+            numbered(&self.path, 2..RUNS_MAX, &lines).map(|(_, next_file)| *file = next_file)
         } else {
             file.write_all(lines.as_bytes())
         };

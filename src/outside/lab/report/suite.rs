@@ -1,7 +1,11 @@
-//! The result of a test suite that uses the control API.
+//! The result of a test suite that drives the lab through its *control API*.
 //!
-//! A reset discards a run, so the last run alone cannot decide the lab's exit status. A run whose result was read is
-//! the suite's to judge, through its own exit status. The lab judges the others.
+//! Each test resets the lab, which starts a new run, sends its requests, and usually reads the run's result. A reset
+//! discards the previous run, so the last run alone cannot decide the lab's exit status:
+//!
+//! - If a test has read a run's result, that test judges the run. It may expect a duplicate, for example. The lab only
+//!   checks the exit status of the test command.
+//! - If no test has read the result, the run is *unread*, and the lab judges it.
 
 use serde::Serialize;
 
@@ -23,12 +27,17 @@ impl SuiteResult {
     pub(in crate::lab) fn of(engine: &Engine, current: &RunSummary) -> Option<Self> {
         let suite = engine.suite().clone();
         // The first command of the control API sets `original`.
-        suite.original.as_ref()?;
+        let has_used_control_api = suite.original.is_some();
+        if !has_used_control_api {
+            return None;
+        }
+
         let failure = if suite.overlap.is_detected() {
             Some(OVERLAP.to_owned())
         } else if suite.command_succeeded == Some(false) {
             Some("the test command failed or did not finish".to_owned())
         } else if suite.unread_failure.is_some() {
+            // An earlier run was unread, and failed.
             suite.unread_failure
         } else if is_unread(engine) {
             unread_failure(engine, current)
@@ -46,7 +55,7 @@ impl SuiteResult {
     }
 }
 
-/// Whether the run has requests that no result has covered.
+/// Whether the current run has had a write request since a test last read a result.
 pub(in crate::lab) fn is_unread(engine: &Engine) -> bool {
     let position = Position::of(engine);
     position.calls > 0 && engine.suite().read_at != Some(position)
@@ -56,6 +65,7 @@ pub(in crate::lab) fn unread_failure(engine: &Engine, summary: &RunSummary) -> O
     run_failure(engine, summary).map(|failure| format!("a run whose result no test read failed ({failure})"))
 }
 
+/// Why the current run fails as one test of a suite, if it does.
 pub(in crate::lab) fn run_failure(engine: &Engine, summary: &RunSummary) -> Option<String> {
     let result = &summary.result;
     if result.attempts == 0 {
@@ -64,7 +74,7 @@ pub(in crate::lab) fn run_failure(engine: &Engine, summary: &RunSummary) -> Opti
     if let Some(trouble) = &result.trouble {
         return Some(trouble.clone());
     }
-    if let Some(failure) = summary.own_failure(None) {
+    if let Some(failure) = summary.failure_ignoring_suite(None) {
         return Some(failure);
     }
 

@@ -1,4 +1,17 @@
-//! A run's result together with its evidence, and the rules of `--strict` and `--at-most-once`.
+//! A run's result together with its evidence. [`RunSummary::failure`] decides whether the run passes.
+//!
+//! By default, a run passes if each task took effect exactly once, every retry was a complete repeat, and the fault did
+//! test a write. Three settings change that:
+//!
+//! | Setting | Change |
+//! |---|---|
+//! | A scenario's `expect`, passed here as `expected` | The outcome must match, even if it is a duplicate. |
+//! | `--at-most-once` | A task may have no effect, but the client's report must be true. |
+//! | `--strict` | An untested task, a delay that provoked no retry, or a false report of failure also fails the run. |
+//!
+//! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
+//! passes with `--at-most-once`. A client that never works could pass in the same way, so the lab checks it in a
+//! *fault-free run*: a run of the same client without a fault.
 
 use retryscope_core::model::Text;
 use retryscope_core::model::number::counted;
@@ -8,8 +21,8 @@ use retryscope_core::trace::{OutcomeKind, Report, Verdict};
 use serde::Serialize;
 
 use super::advice::{Advice, Context};
-use super::basis::Basis;
 use super::problem::Problem;
+use super::request_facts::RequestFacts;
 use super::result::{LabResult, NOT_KNOWN, outcome_words};
 use super::suite::SuiteResult;
 use crate::evidence::{Doubt, Expectation, Source};
@@ -33,18 +46,21 @@ pub struct RunSummary {
     /// A description of each task whose route never changed the count.
     uncounted_tasks: Vec<String>,
     /// Whether the client fails without a fault, or the fault hit no counted write.
-    untested: bool,
+    #[serde(rename = "untested")]
+    has_tested_nothing: bool,
     /// Whether the client outlasted a delay, and so had no reason to retry.
     delay_too_short: bool,
-    pub(super) expected: Option<ExpectedEffects>,
+    #[serde(rename = "expected")]
+    pub(super) expected_effects: Option<ExpectedEffects>,
     /// Where the key was, and how a retry differed from the first attempt.
     #[serde(flatten)]
-    pub(super) basis: Basis,
+    pub(super) request_facts: RequestFacts,
     /// Whether the run passes `--at-most-once`. `None` without that option.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    at_most_once: Option<bool>,
+    #[serde(rename = "atMostOnce", skip_serializing_if = "Option::is_none")]
+    passes_at_most_once: Option<bool>,
     /// `None` unless the run fails.
     pub(super) advice: Option<Advice>,
+    /// Set if a test suite drives the lab. Its result then replaces that of this run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(in crate::lab) suite: Option<SuiteResult>,
     /// The client's report. The public [`LabResult`] has only its text.
@@ -55,20 +71,28 @@ pub struct RunSummary {
     /// Why the run tested less than its fault promises, for example because the fault only hit a login.
     #[serde(skip)]
     pub(super) shortfall: Option<Shortfall>,
+    /// The rule of `--at-most-once` that the run breaks.
     #[serde(skip)]
     pub(super) violation: Option<Violation>,
     /// Whether any request repeated a task or followed a failure.
     #[serde(skip)]
     pub(super) may_have_retry: bool,
+    /// If this run had no fault, what it shows about the client, such as which requests write.
     #[serde(skip)]
     baseline: Baseline,
-    /// Set if the run passes although the client did not report completed. A client that always fails could pass that
-    /// way, so a run without a fault must check it. Holds the advice to give if the client fails there too.
     #[serde(skip)]
-    unchecked_completion: Option<Advice>,
+    unchecked_completion: Option<UncheckedCompletion>,
 }
 
-/// The sources of the two facts behind a verdict.
+/// Marks a run that passes although the client did not report completed. A fault-free run has yet to show that the
+/// client can complete at all.
+#[derive(Clone, Debug)]
+struct UncheckedCompletion {
+    /// The advice to give if the fault-free run fails, and has no advice of its own.
+    fallback_advice: Advice,
+}
+
+/// Whether the tasks and the effects behind a verdict were observed, or only inferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Sources {
@@ -95,67 +119,13 @@ impl ExpectedEffects {
         match expectation {
             Expectation::Stated(effects) => Some(Self { effects, source: ExpectationSource::Stated }),
             Expectation::FaultFree(effects) => Some(Self { effects, source: ExpectationSource::FaultFreeRun }),
+            // This count comes from a fault-free run that failed, so it does not show what the client intends.
             Expectation::SameAs(_) => None,
         }
     }
 }
 
-impl Engine {
-    /// Expects the current run to have as many effects as the same client had without a fault, and aims the fault at
-    /// the request that wrote first. Call it before the first request. `--expect` takes precedence.
-    pub fn compare_with(&self, fault_free: &RunSummary) {
-        // A test suite resets the lab, so its last count says nothing about the next test.
-        if fault_free.suite.is_some() {
-            return;
-        }
-        self.set_baseline(fault_free.baseline.clone());
-        let LabResult { charges, verdict, cut_off, .. } = fault_free.result;
-        let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.untested;
-        // Only the count of a run that passed shows how many effects the client intends.
-        self.expect_by_default(if has_passed { Expectation::FaultFree(charges) } else { Expectation::SameAs(charges) });
-    }
-
-    /// Waits until the service has handled everything in flight, and returns the result so far. The run continues.
-    pub fn settle(&self) -> RunSummary {
-        let elapsed = self.land();
-        let cut_off = false;
-        RunSummary::new(self, LabResult::of(self, elapsed, cut_off))
-    }
-}
-
-impl From<LabResult> for RunSummary {
-    fn from(result: LabResult) -> Self {
-        // Such a result comes from a user of the library, without the engine that has the report itself.
-        let report = result.report.as_deref().and_then(|text| Report::named(text.split(':').next()?));
-        Self::without_evidence(result, report)
-    }
-}
-
 impl RunSummary {
-    fn without_evidence(result: LabResult, report: Option<Report>) -> Self {
-        Self {
-            result,
-            report,
-            evidence: None,
-            doubts: Vec::new(),
-            untested_tasks: Vec::new(),
-            uncounted_tasks: Vec::new(),
-            untested: false,
-            delay_too_short: false,
-            expected: None,
-            basis: Basis::default(),
-            at_most_once: None,
-            advice: None,
-            suite: None,
-            is_strict: false,
-            shortfall: None,
-            violation: None,
-            may_have_retry: false,
-            baseline: Baseline::default(),
-            unchecked_completion: None,
-        }
-    }
-
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
         // A report that has arrived since the result was taken does not count.
@@ -170,6 +140,30 @@ impl RunSummary {
         summary
     }
 
+    fn without_evidence(result: LabResult, report: Option<Report>) -> Self {
+        Self {
+            result,
+            report,
+            evidence: None,
+            doubts: Vec::new(),
+            untested_tasks: Vec::new(),
+            uncounted_tasks: Vec::new(),
+            has_tested_nothing: false,
+            delay_too_short: false,
+            expected_effects: None,
+            request_facts: RequestFacts::default(),
+            passes_at_most_once: None,
+            advice: None,
+            suite: None,
+            is_strict: false,
+            shortfall: None,
+            violation: None,
+            may_have_retry: false,
+            baseline: Baseline::default(),
+            unchecked_completion: None,
+        }
+    }
+
     /// Copies the evidence, and then adds the advice, which depends on it.
     fn add_judgement(&mut self, engine: &Engine, judgement: Judgement) {
         let Judgement { assessment, shortfall, .. } = &judgement;
@@ -177,15 +171,15 @@ impl RunSummary {
         self.doubts = assessment.doubts.iter().copied().collect();
         self.untested_tasks.clone_from(&judgement.untested);
         self.uncounted_tasks.clone_from(&judgement.uncounted);
-        self.expected = judgement.expectation.and_then(ExpectedEffects::of);
-        self.untested = shortfall.is_some_and(Shortfall::is_untested);
-        self.delay_too_short = shortfall.is_some() && !self.untested;
-        self.basis = Basis::of(&judgement);
+        self.expected_effects = judgement.expectation.and_then(ExpectedEffects::of);
+        self.has_tested_nothing = shortfall.is_some_and(Shortfall::is_untested);
+        self.delay_too_short = matches!(shortfall, Some(Shortfall::DelayOutlasted(_)));
+        self.request_facts = RequestFacts::of(&judgement);
         self.shortfall = *shortfall;
         self.violation = judgement.violation;
         self.may_have_retry = judgement.may_have_retry;
         if engine.options().at_most_once {
-            self.at_most_once = Some(self.passes_at_most_once());
+            self.passes_at_most_once = Some(self.satisfies_at_most_once());
         }
 
         let context = Context::of(engine, &judgement);
@@ -202,7 +196,8 @@ impl RunSummary {
         let is_test_suite = engine.suite().original.is_some();
         if judgement.lacks_fault_free_run && !is_test_suite && may_pass {
             self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
-            self.unchecked_completion = Some(Problem::Shortfall(Shortfall::FailsWithoutFault).advice(&context));
+            let fallback_advice = Problem::Shortfall(Shortfall::FailsWithoutFault).advice(&context);
+            self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
         }
         self.baseline = judgement.baseline;
     }
@@ -213,7 +208,7 @@ impl RunSummary {
 
     /// Fails a run that needs a fault-free run, unless the client completed its task in `fault_free`.
     pub(crate) fn apply_fault_free_run(&mut self, fault_free: &Self) {
-        let Some(usual_advice) = self.unchecked_completion.take() else { return };
+        let Some(UncheckedCompletion { fallback_advice }) = self.unchecked_completion.take() else { return };
         self.result.notes.retain(|note| note.as_str() != COMPLETION_UNCHECKED);
         let LabResult { charges, verdict, cut_off, .. } = &fault_free.result;
         let has_effect = *charges > 0 && *verdict != Some(Verdict::Missing);
@@ -224,9 +219,11 @@ impl RunSummary {
         let shortfall = Shortfall::FailsWithoutFault;
         self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
         self.shortfall = Some(shortfall);
-        self.untested = true;
-        self.at_most_once = self.at_most_once.map(|_| false);
-        self.advice = Some(fault_free.advice.clone().unwrap_or(usual_advice));
+        self.has_tested_nothing = true;
+        if let Some(passes) = &mut self.passes_at_most_once {
+            *passes = false;
+        }
+        self.advice = Some(fault_free.advice.clone().unwrap_or(fallback_advice));
     }
 
     /// Why the run fails, if it does.
@@ -234,14 +231,15 @@ impl RunSummary {
         if let Some(suite) = &self.suite {
             return suite.failure.clone();
         }
-        self.own_failure(expected)
+        self.failure_ignoring_suite(expected)
     }
 
-    /// Why this run fails, whatever becomes of the test suite that it is part of.
-    pub(super) fn own_failure(&self, expected: Option<&Expect>) -> Option<String> {
-        // A duplicate is the graver failure, and the warnings still name the defect.
-        if let Some(defect) = self.basis.defect()
-            && (!self.is_duplicate() || expected.is_some())
+    pub(super) fn failure_ignoring_suite(&self, expected: Option<&Expect>) -> Option<String> {
+        // A defective retry always fails the run. If a duplicate is certain to fail it too, name the duplicate, which
+        // is more serious. The warnings still mention the defect.
+        let fails_as_duplicate = self.is_duplicate() && expected.is_none();
+        if let Some(defect) = self.request_facts.retry_defect()
+            && !fails_as_duplicate
         {
             return Some(defect.reason());
         }
@@ -249,7 +247,8 @@ impl RunSummary {
             return Some(format!("--at-most-once: {}", violation.reason()));
         }
 
-        let is_verdict_accepted = self.at_most_once == Some(true) && expected.is_none();
+        // `--at-most-once` replaces the default rule of exactly one effect, but not a scenario's `expect`.
+        let is_verdict_accepted = self.passes_at_most_once == Some(true) && expected.is_none();
         if !is_verdict_accepted && let Some(failure) = self.result.failure(expected) {
             return Some(failure);
         }
@@ -265,7 +264,7 @@ impl RunSummary {
         self.result.verdict == Some(Verdict::Duplicate)
     }
 
-    fn passes_at_most_once(&self) -> bool {
+    fn satisfies_at_most_once(&self) -> bool {
         let LabResult { verdict, attempts, refused, cut_off, .. } = &self.result;
         let has_allowed_verdict = match verdict {
             Some(Verdict::ExactlyOnce) => true,
@@ -273,7 +272,7 @@ impl RunSummary {
             Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
             Some(Verdict::Duplicate) | None => false,
         };
-        let has_no_defect = self.basis.defect().is_none();
+        let has_no_defect = self.request_facts.retry_defect().is_none();
         has_allowed_verdict && has_no_defect && !cut_off && self.shortfall.is_none() && self.violation.is_none()
     }
 
@@ -287,14 +286,17 @@ impl RunSummary {
         }
     }
 
-    /// The outcome in a table.
+    /// The outcome in a table. A defective retry or an untested write replaces any outcome but a duplicate.
     pub(super) fn outcome_text(&self) -> &'static str {
-        let by_outcome = self.result.outcome.map_or(NOT_KNOWN, outcome_words);
-        if self.is_duplicate() {
-            return by_outcome;
+        if !self.is_duplicate() {
+            if let Some(defect) = self.request_facts.retry_defect() {
+                return defect.kind().label();
+            }
+            if self.has_tested_nothing {
+                return "untested";
+            }
         }
-        let by_defect = self.basis.defect().map(|defect| defect.kind().label());
-        by_defect.unwrap_or(if self.untested { "untested" } else { by_outcome })
+        self.result.outcome.map_or(NOT_KNOWN, outcome_words)
     }
 
     /// Why `--strict` fails the run, if it is set and does.
@@ -314,25 +316,29 @@ impl RunSummary {
 
     /// The sources in words, if there was any request.
     pub fn evidence_text(&self) -> Option<String> {
-        let Sources { tasks, effects } = self.evidence?;
-        let tasks = match self.expected {
+        let sources = self.evidence?;
+        if self.result.attempts == 0 {
+            return None;
+        }
+
+        let tasks = match self.expected_effects {
             Some(ExpectedEffects { effects, source: ExpectationSource::Stated }) => format!("--expect {effects}"),
             Some(ExpectedEffects { effects, source: ExpectationSource::FaultFreeRun }) => {
                 format!("{} in the fault-free run", counted(effects, "effect"))
             }
-            None if tasks == Source::Observed => "tasks identified by key".to_owned(),
+            None if sources.tasks == Source::Observed => "tasks identified by key".to_owned(),
             None => "tasks inferred from requests".to_owned(),
         };
-        let effects = if effects == Source::Observed { "counted" } else { "inferred from responses" };
-        let rule = if self.at_most_once.is_some() { ", judged by --at-most-once" } else { "" };
-        (self.result.attempts > 0).then(|| format!("{tasks}, effects {effects}{rule}"))
+        let effects = if sources.effects == Source::Observed { "counted" } else { "inferred from responses" };
+        let rule = if self.passes_at_most_once.is_some() { ", judged by --at-most-once" } else { "" };
+        Some(format!("{tasks}, effects {effects}{rule}"))
     }
 
     /// The evidence, any failure under `--strict`, the result, and the advice for a failed run.
     pub fn text(&self, expected: Option<&Expect>) -> String {
         let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
         text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
-        text.extend(self.basis.lines().map(|line| line + ".\n"));
+        text.extend(self.request_facts.lines().map(|line| line + ".\n"));
         text.extend(self.strict_failure(expected).map(|failure| format!("Failed {failure}.\n")));
         text + &self.result.line() + &self.advice_text(expected)
     }
@@ -348,5 +354,37 @@ impl RunSummary {
     /// One line of JSON: `{"result": ...}`.
     pub fn json(&self) -> String {
         crate::report::json::line(&serde_json::json!({ "result": self }))
+    }
+}
+
+impl Engine {
+    /// Expects the current run to have as many effects as the same client had without a fault, and aims the fault at
+    /// the request that wrote first. Call it before the first request. `--expect` takes precedence.
+    pub fn compare_with(&self, fault_free: &RunSummary) {
+        // A test suite resets the lab, so its last count says nothing about the next test.
+        if fault_free.suite.is_some() {
+            return;
+        }
+        self.set_baseline(fault_free.baseline.clone());
+
+        let LabResult { charges, verdict, cut_off, .. } = fault_free.result;
+        let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.has_tested_nothing;
+        // Only the count of a run that passed shows how many effects the client intends.
+        self.expect_by_default(if has_passed { Expectation::FaultFree(charges) } else { Expectation::SameAs(charges) });
+    }
+
+    /// Waits until the service has handled everything in flight, and returns the result so far. The run continues.
+    pub fn settle(&self) -> RunSummary {
+        let elapsed = self.land();
+        let cut_off = false;
+        RunSummary::new(self, LabResult::of(self, elapsed, cut_off))
+    }
+}
+
+impl From<LabResult> for RunSummary {
+    fn from(result: LabResult) -> Self {
+        // There is no engine to ask for the report, so read it from its text, without any reason after a colon.
+        let report = result.report.as_deref().and_then(|text| Report::named(text.split(':').next()?));
+        Self::without_evidence(result, report)
     }
 }

@@ -7,7 +7,7 @@ use retryscope_core::model::text::{fit, width};
 use retryscope_core::trace::{OutcomeKind, Verdict};
 
 use super::advice::Advice;
-use super::basis::Basis;
+use super::request_facts::RequestFacts;
 use super::result::{LabResult, QUIET_DUPLICATE, seconds};
 use super::summary::RunSummary;
 use crate::lab::config::faults::{EARLY_RESET_SUFFIX, RESET_SUFFIX};
@@ -18,11 +18,22 @@ use crate::report::markdown::cell;
 
 /// A warning about more runs than this gives their number instead.
 const FAULTS_NAMED_MAX: usize = 4;
+const FAULT_COLUMNS_MIN: usize = 13;
+const FAULT_COLUMNS_MAX: usize = 20;
+
+/// A *rerun* repeats a fault with a connection reset in place of a timeout, and is named like `lost-ack (reset)`. These
+/// are the suffixes of such names, each with the label of its row.
+const RERUNS: [(&str, &str); 2] = [(RESET_SUFFIX, "  with reset"), (EARLY_RESET_SUFFIX, "  early reset")];
 
 /// Fits 80 columns unless a fault has a long name. Failed runs start with `!`.
+///
+/// ```text
+///   fault         charges  report     outcome         attempts  keys         time
+/// ! lost-ack            2  completed  quiet duplicate        2  2 new each  1.2 s
+/// ```
 pub fn text(client: &str, runs: &[RunSummary]) -> String {
     let rows = rows(runs);
-    let name_width = rows.iter().map(|(name, _)| width(name)).max().unwrap_or(0).max(13);
+    let name_width = rows.iter().map(|(name, _)| width(name)).max().unwrap_or(0).max(FAULT_COLUMNS_MIN);
     let mut out = format!("{client}\n\n");
     for warning in warnings(runs) {
         _ = writeln!(out, "{warning}\n");
@@ -43,39 +54,45 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
     }
 
     out.push('\n');
-    out.extend(weakest_evidence(runs));
-    out.extend(basis(runs).lines().map(|line| line + "\n"));
+    out.extend(evidence_line(runs));
+    out.extend(request_facts(runs).lines().map(|line| line + "\n"));
     let at_least = if runs.iter().any(|run| run.result.verdict.is_none()) { "at least " } else { "" };
     _ = writeln!(out, "Duplicates: {at_least}{} of {} runs", duplicates(runs), runs.len());
     _ = writeln!(out, "Quiet duplicates, which the client reported as completed: {at_least}{}", quiet_duplicates(runs));
-    for (advice, faults) in advice(runs) {
+    for (advice, faults) in faults_by_advice(runs) {
         _ = write!(out, "\nFailed under {}\n{}", faults.join(", "), advice.text());
     }
     out
 }
 
-/// Each run with its label. The repetitions with a reset follow their original.
+/// Each run with its label. A rerun follows its original.
 fn rows(runs: &[RunSummary]) -> Vec<(String, &RunSummary)> {
-    const REPETITIONS: [(&str, &str); 2] = [(RESET_SUFFIX, "  with reset"), (EARLY_RESET_SUFFIX, "  early reset")];
-    let find = |name: &str| runs.iter().find(|run| run.result.fault == name);
-    let is_repetition = |run: &RunSummary| {
-        REPETITIONS.iter().any(|(suffix, _)| run.result.fault.strip_suffix(suffix).and_then(find).is_some())
-    };
-
     let mut rows = Vec::new();
-    for run in runs.iter().filter(|run| !is_repetition(run)) {
-        rows.push((fit(&run.result.fault, 20, "..."), run));
-        for (suffix, label) in REPETITIONS {
-            rows.extend(find(&format!("{}{suffix}", run.result.fault)).map(|run| (label.to_owned(), run)));
+    for run in runs.iter().filter(|run| !is_rerun(run, runs)) {
+        let fault = &run.result.fault;
+        rows.push((fit(fault, FAULT_COLUMNS_MAX, "..."), run));
+        for (suffix, label) in RERUNS {
+            if let Some(rerun) = find_by_fault(runs, &format!("{fault}{suffix}")) {
+                rows.push((label.to_owned(), rerun));
+            }
         }
     }
     rows
 }
 
+fn is_rerun(run: &RunSummary, runs: &[RunSummary]) -> bool {
+    let mut original_faults = RERUNS.iter().filter_map(|(suffix, _)| run.result.fault.strip_suffix(suffix));
+    original_faults.any(|fault| find_by_fault(runs, fault).is_some())
+}
+
+fn find_by_fault<'a>(runs: &'a [RunSummary], fault: &str) -> Option<&'a RunSummary> {
+    runs.iter().find(|run| run.result.fault == fault)
+}
+
 pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
     let mut out = format!("Client: `{}`\n\n", client.replace('`', "'"));
-    out.extend(weakest_evidence(runs).map(|line| line + "\n"));
-    out.extend(basis(runs).lines().map(|line| format!("{}\n\n", cell(&line))));
+    out.extend(evidence_line(runs).map(|line| line + "\n"));
+    out.extend(request_facts(runs).lines().map(|line| format!("{}\n\n", cell(&line))));
     for warning in warnings(runs) {
         _ = writeln!(out, "{}\n", cell(&warning));
     }
@@ -99,7 +116,7 @@ pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
     if quiet_duplicates(runs) > 0 {
         _ = writeln!(out, "\n{QUIET_DUPLICATE}");
     }
-    for (advice, faults) in advice(runs) {
+    for (advice, faults) in faults_by_advice(runs) {
         _ = write!(out, "\nFailed under {}:\n\n{}", cell(&faults.join(", ")), advice.markdown());
     }
     out
@@ -158,7 +175,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
 }
 
 /// Each distinct piece of advice once, with the faults under which the run failed that way.
-fn advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
+fn faults_by_advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
     let mut groups: Vec<(&Advice, Vec<&str>)> = Vec::new();
     for run in runs.iter().filter(|run| run.failure(None).is_some()) {
         let Some(advice) = &run.advice else { continue };
@@ -170,17 +187,20 @@ fn advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
     groups
 }
 
-/// The table's one "Evidence" line, from a run whose tasks were only inferred if there is one. Runs with an expected
-/// number of effects take precedence: the fault-free run may have none, but only supplies that number to the others.
-fn weakest_evidence(runs: &[RunSummary]) -> Option<String> {
+/// The table has one "Evidence" line for all runs, so it shows the weakest: inferred tasks before observed ones.
+///
+/// If any run has an expected number of effects, only such runs are considered. That leaves out a fault-free run which
+/// only supplied the number to the others.
+fn evidence_line(runs: &[RunSummary]) -> Option<String> {
     let with_requests = runs.iter().filter(|run| run.result.attempts > 0);
+    // `true` sorts after `false`, and `Source::Inferred` after `Source::Observed`.
     let weakest =
-        with_requests.max_by_key(|run| (run.expected.is_some(), run.evidence.map(|sources| sources.tasks)))?;
+        with_requests.max_by_key(|run| (run.expected_effects.is_some(), run.evidence.map(|sources| sources.tasks)))?;
     Some(format!("Evidence: {}\n", weakest.evidence_text()?))
 }
 
-fn basis(runs: &[RunSummary]) -> Basis {
-    Basis::of_all(runs.iter().map(|run| &run.basis))
+fn request_facts(runs: &[RunSummary]) -> RequestFacts {
+    RequestFacts::of_all(runs.iter().map(|run| &run.request_facts))
 }
 
 fn duplicates(runs: &[RunSummary]) -> usize {

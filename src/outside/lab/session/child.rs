@@ -21,9 +21,9 @@ pub(crate) const MCP_VARIABLE: &str = "RETRYSCOPE_MCP_URL";
 /// A unique value per run, because a real service remembers the keys of earlier runs.
 const RUN_VARIABLE: &str = "RETRYSCOPE_RUN";
 /// Programs differ in which of these they read.
-const PROXY_VARIABLES: [&str; 2] = ["no_proxy", "NO_PROXY"];
+const NO_PROXY_VARIABLES: [&str; 2] = ["no_proxy", "NO_PROXY"];
 /// How long a client has to exit before it is killed.
-const GRACE: Duration = Duration::from_secs(2);
+const GRACE_PERIOD: Duration = Duration::from_secs(2);
 /// How long to wait for an exited client's output, which its children may hold open.
 const OUTPUT_TIMEOUT: Duration = Duration::from_millis(500);
 const LINE_BYTES_MAX: u64 = 64 * 1024;
@@ -47,50 +47,48 @@ pub enum Output {
 
 impl Child {
     pub(crate) fn start(command: &[OsString], url: &str, output: Output) -> Result<Self, StartError> {
-        let began = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        let unix_time = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         let mut process = Process::start(command, |process| {
-            process.env(RUN_VARIABLE, format!("{:x}-{:x}", began.as_millis(), std::process::id()));
+            process.env(RUN_VARIABLE, format!("{:x}-{:x}", unix_time.as_millis(), std::process::id()));
             process.envs(ADDRESS_VARIABLES.map(|name| (name, url)));
             process.env(MCP_VARIABLE, format!("{url}{}", mcp::http::PATH));
-            process.envs(PROXY_VARIABLES.map(|name| (name, no_proxy_hosts(url))));
+            process.envs(NO_PROXY_VARIABLES.map(|name| (name, no_proxy_hosts(url))));
             if output == Output::Kept {
                 process.stderr(Stdio::null());
             }
             process.stdin(Stdio::null())
         })?;
-        let (open, output_ends) = channel();
+
+        let (output_open, output_ends) = channel();
         let last_line = Arc::<Mutex<String>>::default();
-        if let (_, Some(out)) = process.take_pipes() {
+        if let (_, Some(stdout)) = process.take_pipes() {
             let last_line = Arc::clone(&last_line);
             let reader = thread::Builder::new().spawn(move || {
-                read_output(out, output, &last_line);
-                drop(open);
+                read_output(stdout, output, &last_line);
+                drop(output_open);
             });
             reader.map_err(StartError::Pipes)?;
         }
         Ok(Self { process, last_line, output_ends })
     }
 
-    /// The status on its last line, or else the one that its exit status implies.
+    /// The report of a client that has exited. A last line such as `unknown` takes precedence over the exit status.
     pub(crate) fn report(&mut self, status: ExitStatus) -> Report {
         _ = self.output_ends.recv_timeout(OUTPUT_TIMEOUT);
-        Report::named(&self.last_line.lock()).unwrap_or(if status.success() {
-            Report::Completed
-        } else {
-            Report::Failed
-        })
+        let implied_report = if status.success() { Report::Completed } else { Report::Failed };
+        Report::named(&self.last_line.lock()).unwrap_or(implied_report)
     }
 
-    /// The last line that it has written so far, safe to show.
+    /// The last line that the client has written so far, safe to show.
     pub(crate) fn last_line(&self) -> Text {
         Text::new(&self.last_line.lock())
     }
 
-    /// Asks the client to exit, kills it after the grace period or once `hurry` is set, and drains its output.
-    pub(crate) fn end(self, hurry: &AtomicBool) {
+    /// Asks the client to exit, kills it after the grace period or once `kill_now` is set, and drains its output.
+    pub(crate) fn end(self, kill_now: &AtomicBool) {
         let Self { mut process, output_ends, .. } = self;
         process.terminate();
-        process.wait_within(GRACE, hurry);
+        process.wait_within(GRACE_PERIOD, kill_now);
         drop(process);
         _ = output_ends.recv_timeout(OUTPUT_TIMEOUT);
     }
@@ -109,10 +107,10 @@ pub(super) fn start_error(status: i32) -> Option<String> {
     Some(format!("the client's command could not start: exit status {status} means that {meaning}"))
 }
 
-/// Adds the lab's host to the environment's `no_proxy` list.
+/// Adds the lab's host to the environment's `no_proxy` list, so that the client connects to the lab directly.
 fn no_proxy_hosts(url: &str) -> String {
     let host = url.trim_start_matches("http://").rsplit_once(':').map_or(url, |(host, _)| host);
-    let configured = PROXY_VARIABLES
+    let configured = NO_PROXY_VARIABLES
         .into_iter()
         .filter_map(|name| std::env::var(name).ok())
         .find(|configured| !configured.is_empty());
@@ -126,10 +124,10 @@ fn no_proxy_hosts(url: &str) -> String {
 }
 
 /// Forwards the output and keeps its last non-blank line.
-fn read_output(out: impl Read, output: Output, last_line: &Mutex<String>) {
-    let mut out = BufReader::new(out);
+fn read_output(stdout: impl Read, output: Output, last_line: &Mutex<String>) {
+    let mut stdout = BufReader::new(stdout);
     let mut line = Vec::new();
-    while out.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line).is_ok_and(|n| n > 0) {
+    while stdout.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line).is_ok_and(|n| n > 0) {
         if output == Output::Passed {
             _ = io::stderr().write_all(&line);
         }

@@ -13,7 +13,7 @@ use crate::lab::engine::{Engine, Setup};
 use crate::lab::proxy::mcp::stdio::{SHUTDOWN_TIMEOUT, ServerProcess, StdioProxy};
 use crate::lab::report::result::LabResult;
 use crate::lab::report::save::RecordFile;
-use crate::lab::server::{Serving, start};
+use crate::lab::server::{ServerThread, start_thread};
 use crate::lab::session;
 use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::pipes::Pipes;
@@ -24,12 +24,12 @@ pub struct StdioLab {
     pub engine: Engine,
     /// Why `--watch` is unavailable, if it is.
     pub unwatched: Option<String>,
-    /// Ends when the client disconnects or its session is dropped.
+    /// The thread that writes to the client. It ends when the client disconnects, or the lab drops the MCP session.
     writer: JoinHandle<()>,
     /// Disconnects when the proxied server has exited, or at once if there is none.
     server_exit: Receiver<()>,
     _socket: Option<Socket>,
-    _serving: Serving,
+    _server_thread: ServerThread,
 }
 
 impl StdioLab {
@@ -41,9 +41,12 @@ impl StdioLab {
     /// Like [`StdioLab::open`], with options.
     pub fn open_with(setup: Setup, server: Option<ServerProcess>, options: Options) -> io::Result<Self> {
         let engine = Engine::with_options(setup, options);
-        let opened = Socket::open();
-        let unwatched = opened.as_ref().err().map(ToString::to_string);
-        let (socket, listener) = opened.ok().unzip();
+
+        // The lab also works without the socket for `lab --watch`.
+        let watch_socket = Socket::open();
+        let unwatched = watch_socket.as_ref().err().map(ToString::to_string);
+        let (socket, listener) = watch_socket.ok().unzip();
+
         let (server_running, server_exit) = channel();
         let bytes_max = if server.is_some() { MESSAGE_BYTES_MAX } else { BODY_BYTES_MAX };
         let (client, writer) = Pipes::open(stdin(), stdout(), bytes_max)?;
@@ -56,13 +59,14 @@ impl StdioLab {
         } else {
             Box::pin(client.serve(engine.clone()))
         };
-        let serving = start(engine.clone(), move |engine| {
+
+        let server_thread = start_thread(engine.clone(), move |engine| {
             if let Some(listener) = listener {
                 tokio::spawn(watch::serve(listener, engine.clone()));
             }
             tokio::spawn(service);
         })?;
-        Ok(Self { engine, unwatched, writer, server_exit, _socket: socket, _serving: serving })
+        Ok(Self { engine, unwatched, writer, server_exit, _socket: socket, _server_thread: server_thread })
     }
 
     /// Serves until the client disconnects, the session is dropped, the time limit passes or a signal arrives.
@@ -86,6 +90,7 @@ impl StdioLab {
         let mut session = Session::without_client(self.engine.clone(), options.clone());
         session.save = record;
         let result = session::follow(&mut session, signals, on_poll, || self.writer.is_finished())?;
+
         // Lets watchers receive the last events.
         thread::sleep(watch::SEND_INTERVAL * 2);
         _ = self.server_exit.recv_timeout(SHUTDOWN_TIMEOUT * 2);

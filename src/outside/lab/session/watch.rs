@@ -21,7 +21,7 @@ use tokio::sync::Semaphore;
 
 use crate::lab::config::faults;
 use crate::lab::engine::Engine;
-use crate::lab::report::save::Follower;
+use crate::lab::report::save::{RecordFollower, RecordUpdate};
 
 /// How often new events are sent.
 pub(crate) const SEND_INTERVAL: Duration = Duration::from_millis(30);
@@ -85,16 +85,16 @@ impl Drop for Socket {
 /// The sockets of this user's labs, newest first.
 pub(crate) fn sockets() -> Result<Vec<PathBuf>, WatchError> {
     let folder = files::runtime_dir().map_err(WatchError::NoFolder)?;
-    let listed = fs::read_dir(&folder).map_err(|error| WatchError::Open(folder.clone(), error))?;
-    let mut all: Vec<_> = listed
+    let entries = fs::read_dir(&folder).map_err(|error| WatchError::Open(folder.clone(), error))?;
+    let mut oldest_first: Vec<_> = entries
         .filter_map(|entry| {
             let path = entry.ok()?.path();
             let modified = fs::symlink_metadata(&path).ok()?.modified().ok()?;
             (path.extension()? == EXTENSION).then_some((modified, path))
         })
         .collect();
-    all.sort();
-    Ok(all.into_iter().rev().map(|(_, path)| path).collect())
+    oldest_first.sort();
+    Ok(oldest_first.into_iter().rev().map(|(_, path)| path).collect())
 }
 
 /// Accepts watchers.
@@ -108,34 +108,33 @@ pub(crate) async fn serve(listener: Listener, engine: Engine) -> io::Result<()> 
         let Ok(slot) = Arc::clone(&slots).try_acquire_owned() else { continue };
         let engine = engine.clone();
         tokio::spawn(async move {
-            let (from, to) = tokio::io::split(stream);
+            let (reader, writer) = tokio::io::split(stream);
             // Reading detects a closed connection even while there is nothing to write.
             tokio::select! {
-                () = read_commands(from, engine.clone()) => {}
-                _ = stream_record(to, &engine) => {}
+                () = execute_commands(reader, engine.clone()) => {}
+                _ = stream_record(writer, &engine) => {}
             }
             drop(slot);
         });
     }
 }
 
-async fn stream_record(mut to: WriteHalf<ServerStream>, engine: &Engine) -> io::Result<()> {
-    let mut follower = Follower::default();
+async fn stream_record(mut writer: WriteHalf<ServerStream>, engine: &Engine) -> io::Result<()> {
+    let mut follower = RecordFollower::default();
     let mut sent_time = None;
     loop {
-        let (mut lines, _, now) = follower.catch_up(engine);
+        let RecordUpdate { mut lines, now, .. } = follower.catch_up(engine);
         if !lines.is_empty() || sent_time != Some(now) {
             sent_time = Some(now);
             _ = writeln!(lines, "{}", json!({ "now": now.as_ms() }));
-            to.write_all(lines.as_bytes()).await?;
+            writer.write_all(lines.as_bytes()).await?;
         }
         tokio::time::sleep(SEND_INTERVAL).await;
     }
 }
 
-/// Executes a watcher's commands.
-async fn read_commands(from: ReadHalf<ServerStream>, engine: Engine) {
-    let mut lines = BufReader::new(from.take(COMMAND_BYTES_MAX)).lines();
+async fn execute_commands(reader: ReadHalf<ServerStream>, engine: Engine) {
+    let mut lines = BufReader::new(reader.take(COMMAND_BYTES_MAX)).lines();
     while let Ok(Some(line)) = lines.next_line().await {
         let message: Value = serde_json::from_str(&line).unwrap_or_default();
         if message["fresh"] == true {

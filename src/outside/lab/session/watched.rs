@@ -21,13 +21,14 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub struct RemoteLab {
-    lab: BufReader<ClientStream>,
+    stream: BufReader<ClientStream>,
     /// The part of the current line that has arrived.
-    line: Vec<u8>,
-    reader: Reader,
-    runs: u32,
+    partial_line: Vec<u8>,
+    /// Builds the current run's trace from the lines of its record.
+    record_reader: Reader,
+    run_number: u32,
     now: Time,
-    ended: Option<String>,
+    end_reason: Option<String>,
 }
 
 impl RemoteLab {
@@ -38,9 +39,9 @@ impl RemoteLab {
 
     fn connect() -> Result<(Self, Trace), WatchError> {
         for path in watch::sockets()? {
-            match ipc::connect(&path).and_then(|lab| lab.set_nonblocking(true).map(|()| lab)) {
-                Ok(lab) => return Self::handshake(lab),
-                // The socket is stale.
+            match ipc::connect(&path).and_then(|stream| stream.set_nonblocking(true).map(|()| stream)) {
+                Ok(stream) => return Self::handshake(stream),
+                // The lab that opened this socket is gone.
                 Err(error) if matches!(error.kind(), ErrorKind::ConnectionRefused | ErrorKind::NotFound) => {
                     _ = std::fs::remove_file(&path);
                 }
@@ -51,17 +52,18 @@ impl RemoteLab {
     }
 
     /// Waits for the record's header.
-    fn handshake(lab: ClientStream) -> Result<(Self, Trace), WatchError> {
-        let lab = BufReader::new(lab);
-        let reader = Reader::default();
+    fn handshake(stream: ClientStream) -> Result<(Self, Trace), WatchError> {
+        let stream = BufReader::new(stream);
+        let record_reader = Reader::default();
         let began = Instant::now();
-        let mut watched = Self { lab, line: Vec::new(), reader, runs: 0, now: Time::ZERO, ended: None };
+        let mut watched =
+            Self { stream, partial_line: Vec::new(), record_reader, run_number: 0, now: Time::ZERO, end_reason: None };
         while began.elapsed() < CONNECT_TIMEOUT {
             watched.read_available();
-            if let Some(trace) = watched.reader.so_far().cloned() {
+            if let Some(trace) = watched.record_reader.so_far().cloned() {
                 return Ok((watched, trace));
             }
-            if let Some(problem) = watched.ended {
+            if let Some(problem) = watched.end_reason {
                 return Err(WatchError::Ended(problem));
             }
             thread::sleep(watch::SEND_INTERVAL);
@@ -71,18 +73,18 @@ impl RemoteLab {
 
     /// The reason why the stream ended, if it has.
     pub fn ended(&self) -> Option<&str> {
-        self.ended.as_deref()
+        self.end_reason.as_deref()
     }
 
     fn read_available(&mut self) {
-        while self.ended.is_none() {
-            match self.lab.read_until(b'\n', &mut self.line) {
+        while self.end_reason.is_none() {
+            match self.stream.read_until(b'\n', &mut self.partial_line) {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
-                Ok(_) if self.line.ends_with(b"\n") => {
-                    let line = std::mem::take(&mut self.line);
+                Ok(_) if self.partial_line.ends_with(b"\n") => {
+                    let line = std::mem::take(&mut self.partial_line);
                     self.handle_line(String::from_utf8_lossy(&line).trim_end());
                 }
-                _ => self.ended = Some("The lab has ended.".to_owned()),
+                _ => self.end_reason = Some("The lab has ended.".to_owned()),
             }
         }
     }
@@ -94,26 +96,26 @@ impl RemoteLab {
             return;
         }
         if line.starts_with(r#"{"run""#) {
-            self.reader = Reader::default();
+            self.record_reader = Reader::default();
             self.now = Time::ZERO;
-            self.runs += 1;
+            self.run_number += 1;
         }
-        if let Err(errors) = self.reader.line(line) {
-            self.ended = Some(format!("Cannot read the lab's events: {errors}"));
+        if let Err(errors) = self.record_reader.line(line) {
+            self.end_reason = Some(format!("Cannot read the lab's events: {errors}"));
         }
     }
 
     fn send(&mut self, command: &Value) {
         // The next read reports a closed connection.
-        _ = writeln!(self.lab.get_mut(), "{command}");
+        _ = writeln!(self.stream.get_mut(), "{command}");
     }
 }
 
 impl Feed for RemoteLab {
     fn catch_up(&mut self, trace: &mut Trace, run: &mut u32) -> Time {
         self.read_available();
-        if let Some(seen) = self.reader.so_far() {
-            sync_trace(trace, run, self.runs, seen);
+        if let Some(received) = self.record_reader.so_far() {
+            sync_trace(trace, run, self.run_number, received);
         }
         self.now
     }

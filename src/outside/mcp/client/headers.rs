@@ -8,23 +8,36 @@ use serde_json::Value;
 
 /// Adds `Mcp-Param-NAME` for each argument whose schema has `x-mcp-header`, at any depth of `properties`.
 pub(super) fn add_parameters(headers: &mut HeaderMap, schema: &Value, arguments: &Value) {
-    for (property, schema) in schema["properties"].as_object().into_iter().flatten() {
-        let name =
-            schema["x-mcp-header"].as_str().and_then(|name| format!("mcp-param-{name}").parse::<HeaderName>().ok());
-        match (&arguments[property], name) {
-            (nested @ Value::Object(_), _) => add_parameters(headers, schema, nested),
-            (Value::Null | Value::Array(_), _) | (_, None) => {}
-            (value, Some(name)) => _ = headers.try_insert(name, encode(&plain(value))),
+    let Some(properties) = schema["properties"].as_object() else { return };
+    for (property, property_schema) in properties {
+        let argument = &arguments[property];
+        match argument {
+            Value::Object(_) => add_parameters(headers, property_schema, argument),
+            Value::Null | Value::Array(_) => {}
+            Value::Bool(_) | Value::Number(_) | Value::String(_) => {
+                if let Some(name) = header_name(property_schema) {
+                    _ = headers.try_insert(name, encode(&plain(argument)));
+                }
+            }
         }
     }
 }
 
+/// For example, `{"x-mcp-header": "City"}` asks for the header `mcp-param-city`.
+fn header_name(property_schema: &Value) -> Option<HeaderName> {
+    let suffix = property_schema["x-mcp-header"].as_str()?;
+    format!("mcp-param-{suffix}").parse().ok()
+}
+
 /// Text that a header cannot carry unchanged is wrapped in Base64, and so is text that looks wrapped.
 pub(super) fn encode(text: &str) -> HeaderValue {
-    let is_plain = text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
-        && text.trim() == text
-        && !(text.starts_with("=?base64?") && text.ends_with("?="));
-    let value = if is_plain { text.to_owned() } else { format!("=?base64?{}?=", STANDARD.encode(text)) };
+    let is_header_safe = text.bytes().all(|byte| matches!(byte, b' '..=b'~')) && text.trim() == text;
+    let looks_wrapped = text.starts_with("=?base64?") && text.ends_with("?=");
+    let value = if is_header_safe && !looks_wrapped {
+        text.to_owned()
+    } else {
+        format!("=?base64?{}?=", STANDARD.encode(text))
+    };
     value.parse().expect("visible ASCII")
 }
 

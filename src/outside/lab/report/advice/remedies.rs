@@ -1,11 +1,91 @@
-//! The remedies that name an option of the test. If the user has already passed it, they say what to change instead.
+//! The sentences of a fix that depend on the lab's options.
+//!
+//! Each `*_hint` method returns the sentence that fits the run. If the user has already passed an option, the hint says
+//! what to change instead: `settle_hint` is "Pass --settle TIME." without that option, and "Raise --settle." with it. A
+//! hint that does not apply is empty or `None`, and is left out of the advice.
+//!
+//! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs.
+//! A hint never blames an option that the user did not pass. `options.states_match` means that the user passed
+//! `--match`, and `options.has_default_contract` that the user chose no contract.
+
+use retryscope_core::model::SimDuration;
 
 use super::context::{Context, Service};
-use crate::lab::engine::LossMode;
+use crate::lab::engine::{LossMode, Shortfall};
 use crate::lab::report::problem::Problem;
 
+/// Connecting the client to the service.
 impl Context<'_> {
-    pub(super) const fn select_write(&self) -> &'static str {
+    pub(super) const fn check_client_hint(&self) -> &'static str {
+        match self.service {
+            Service::Upstream if self.options.keep_host => "Check that the client works without the lab.",
+            Service::Upstream => {
+                "Check that the client works without the lab. If the service checks the Host header, pass --keep-host."
+            }
+            Service::PaymentMock | Service::AnyPath => {
+                "Check that the client works without the lab. If it cannot use the mock's responses, run a test \
+                 instance of the service, and pass its URL to --upstream."
+            }
+        }
+    }
+
+    pub(super) const fn reach_service_hint(&self) -> &'static str {
+        match self.service {
+            Service::PaymentMock => "For a vendor's SDK, pass --any-path. For your own service, pass --upstream.",
+            Service::Upstream if !self.options.keep_host => {
+                "If the client follows absolute URLs from the service, pass --keep-host."
+            }
+            Service::Upstream | Service::AnyPath => "",
+        }
+    }
+
+    /// The mock payment API also refuses requests that another API would take.
+    pub(super) fn replace_mock_hint(&self) -> &'static str {
+        if self.service == Service::PaymentMock && !self.is_mcp { self.reach_service_hint() } else { "" }
+    }
+
+    /// How to give an SDK a response that it accepts, under `--any-path`.
+    pub(super) fn response_body_hint(&self) -> &'static str {
+        let is_body_made_up = self.options.any_path.as_deref() == Some("");
+        if is_body_made_up {
+            "Save a response body that the SDK accepts in a file, and pass it: --any-path \"@response.json\". Every \
+             request gets that body, so include the fields of the login too. If the SDK needs more, run a test instance \
+             of the service, and use --upstream with its URL instead of --any-path."
+        } else {
+            "The mock sends your response body to every request, with status 200 and no header of the vendor's. If the \
+             SDK needs more, run a test instance of the service, and use --upstream with its URL instead of --any-path."
+        }
+    }
+
+    /// How to give an SDK an error that it can parse. The mock payment API has formats of its own.
+    pub(super) fn error_body_hint(&self, problem: Problem) -> Option<&'static str> {
+        if self.service == Service::PaymentMock || !self.may_not_understand_error(problem) {
+            return None;
+        }
+        Some(if self.options.error_body.is_some() {
+            "If the client failed to parse the error, compare your error body with one from the real service."
+        } else {
+            "If the client failed to parse the error, save an error body in the service's format, with {status} for its \
+             status code, and pass it: --error-body \"@error.json\"."
+        })
+    }
+}
+
+/// Aiming and timing the fault.
+impl Context<'_> {
+    /// For a run in which no request counted as a write.
+    pub(super) const fn no_write_matched_hint(&self) -> &'static str {
+        if matches!(self.service, Service::PaymentMock) {
+            ""
+        } else if self.options.has_default_match {
+            "If the write is not a POST, select it with --match."
+        } else {
+            "Check --match."
+        }
+    }
+
+    /// For a run in which another request, such as a login, may have been taken for the write.
+    pub(super) const fn narrow_match_hint(&self) -> &'static str {
         if self.options.states_match {
             "Narrow --match to the write, by its path or by text in its body."
         } else {
@@ -14,26 +94,28 @@ impl Context<'_> {
     }
 
     /// How to show the lab which request writes.
-    pub(super) const fn identify_write(&self) -> &'static str {
-        match (self.has_baseline, self.options.states_match) {
-            (true, _) => self.select_write(),
-            (false, true) => "Use --faults and include none, so that the lab learns which request writes.",
-            (false, false) => {
-                "Use --faults and include none, so that the lab learns which request writes. Or select the write with \
-                 --match."
-            }
+    pub(super) const fn identify_write_hint(&self) -> &'static str {
+        if self.has_fault_free_run {
+            self.narrow_match_hint()
+        } else if self.options.states_match {
+            "Use --faults and include none, so that the lab learns which request writes."
+        } else {
+            "Use --faults and include none, so that the lab learns which request writes. Or select the write with \
+             --match."
         }
     }
 
-    pub(super) const fn reach_other_tasks(&self) -> &'static str {
-        match (self.is_planned, self.options.states_match) {
-            (true, false) => "Exclude other requests with --match, or repeat the fault with --every.",
-            (true, true) => "Narrow --match to one task, or repeat the fault with --every.",
-            (false, _) => "Inject the fault more often: lower --every, or raise --probability.",
+    pub(super) const fn reach_other_tasks_hint(&self) -> &'static str {
+        if self.has_fault_schedule {
+            "Inject the fault more often: lower --every, or raise --probability."
+        } else if self.options.states_match {
+            "Narrow --match to one task, or repeat the fault with --every."
+        } else {
+            "Exclude other requests with --match, or repeat the fault with --every."
         }
     }
 
-    pub(super) const fn inject_sooner(&self) -> &'static str {
+    pub(super) const fn inject_sooner_hint(&self) -> &'static str {
         if self.options.states_match {
             "Lower --every or the scenario's call number, raise --probability, or check that --match fits the write."
         } else {
@@ -41,14 +123,35 @@ impl Context<'_> {
         }
     }
 
-    pub(super) const fn end_waiting(&self) -> &'static str {
-        match self.lost {
+    /// For a client that waited until an injected delay was over, and so never retried.
+    pub(super) fn lengthen_delay_hint(&self) -> String {
+        let Some(Shortfall::DelayOutlasted(delay)) = self.shortfall else { return String::new() };
+
+        // Suggest half the delay as a timeout, rounded down to whole seconds if it is that long.
+        let half_ms = delay.as_ms() / 2;
+        let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
+        let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
+
+        // Advise full-length delays only with `--at-most-once`, which lets a client give up. Without it, the full
+        // length of an outage would fail most clients.
+        if self.options.at_most_once && self.time_scale < 1.0 {
+            format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
+        } else {
+            format!("Raise --time-scale until the delay is longer than the client waits. Or {shorten}.")
+        }
+    }
+
+    pub(super) const fn timeout_hint(&self) -> &'static str {
+        match self.loss_mode {
             LossMode::Hold => "Give its requests a timeout, raise --for, or pass --lost reset.",
             LossMode::Reset | LossMode::Session | LossMode::Resume => "Give its requests a timeout, or raise --for.",
         }
     }
+}
 
-    pub(super) const fn name_tasks(&self) -> &'static str {
+/// Keys and task names.
+impl Context<'_> {
+    pub(super) const fn name_tasks_hint(&self) -> &'static str {
         if self.options.key.is_some() {
             "Change --key to a field that every request has, and that differs between tasks."
         } else {
@@ -56,8 +159,8 @@ impl Context<'_> {
         }
     }
 
-    /// For a request that was taken for a retry.
-    pub(super) const fn separate_tasks(&self) -> &'static str {
+    /// For a request that the lab took for a defective retry, but that may be a second task.
+    pub(super) const fn separate_tasks_hint(&self) -> &'static str {
         if self.options.key.is_some() {
             ""
         } else {
@@ -66,16 +169,20 @@ impl Context<'_> {
     }
 
     /// For an API that deduplicates by the name of a task, such as an order number.
-    pub(super) const fn honour_name(&self) -> &'static str {
-        let has_other_contract = !self.options.has_default_contract;
-        if matches!(self.service, Service::AnyPath) && !has_other_contract {
+    pub(super) const fn deduplicate_by_name_hint(&self) -> &'static str {
+        if matches!(self.service, Service::AnyPath) && self.options.has_default_contract {
             "If the real API does deduplicate by that field, pass --contract keyed."
         } else {
             ""
         }
     }
 
-    pub(super) const fn name_other_place(&self) -> &'static str {
+    pub(super) fn move_key_hint(&self) -> &str {
+        self.key_misplacement.as_deref().unwrap_or_default()
+    }
+
+    /// For a key that is not where `--key` says. The mock payment API and a vendor's contract decide that place.
+    pub(super) const fn other_key_place_hint(&self) -> &'static str {
         if self.options.key.is_some() && !self.has_vendor_contract && !matches!(self.service, Service::PaymentMock) {
             "If the API does read it there, change --key to the name of that place."
         } else {
@@ -83,29 +190,15 @@ impl Context<'_> {
         }
     }
 
-    pub(super) const fn state_effects(&self) -> &'static str {
-        if self.options.expect.is_some() {
-            "Let the client carry out one task per run, and lower --expect to match."
-        } else {
-            "Pass --expect N with that number."
-        }
-    }
-
-    pub(super) const fn correct_expectation(&self) -> &'static str {
-        if self.options.expect.is_some() {
-            "If the client intends that many effects, change --expect."
-        } else {
-            "If the client intends that many effects, pass their number to --expect."
-        }
-    }
-
-    /// For a client that may send its key under its vendor's own name. A vendor's contract leaves no such doubt.
-    pub(super) fn name_repeated_id(&self, problem: Problem) -> Option<String> {
+    /// For a retry that has no key, but repeats an ID such as `$insert_id`. That ID may be a key under a name that the
+    /// lab does not know. With a vendor's contract, the lab does know the name, so there is no hint.
+    pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
         let place = self.repeated_ids.first()?;
-        let lacks_key = matches!(problem, Problem::NoKey | Problem::OnlyName | Problem::NewName)
+        let lacks_key = matches!(problem, Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName)
             || (problem == Problem::KeylessApi && self.options.has_default_contract);
-        let is_named = self.options.key.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(place.name()));
-        if !lacks_key || is_named || self.has_vendor_contract {
+        let is_already_key_option =
+            self.options.key.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(place.name()));
+        if !lacks_key || is_already_key_option || self.has_vendor_contract {
             return None;
         }
 
@@ -120,10 +213,64 @@ impl Context<'_> {
                 format!("If the service should deduplicate by it, test that with `retryscope probe` and {key}")
             }
         };
-        Some(format!("The retry repeated an ID in {}. {remedy}.", place.describe(false)))
+        let is_mcp_argument = false;
+        Some(format!("The retry repeated an ID in {}. {remedy}.", place.describe(is_mcp_argument)))
+    }
+}
+
+/// Clients that give up and report unknown.
+impl Context<'_> {
+    pub(super) fn keyless_api_hint(&self) -> String {
+        let test =
+            self.missing_at_most_once_options().map(|options| format!(", and test with {options}")).unwrap_or_default();
+        format!("If the API has no keys, do not resend: report unknown{test}.")
     }
 
-    pub(super) const fn count_effects(&self) -> &'static str {
+    pub(super) fn at_most_once_hint(&self) -> String {
+        self.missing_at_most_once_options().map(|options| format!("Test that with {options}.")).unwrap_or_default()
+    }
+
+    /// How a client that uses keys passes with a report of unknown.
+    pub(super) fn accept_unknown_hint(&self) -> String {
+        // `--at-most-once` alone would make the mock of `--any-path` ignore the keys.
+        let turns_keys_off = self.service == Service::AnyPath && self.options.has_default_contract;
+        let contract = if turns_keys_off { " --contract keyed" } else { "" };
+        self.missing_at_most_once_options()
+            .map(|options| format!("To accept that report, pass {options}{contract}."))
+            .unwrap_or_default()
+    }
+
+    /// The options to add for a test with `--at-most-once`, which needs a count. `None` if the user has passed it.
+    const fn missing_at_most_once_options(&self) -> Option<&'static str> {
+        if self.options.at_most_once {
+            None
+        } else if self.is_counted {
+            Some("--at-most-once")
+        } else {
+            Some("--at-most-once and a count (--count, --count-command or --count-tool)")
+        }
+    }
+}
+
+/// Counting the effects.
+impl Context<'_> {
+    pub(super) const fn state_expectation_hint(&self) -> &'static str {
+        if self.options.expect.is_some() {
+            "Let the client carry out one task per run, and lower --expect to match."
+        } else {
+            "Pass --expect N with that number."
+        }
+    }
+
+    pub(super) const fn correct_expectation_hint(&self) -> &'static str {
+        if self.options.expect.is_some() {
+            "If the client intends that many effects, change --expect."
+        } else {
+            "If the client intends that many effects, pass their number to --expect."
+        }
+    }
+
+    pub(super) const fn count_effects_hint(&self) -> &'static str {
         if self.options.expect.is_some() {
             "Pass --count, --count-command or --count-tool."
         } else {
@@ -131,12 +278,16 @@ impl Context<'_> {
         }
     }
 
-    pub(super) const fn settle(&self) -> &'static str {
+    pub(super) fn check_count_hint(&self) -> &'static str {
+        if self.service == Service::Upstream && self.is_counted { "Check that the count covers every row." } else { "" }
+    }
+
+    pub(super) const fn settle_hint(&self) -> &'static str {
         if self.options.settle.is_some() { "Raise --settle." } else { "Pass --settle TIME." }
     }
 
     /// Only a real service with a count takes `--settle`.
-    pub(super) const fn wait_for_background_writes(&self) -> &'static str {
+    pub(super) const fn background_writes_hint(&self) -> &'static str {
         match (self.service, self.is_counted, self.options.settle) {
             (Service::Upstream, true, None) => "If the service writes in the background, pass --settle.",
             (Service::Upstream, true, Some(_)) => "If the service writes in the background, raise --settle.",
@@ -144,7 +295,7 @@ impl Context<'_> {
         }
     }
 
-    pub(super) const fn complete_count(&self) -> &'static str {
+    pub(super) const fn complete_count_hint(&self) -> &'static str {
         match (self.options.states_match, self.options.settle) {
             (false, None) => "Count all rows, exclude other requests with --match, or pass --settle TIME.",
             (false, Some(_)) => "Count all rows, exclude other requests with --match, or raise --settle.",
@@ -153,7 +304,7 @@ impl Context<'_> {
         }
     }
 
-    pub(super) const fn count_all_pages(&self) -> &'static str {
+    pub(super) const fn pagination_hint(&self) -> &'static str {
         if self.options.pointer.is_empty() {
             "If the list is paginated, select its total with --pointer, or count every row with a larger page size or a \
              filter."

@@ -8,23 +8,27 @@ use crate::lab::engine::{Judgement, RetryBody, RetryDefect};
 
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Basis {
+pub(super) struct RequestFacts {
+    /// Where the requests had their idempotency keys, such as "the Idempotency-Key header".
     key_places: Vec<String>,
+    /// Where a retry without a key repeated an ID, which may be a key under a name that the lab does not know.
     repeated_ids: Vec<String>,
+    /// `None` if no retry over HTTP was seen.
     #[serde(serialize_with = "serialize_retry_body")]
     retry_body: Option<RetryBody>,
 }
 
-impl Basis {
+impl RequestFacts {
     pub(super) fn of(judgement: &Judgement) -> Self {
+        let is_mcp_argument = false;
         Self {
             key_places: judgement.key_places.describe(judgement.is_mcp),
-            repeated_ids: judgement.repeated_ids.iter().map(|place| place.describe(false)).collect(),
+            repeated_ids: judgement.repeated_ids.iter().map(|place| place.describe(is_mcp_argument)).collect(),
             retry_body: judgement.retry_body.clone(),
         }
     }
 
-    /// The basis of several runs together.
+    /// Combines several runs: all of their places, and the most serious difference in any retry.
     pub(super) fn of_all<'a>(runs: impl Iterator<Item = &'a Self> + Clone) -> Self {
         let places: BTreeSet<String> = runs.clone().flat_map(|run| run.key_places.clone()).collect();
         let ids: BTreeSet<String> = runs.clone().flat_map(|run| run.repeated_ids.clone()).collect();
@@ -35,8 +39,8 @@ impl Basis {
         }
     }
 
-    /// What a retry has lost. It fails the run.
-    pub(super) const fn defect(&self) -> Option<&RetryDefect> {
+    /// The defect of a retry that was not a complete repeat, for example because its body was empty. It fails the run.
+    pub(super) const fn retry_defect(&self) -> Option<&RetryDefect> {
         let Some(RetryBody::Defective(defect)) = &self.retry_body else { return None };
         Some(defect)
     }
