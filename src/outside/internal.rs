@@ -33,7 +33,7 @@ pub fn summary_json(
 pub struct CheckOptions {
     /// Whether warnings are failures.
     pub strict: bool,
-    /// Whether the file has a `horizon`, even if that is the default.
+    /// Whether the file has a `horizon` (how long late messages can still arrive), even if that is the default.
     pub states_horizon: bool,
 }
 
@@ -91,7 +91,7 @@ pub mod files {
     pub use crate::files::{new_file, numbered, problem, reason};
 }
 
-/// The parts of an HTTP server that the room shares with the tools.
+/// The parts of an HTTP server that the workshop's server (`--room`) shares with tools such as the lab.
 pub mod http {
     pub use crate::http::listener::{HEAD_TIMEOUT, accept, defer_eof, listen};
     pub use crate::http::{BufferedResponse, json, read_body, set_header};

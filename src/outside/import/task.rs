@@ -23,10 +23,12 @@ pub(super) struct Task {
     pub file: usize,
     /// The trace id, conversation id or task name.
     pub trace: Option<Arc<str>>,
-    /// Tells the conversations of one session apart. `None` unless `trace` is a session id.
+    /// Tells apart the conversations of one session, such as an agent's and its subagent's. `None` unless `trace` is a
+    /// session id.
     pub conversation: Option<Fingerprint>,
     /// `POST /charges`, or the name of a tool.
     pub operation: Arc<str>,
+    /// Whether the operation reads or writes.
     pub access: Access,
     /// In sending order. Never empty.
     pub calls: Vec<Call>,
@@ -39,7 +41,7 @@ pub(super) struct Task {
     pub effect_source: Option<Source>,
     /// How many more effects it may have had.
     pub uncertain_effects: usize,
-    /// If false, the times only give the order.
+    /// Whether the times are real timestamps. Otherwise they only give the order.
     pub is_timed: bool,
     pub is_tool: bool,
     /// Whether the log shows its calls as HTTP requests, also if a tool sent them.
@@ -121,7 +123,8 @@ impl Task {
         }
     }
 
-    /// Whether the statuses of its calls come from the log. A tool has none, and is given the nearest one internally.
+    /// Whether the HTTP statuses of its calls are real. A tool's result has no status, so the import makes one up, such
+    /// as 200 for a success.
     pub(super) const fn has_logged_statuses(&self) -> bool {
         !self.is_tool || self.is_http
     }
@@ -148,12 +151,12 @@ impl Task {
         if self.access == Access::Idempotent {
             return true;
         }
-        let mut effective = self
+        let mut calls_with_possible_effect = self
             .calls
             .iter()
             .filter(|call| call.effects() > 0 || call.client_view().outcome != evidence::Outcome::Rejected);
-        let Some(key) = effective.next().and_then(|call| call.key.text()) else { return false };
-        effective.all(|call| call.key.text() == Some(key))
+        let Some(key) = calls_with_possible_effect.next().and_then(|call| call.key.text()) else { return false };
+        calls_with_possible_effect.all(|call| call.key.text() == Some(key))
     }
 
     /// The calls of each attempt. A transport-level retry belongs to the attempt before it.
@@ -168,12 +171,13 @@ impl Task {
     /// How long the client waited after a call, until its next lookup or the call at `next_sent_at`.
     pub(super) fn backoff_after(&self, call: &Call, next_sent_at: Option<u64>) -> Option<u64> {
         let end = call.ended_at()?;
-        let lookup = self.lookups.iter().map(|lookup| lookup.at).find(|at| *at >= end);
-        Some(lookup.into_iter().chain(next_sent_at).min()?.saturating_sub(end))
+        let next_lookup_at = self.lookups.iter().map(|lookup| lookup.at).find(|at| *at >= end);
+        let next_request_at = [next_lookup_at, next_sent_at].into_iter().flatten().min()?;
+        Some(next_request_at.saturating_sub(end))
     }
 }
 
-/// Splits items in sending order into tasks, and records on each call why it belongs there.
+/// Splits items, which each hold one call and are in sending order, into tasks. Notes on each call why it is there.
 ///
 /// `memberships` has one entry for each item, which names the first item of its task. For example, the entries 0, 1, 0
 /// put the first and the third item in one task, and the second in another.

@@ -1,8 +1,14 @@
-//! Agent transcripts. A reader turns one record into [`Entry`] values, and a [`Conversation`] turns those into tasks.
+//! Reads agent transcripts, which log a model's messages, its tool calls and their results.
 //!
-//! A *record* is one message or log line. A *conversation* is one agent's messages in one file, and a *session* may
-//! have several: a subagent has its own. A *run* is a step that Langfuse or `LangSmith` traced. The *harness* is the
-//! program that runs the model's tool calls.
+//! A *record* is one message or log line. The reader for its format (`codex`, `copilot`, `responses` or `messages`)
+//! turns it into [`Entry`] values, and a [`Conversation`] turns those into tasks. For example, the record
+//! `{"role": "tool", "tool_call_id": "a", "content": "OK"}` becomes an `Entry::Result`, which ends the call `a`.
+//!
+//! A *conversation* is one agent's messages in one file. A *session* may have several, because each subagent has its
+//! own. Here, a *run* is one step of an agent that Langfuse or `LangSmith` traced, and not a simulation.
+//!
+//! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_run`], and finally calls
+//! [`Transcripts::analyze`].
 
 mod codex;
 pub(super) mod content;
@@ -37,15 +43,15 @@ use super::options::TrackedOptions;
 use super::task::Task;
 use crate::evidence::Fingerprint;
 
-/// Vendors' random ids are longer, and counters such as `call_1` shorter.
+/// A call id of at least this length is taken to be random, and so unique. A counter such as `call_1` is shorter.
 const RANDOM_ID_BYTES_MIN: usize = 20;
 
 /// One step of a conversation.
 #[derive(Debug)]
 enum Entry {
     /// The user speaks, which starts a new turn.
-    User,
-    Assistant(String),
+    UserMessage,
+    AssistantMessage(String),
     Call(ToolCall),
     Result(ToolResult),
 }
@@ -55,18 +61,18 @@ struct ToolCall {
     id: String,
     name: String,
     input: Value,
-    record: CallRecord,
+    logged_as: LoggedAs,
 }
 
 /// The kind of record that logs a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum CallRecord {
+enum LoggedAs {
     /// The model's request.
     Request,
-    /// The model's request, which another record may have logged already.
-    Copy,
+    /// The model's request, in a format that logs a message again whenever it changes.
+    RepeatableRequest,
     /// The harness's report of a call that the model or one of its scripts made.
-    Event,
+    HarnessEvent,
 }
 
 #[derive(Debug, Default)]
@@ -82,7 +88,7 @@ struct ToolResult {
     is_for_latest_call: bool,
     /// How long the tool ran, in nanoseconds.
     duration: Option<u64>,
-    /// Whether its text is still in a wrapper, because it had too many.
+    /// Whether it has too many nested wrappers, such as `{"content": ...}`, to remove them all from `text`.
     is_too_deep: bool,
 }
 
@@ -90,14 +96,14 @@ impl ToolCall {
     /// What identifies the call in a copy of its session. `None` if another call could look the same.
     fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
         // A random id is unique by itself. A counter such as `call_1` also needs the id of its line.
-        let is_random = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.is_in_session;
+        let is_random = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
         let line = if is_random { None } else { Some(stamp.uuid?) };
         Some(Fingerprint::of((line, &self.id, &self.name, &self.input)))
     }
 }
 
 impl ToolResult {
-    fn output(&self) -> Output<'_> {
+    fn as_command_output(&self) -> Output<'_> {
         Output { text: &self.text, is_error: self.is_error, exit_code: self.exit_code, is_whole: true }
     }
 }
@@ -105,21 +111,21 @@ impl ToolResult {
 impl Entry {
     fn call(id: &Value, name: &Value, input: &Value) -> Self {
         Self::Call(ToolCall {
-            id: content::id(id),
-            name: content::id(name),
+            id: content::identifier(id),
+            name: content::identifier(name),
             input: input.clone(),
-            record: CallRecord::Request,
+            logged_as: LoggedAs::Request,
         })
     }
 
     fn result(id: &Value, output: &Value, is_error: bool) -> Self {
-        let result = ToolResult::new(id, output);
+        let result = ToolResult::from_output(id, output);
         Self::Result(ToolResult { is_error: is_error || result.is_error, ..result })
     }
 }
 
 /// The entries in one record.
-struct Parsed {
+struct ParsedRecord {
     /// `None` if the record fits several formats.
     format: Option<Format>,
     entries: Vec<Entry>,
@@ -130,10 +136,10 @@ struct Parsed {
 struct Stamp {
     line: usize,
     time: Option<u64>,
-    /// The line's own id, with its time.
+    /// A hash of the line's `uuid` field and its time.
     uuid: Option<Fingerprint>,
     /// Whether the log names a session. A benchmark's trajectories do not, and they reuse call ids.
-    is_in_session: bool,
+    has_session_id: bool,
     /// Whether the log has had no call since a summary of earlier messages.
     follows_summary: bool,
 }
@@ -142,28 +148,31 @@ struct Stamp {
 #[derive(Debug, Default)]
 pub(super) struct Transcripts {
     conversations: Vec<Conversation>,
-    positions: HashMap<Fingerprint, usize>,
+    /// The index in `conversations` for each agent of each session.
+    conversation_by_agent: HashMap<Fingerprint, usize>,
     /// Claude Code repeats earlier lines when it resumes a session.
     seen_lines: HashSet<Fingerprint>,
     /// The conversation of each line that has a `uuid`.
-    line_positions: HashMap<Fingerprint, usize>,
+    conversation_by_line: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
-    session: Option<String>,
+    declared_session_id: Option<String>,
+    /// Whether the log has had no call since a summary of earlier messages.
     follows_summary: bool,
     runs: Runs,
     unread: UnreadCalls,
+    /// Whether a reader has understood any record.
     pub is_recognised: bool,
 }
 
 impl Transcripts {
-    /// Reads a message or log line. Returns how much of it is kept.
+    /// Reads a message or log line. Returns the memory that it adds.
     pub(super) fn add_message(
         &mut self,
         record: Map<String, Value>,
         place: Place<'_>,
         options: &TrackedOptions,
     ) -> Usage {
-        /// The entries of one line in `seen_lines` and `line_positions`.
+        /// The memory that one line takes in `seen_lines` and `conversation_by_line`.
         const LINE_INDEX_BYTES: usize = 64;
 
         let record = messages::unwrap_progress(Value::Object(record));
@@ -173,10 +182,11 @@ impl Transcripts {
             .or_else(|| messages::parse(&record));
         self.unread.add(&record, parsed.as_ref());
         self.follows_summary |= orphans::is_summary(&record);
-        let Some(Parsed { format, entries }) = parsed else { return Usage::default() };
+
+        let Some(ParsedRecord { format, entries }) = parsed else { return Usage::default() };
         self.is_recognised = true;
         if let Some(session) = codex::session(&record).or_else(|| copilot::session(&record)) {
-            self.session = Some(session.to_owned());
+            self.declared_session_id = Some(session.to_owned());
         }
 
         let uuid = record["uuid"].as_str();
@@ -188,9 +198,9 @@ impl Transcripts {
         }
 
         let known_conversations = self.conversations.len();
-        let position = self.position(&record, place);
+        let position = self.find_or_add_conversation(&record, place);
         if let Some(uuid) = uuid {
-            self.line_positions.insert(Fingerprint::of(uuid), position);
+            self.conversation_by_line.insert(Fingerprint::of(uuid), position);
         }
 
         let time = time::any_timestamp(&record["timestamp"]);
@@ -198,7 +208,7 @@ impl Transcripts {
             line: place.line,
             time,
             uuid: uuid.map(|uuid| Fingerprint::of((uuid, time))),
-            is_in_session: self.session(&record).is_some(),
+            has_session_id: self.session_id(&record).is_some(),
             follows_summary: self.follows_summary,
         };
         if entries.iter().any(|entry| matches!(entry, Entry::Call(_))) {
@@ -219,18 +229,18 @@ impl Transcripts {
         }
     }
 
-    /// Takes an object with a member that no reader was given.
+    /// Counts the tool calls in a part of the file that no reader was given. `member` is `{key: value}`.
     pub(super) fn add_skipped(&mut self, member: &Value) {
         self.unread.add_skipped(member);
     }
 
-    fn session<'a>(&'a self, record: &'a Value) -> Option<&'a str> {
-        record["sessionId"].as_str().or(record["session_id"].as_str()).or(self.session.as_deref())
+    fn session_id<'a>(&'a self, record: &'a Value) -> Option<&'a str> {
+        record["sessionId"].as_str().or(record["session_id"].as_str()).or(self.declared_session_id.as_deref())
     }
 
-    /// The index of a record's conversation, which is added if it is new.
-    fn position(&mut self, record: &Value, place: Place<'_>) -> usize {
-        let session = self.session(record);
+    /// Returns the index of the record's conversation.
+    fn find_or_add_conversation(&mut self, record: &Value, place: Place<'_>) -> usize {
+        let session = self.session_id(record);
         // A *sidechain* is Claude Code's name for a subagent's messages.
         let is_sidechain = record["isSidechain"] == true;
         // A subagent has a conversation of its own.
@@ -241,37 +251,40 @@ impl Transcripts {
             &record["parent_tool_use_id"],
             is_sidechain,
         ));
-        if let Some(position) = self.positions.get(&key) {
+        if let Some(position) = self.conversation_by_agent.get(&key) {
             return *position;
         }
 
         // A resumed session gets a new id, but its first line continues the old one.
         let parent = if is_sidechain { None } else { record["parentUuid"].as_str() };
-        let resumed = parent.and_then(|parent| self.line_positions.get(&Fingerprint::of(parent)).copied());
+        let resumed = parent.and_then(|parent| self.conversation_by_line.get(&Fingerprint::of(parent)).copied());
         let position = resumed.unwrap_or(self.conversations.len());
         if resumed.is_none() {
             let conversation = Conversation::new(session.unwrap_or(place.container_path), place.container);
             self.conversations.push(conversation);
         }
-        self.positions.insert(key, position);
+        self.conversation_by_agent.insert(key, position);
         position
     }
 
     pub(super) fn has_calls(&self) -> bool {
-        self.runs.has_tools() || self.conversations.iter().any(|conversation| !conversation.identities.is_empty())
+        self.runs.has_tools() || self.conversations.iter().any(|conversation| !conversation.call_identities.is_empty())
     }
 
     /// How many tool calls have a shape that no reader understands.
     pub(super) fn unread_calls(&self) -> usize {
-        // A tracing tool's copies of the messages do not matter.
-        let in_messages = || self.unread.count().max(self.conversations.iter().map(|it| it.nameless_calls).sum());
         let in_runs = self.runs.untraced_calls();
-        if self.runs.has_tools() { in_runs } else { in_runs.max(in_messages()) }
+        // If tools were traced as runs, the messages only repeat those runs.
+        if self.runs.has_tools() {
+            return in_runs;
+        }
+        let nameless_calls = self.conversations.iter().map(|conversation| conversation.nameless_calls).sum();
+        in_runs.max(self.unread.count()).max(nameless_calls)
     }
 
     /// How many calls are known only by their results, in conversations that no other file can continue.
     pub(super) fn calls_with_only_results(&self) -> usize {
-        let standalone = self.conversations.iter().filter(|conversation| !conversation.is_in_session);
+        let standalone = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
         standalone.map(|conversation| conversation.unexplained_orphans().count()).sum()
     }
 
@@ -279,15 +292,19 @@ impl Transcripts {
     pub(super) fn results_without_call(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
         let mut lines = self.runs.results_without_call(options);
         for conversation in &self.conversations {
-            let repeats_runs = self.runs.has_tools() && !conversation.is_in_session;
+            // A tracing tool also records the messages, which repeat its tool runs.
+            let repeats_runs = self.runs.has_tools() && !conversation.has_session_id;
             if options.selects_trace(&conversation.id) && !repeats_runs {
                 let orphans = conversation.unexplained_orphans();
-                lines.extend(orphans.filter(|orphan| !calls.has_call(conversation, orphan)).map(|orphan| orphan.line));
+                lines.extend(
+                    orphans.filter(|orphan| !calls.has_call_elsewhere(conversation, orphan)).map(|orphan| orphan.line),
+                );
             }
         }
         lines
     }
 
+    /// How many shell commands without a recognised write ran again after a timeout.
     pub(super) fn rerun_commands(&self, options: &TrackedOptions) -> usize {
         let selected = self.conversations.iter().filter(|conversation| options.selects_trace(&conversation.id));
         selected.map(|conversation| conversation.rerun_commands).sum()
@@ -299,7 +316,7 @@ impl Transcripts {
         usage.unwrap_or_default()
     }
 
-    /// Names the conversation in a container, once the container's session id is known.
+    /// Sets the id of a conversation from the JSON object around it, such as `{"messages": [...], "session_id": "s1"}`.
     pub(super) fn name(&mut self, container: usize, session: &str) {
         if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container == container) {
             conversation.id = session.into();
@@ -319,7 +336,7 @@ impl Transcripts {
         let mut conversations = self.conversations;
         if self.runs.has_tools() {
             // A tracing tool also records the messages, which repeat its tool runs.
-            conversations.retain(|conversation| conversation.is_in_session);
+            conversations.retain(|conversation| conversation.has_session_id);
             conversations.extend(self.runs.into_conversations(options));
         }
 

@@ -30,7 +30,8 @@ impl MatchedValues {
         self.values().insert(value);
     }
 
-    /// Whether any of an option's patterns matches. Adds all that do.
+    /// Whether any of an option's patterns matches. Each pattern that does is remembered. `option` is a variant such as
+    /// `OptionValue::Match`.
     pub(super) fn any<P>(
         &self,
         option: fn(usize) -> OptionValue,
@@ -72,30 +73,31 @@ pub(super) fn warnings(options: &Options, matched: &MatchedValues, has_spans: bo
     let matched = matched.values();
     let selection = &options.selection;
     let mut warnings = Vec::new();
-    let mut check = |value, option: &str, text: &str| {
+    let mut warn_if_unmatched = |value, option: &str, text: &str| {
         if !matched.contains(&value) {
             warnings.push(format!("{option} \"{text}\" matches nothing."));
         }
     };
 
     for (index, pattern) in selection.calls.iter().enumerate() {
-        check(OptionValue::Match(index), "--match", &pattern.text());
+        warn_if_unmatched(OptionValue::Match(index), "--match", &pattern.text());
     }
-    // A set of spans without any effect has its own warning.
-    if !has_spans || matched.iter().any(|value| matches!(value, OptionValue::Effect(_))) {
+    // If there are spans and no pattern matches, their reader already warns "No span matches --effect".
+    let has_effect_warning = has_spans && !matched.iter().any(|value| matches!(value, OptionValue::Effect(_)));
+    if !has_effect_warning {
         for (index, pattern) in selection.effects.iter().enumerate() {
-            check(OptionValue::Effect(index), "--effect", &pattern.text());
+            warn_if_unmatched(OptionValue::Effect(index), "--effect", &pattern.text());
         }
     }
     for (index, pattern) in options.write_tools.iter().enumerate() {
-        check(OptionValue::WriteTool(index), "--write-tool", pattern);
+        warn_if_unmatched(OptionValue::WriteTool(index), "--write-tool", pattern);
     }
     // `--key-attribute none` turns keys off, so it is meant to match nothing.
     if let Some(name) = selection.key.as_deref().filter(|name| *name != "none") {
-        check(OptionValue::KeyAttribute, "--key-attribute", name);
+        warn_if_unmatched(OptionValue::KeyAttribute, "--key-attribute", name);
     }
     if let Some(name) = &options.task_field {
-        check(OptionValue::TaskField, "--task-field", name);
+        warn_if_unmatched(OptionValue::TaskField, "--task-field", name);
     }
     warnings
 }

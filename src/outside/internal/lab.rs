@@ -16,7 +16,7 @@ pub struct CommandOptions {
     pub at_most_once: bool,
     /// The body of injected errors (`--error-body`).
     pub error_body: Option<String>,
-    /// Whether the user gave `--match`. `None` in the library, whose messages neither blame nor advise that option.
+    /// Whether the user gave `--match`. `None` if the lab is used as a library, which has no command line.
     pub has_match: Option<bool>,
     pub contract: ContractChoice,
 }
@@ -92,7 +92,7 @@ pub mod fault_free {
     use crate::lab::engine::Engine;
     use crate::lab::summary::RunSummary;
 
-    /// Whether the run passes only if its client completes without a fault, which no run has shown.
+    /// Whether this run's verdict depends on the extra run, because no run so far shows that the client can complete.
     pub const fn needs_fault_free_run(run: &RunSummary) -> bool {
         run.needs_fault_free_run()
     }

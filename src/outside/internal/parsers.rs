@@ -56,6 +56,7 @@ pub struct EventStream {
     pub forwarded: Vec<u8>,
 }
 
+/// Parses a stream that arrives in pieces of `chunk_bytes`.
 pub fn parse_events(stream: &[u8], chunk_bytes: usize) -> EventStream {
     let mut parser = sse::Parser::default();
     let mut parsed = EventStream::default();

@@ -1,4 +1,7 @@
 //! The control API under `/retryscope/`, which gives each test of a suite its own ledger and fault.
+//!
+//! A test posts `{"fault": "lost-ack"}` to `reset`, runs the code under test, and then gets `result`. It can also post
+//! to `fault`, which injects a fault without clearing the ledger.
 
 mod access;
 mod suite;
@@ -24,7 +27,7 @@ use crate::http::{BODY_BYTES_MAX, Reply, into_reply, read_body};
 const EFFECTS_MAX: u32 = 1_000_000;
 const _: () = assert!(EFFECTS_MAX as usize == CALLS_MAX);
 const PREFIX: &str = "/retryscope/";
-const ROUTES: &str = "the routes are POST /retryscope/reset, POST /retryscope/fault and GET /retryscope/result";
+const ROUTES_HINT: &str = "the routes are POST /retryscope/reset, POST /retryscope/fault and GET /retryscope/result";
 
 #[derive(Clone, Copy)]
 enum Route {
@@ -57,11 +60,11 @@ enum Command {
         expect: Option<NonZeroU32>,
     },
     /// Injects the fault into the next write request.
-    Arm(Fault),
+    InjectFault(Fault),
     Result,
 }
 
-/// `F` is a [`Fault`], or its name: the lab has names that scenario files do not.
+/// `F` is a [`Fault`], or a `String` with its name. Either field may be omitted, but `present` refuses a null.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound = "F: Deserialize<'de>")]
 struct ResetBody<F> {
@@ -94,7 +97,8 @@ impl ControlError {
     }
 }
 
-/// Whether a path belongs to the control API. The report route belongs to the client under test.
+/// Whether a path belongs to the control API. `/retryscope/report` does not: the client under test reports its
+/// own status there.
 pub(super) fn handles(path: &str) -> bool {
     path.strip_prefix(PREFIX).is_some_and(|route| route != "report")
 }
@@ -115,10 +119,11 @@ pub(super) async fn respond(request: Request<Incoming>, peer: IpAddr, engine: &E
 async fn execute(request: Request<Incoming>, peer: IpAddr, engine: Engine) -> Result<Value, ControlError> {
     access::check(peer, request.headers()).map_err(|reason| ControlError::new(StatusCode::FORBIDDEN, reason))?;
     let command = parse(request).await?;
+
     // Commands wait for in-flight requests, which this thread has to keep serving.
     let run = move || match command {
         Command::Reset { fault, expect } => Ok(suite::reset(&engine, fault, expect)),
-        Command::Arm(fault) => suite::arm(&engine, fault),
+        Command::InjectFault(fault) => suite::inject_fault(&engine, fault),
         Command::Result => Ok(suite::result(&engine)),
     };
     let cancelled = |_| ControlError::new(StatusCode::SERVICE_UNAVAILABLE, "the lab is shutting down");
@@ -128,10 +133,11 @@ async fn execute(request: Request<Incoming>, peer: IpAddr, engine: Engine) -> Re
 async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
     let (head, body) = request.into_parts();
     let body = read_body(body, BODY_BYTES_MAX).await.map_err(|error| ControlError::new(error.status, error.message))?;
-    let route = Route::of(head.uri.path()).ok_or_else(|| ControlError::new(StatusCode::NOT_FOUND, ROUTES))?;
+    let route = Route::of(head.uri.path()).ok_or_else(|| ControlError::new(StatusCode::NOT_FOUND, ROUTES_HINT))?;
     if head.method != route.method() {
-        return Err(ControlError::new(StatusCode::METHOD_NOT_ALLOWED, ROUTES));
+        return Err(ControlError::new(StatusCode::METHOD_NOT_ALLOWED, ROUTES_HINT));
     }
+
     // Ignoring `?fault=lost-ack` would let a test pass without its fault.
     if let Some(name) = head.uri.query().and_then(|query| query.split(['=', '&']).next()) {
         return Err(ControlError::invalid(
@@ -142,19 +148,23 @@ async fn parse(request: Request<Incoming>) -> Result<Command, ControlError> {
     if matches!(route, Route::Result) {
         return Ok(Command::Result);
     }
+
+    // `Fault` cannot deserialise the names that only the lab has, such as `gateway-502`. So look the name up first. If
+    // it is known, parse the body with a string in place of the fault.
     match parse_body::<Value>(&body)?["fault"].as_str().and_then(faults::named) {
         Some(named) => parse_command(route, &body, |_: String| named),
         None => parse_command(route, &body, |fault: Fault| fault),
     }
 }
 
+/// Parses the body of `fault` or `reset`, whose field `fault` has the type `F`.
 fn parse_command<F: DeserializeOwned>(
     route: Route,
     body: &[u8],
     into_fault: impl FnOnce(F) -> Fault,
 ) -> Result<Command, ControlError> {
     if matches!(route, Route::Fault) {
-        return Ok(Command::Arm(into_fault(parse_body::<FaultBody<F>>(body)?.fault)));
+        return Ok(Command::InjectFault(into_fault(parse_body::<FaultBody<F>>(body)?.fault)));
     }
     let ResetBody { fault, expect } = parse_body(body)?;
     Ok(Command::Reset { fault: fault.map(into_fault), expect: expect.and_then(|count| NonZeroU32::new(count.get())) })

@@ -1,4 +1,4 @@
-//! Released names of the lab's API.
+//! Names from earlier releases of the lab's API, which are kept so that existing code compiles.
 //!
 //! rustc ignores `#[deprecated]` on a re-export, so old names are aliases and wrappers. Enums stay re-exports, because
 //! `use` cannot import variants through an alias.
@@ -130,7 +130,10 @@ impl LabResult {
 
 impl Upstream {
     pub fn names_key(&self, name: &str) -> bool {
-        self.key.as_ref().map_or_else(|| fields::is_key(name), |own| own.eq_ignore_ascii_case(name))
+        match &self.key {
+            Some(key_name) => key_name.eq_ignore_ascii_case(name),
+            None => fields::is_key(name),
+        }
     }
 }
 

@@ -1,4 +1,7 @@
 //! One call of a task: how it ended for the client, and each of its deliveries at the service.
+//!
+//! A *call* is one request, and a *delivery* is one arrival of it. A lost request has no delivery, and a redelivered
+//! one has two. A log may show the client's side, the service's side or both. Times are nanoseconds.
 
 use std::sync::Arc;
 
@@ -15,11 +18,11 @@ use crate::import::write_kind::WriteKind;
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(in crate::import) struct Call {
-    /// The arrival time if the client's side was not logged.
+    /// When the client sent the call, or when it arrived if the client's side was not logged.
     pub sent_at: u64,
     /// Whether the log has the client's side of the call, and not only the service's.
     pub has_client: bool,
-    /// How it ended for the client.
+    /// How the call ended for the client. `None` if the log does not say.
     pub end: Option<End>,
     /// A response that arrived after the client had timed out.
     pub late_response: Option<End>,
@@ -32,13 +35,14 @@ pub(in crate::import) struct Call {
     pub response: Option<Box<evidence::Response>>,
     /// The start of the result or error message.
     pub result: Option<Box<str>>,
-    /// The line of its record, or 0.
+    /// The call's line in the log, or 0 if that is unknown.
     pub line: usize,
-    /// Whether the summary counts its record elsewhere: in another file, or for another write in the same command line.
+    /// Whether the import's totals already include this call: from a copy in another file, or from another write in the
+    /// same command line.
     pub is_counted_elsewhere: bool,
     /// Why it belongs to the task. `None` for the first call.
     pub link: Option<Link>,
-    /// Calls with the same part certainly belong together. A task has several parts if a link is uncertain.
+    /// Calls with the same number here are certainly one task. A call that is only a possible retry starts a new part.
     pub part: usize,
     /// Whether the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
@@ -74,7 +78,8 @@ impl Outcome {
     pub(in crate::import) const SUCCESS: Self = Self::Status(200);
     pub(in crate::import) const REJECTED: Self = Self::Status(400);
 
-    /// The status of the response, or the nearest one. A run can only show a response by its status.
+    /// The HTTP status, or `None` if there was no response. An error message gets the nearest status, because a
+    /// replayed run can show a response only by its status.
     pub(in crate::import) const fn status(self) -> Option<u16> {
         match self {
             Self::Status(status) => Some(status),
@@ -145,18 +150,20 @@ pub(in crate::import) struct Delivery {
     pub effects: Vec<u64>,
     /// How many more effects it may have had.
     pub uncertain_effects: usize,
-    /// Where its effects come from. `None` if only the response shows what happened.
+    /// Whether its effects were observed or inferred. `None` if only the response shows what happened.
     pub source: Option<Source>,
-    /// The strongest kind of database write, and the number of writes of that kind.
+    /// Of its database writes, the kind that is most likely to have a second effect if repeated, such as an insert.
     pub write_kind: Option<WriteKind>,
+    /// The number of database writes of that kind.
     pub writes: usize,
     pub has_reads: bool,
-    /// The consumer of a message. Each of several consumers may process it once.
+    /// The consumer, if this is a message from a queue. Each of several consumers may process the message once.
     pub consumer: Option<Fingerprint>,
     /// Whether the effects are spans that `--effect` names.
     pub has_own_effects: bool,
+    /// Whether the service recognised a repeat, and returned its first response.
     pub is_replay: bool,
-    /// Whether a service further down deduplicated a call that was made for it.
+    /// Whether the service called another service, which recognised that call as a repeat.
     pub is_replayed_downstream: bool,
     /// Whether it is only known from the response that the client logged.
     pub is_from_response: bool,
@@ -220,15 +227,21 @@ impl Call {
 
     /// Whether its client cannot know if it took effect.
     pub(in crate::import) fn is_ambiguous(&self) -> bool {
-        self.outcome().map_or(self.has_client, Outcome::is_ambiguous)
+        match self.outcome() {
+            Some(outcome) => outcome.is_ambiguous(),
+            // The client got no result, unless the log simply lacks the client's side.
+            None => self.has_client,
+        }
     }
 
-    /// The facts by which calls are grouped into tasks. `route` identifies what was called. It also fills in for the
-    /// client, the scope (a trace or conversation) and the turn, so that those separate no calls unless they are
-    /// replaced.
+    /// The facts by which calls are grouped into tasks. `route` is a hash of the method and path, or of the tool.
+    ///
+    /// A `Call` does not know its `client`, `scope` or `turn`. They are set to `route` as a placeholder, so that they
+    /// are equal for all calls of that route. A caller that knows the real values replaces them.
     pub(in crate::import) fn logged(&self, route: Fingerprint) -> LoggedCall<'_> {
         let last_delivery = self.deliveries.last();
         let (ended_at, succeeded) = match (self.end, last_delivery) {
+            // Only the service's side was logged.
             (None, Some(delivery)) if !self.has_client => {
                 // A form post that succeeds is usually answered with a redirect.
                 (delivery.responded_at, matches!(delivery.status, Some(200..=303)))

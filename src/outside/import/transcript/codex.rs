@@ -1,27 +1,34 @@
-//! Codex: the rollout files of a session, and the event stream of `codex exec --json`.
+//! Reads Codex's two logs: the *rollout* file in which it saves a session, and the stream of `codex exec --json`.
+//!
+//! In a rollout, a `response_item` line has what the model sent or received, and an `event_msg` line has what Codex
+//! did. The stream has only events. In both, an *item* is one step, such as a command or a call of an MCP tool:
+//!
+//! ```text
+//! {"type": "item.completed", "item": {"id": "item_1", "type": "command_execution", "command": "ls", "exit_code": 0}}
+//! ```
 
 use serde_json::{Value, json};
 
-use super::{CallRecord, Entry, Parsed, ToolCall, ToolResult, content, messages, responses};
+use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult, content, messages, responses};
 use crate::import::format::Format;
 use crate::import::input::time::SECOND_NS;
 
-pub(super) fn parse(line: &Value) -> Option<Parsed> {
+pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
     let payload = &line["payload"];
     let entries = match line["type"].as_str()? {
-        "response_item" if is_injected_prompt(payload) => vec![Entry::User],
+        "response_item" if is_injected_prompt(payload) => vec![Entry::UserMessage],
         "response_item" => {
             let parsed = responses::parse(payload).or_else(|| messages::parse(payload));
             parsed.map(|parsed| parsed.entries).unwrap_or_default()
         }
-        "event_msg" => event(payload),
+        "event_msg" => event_entries(payload),
         "item.started" => started_item(&line["item"]),
         "item.completed" => completed_item(&line["item"]),
-        "turn.started" => vec![Entry::User],
+        "turn.started" => vec![Entry::UserMessage],
         "session_meta" | "turn_context" | "thread.started" => Vec::new(),
         _ => return None,
     };
-    Some(Parsed { format: Some(Format::Codex), entries })
+    Some(ParsedRecord { format: Some(Format::Codex), entries })
 }
 
 /// The session id, on a line that starts a session.
@@ -41,21 +48,24 @@ fn is_injected_prompt(item: &Value) -> bool {
         && item["namespace"].is_string()
 }
 
-fn event(event: &Value) -> Vec<Entry> {
+fn event_entries(event: &Value) -> Vec<Entry> {
     let id = &event["call_id"];
     match event["type"].as_str() {
         Some("item_started") => started_item(&event["item"]),
         Some("item_completed") => completed_item(&event["item"]),
-        Some("view_image_tool_call") => vec![call(id, "view_image", &Value::Null)],
+        Some("view_image_tool_call") => vec![call_entry(id, "view_image", &Value::Null)],
         Some("mcp_tool_call_end") => {
             let result = match event["result"].get("Err") {
-                Some(error) => ToolResult { is_error: true, ..ToolResult::new(id, error) },
-                None => ToolResult::new(id, &event["result"]["Ok"]),
+                Some(error) => ToolResult { is_error: true, ..ToolResult::from_output(id, error) },
+                None => ToolResult::from_output(id, &event["result"]["Ok"]),
             };
-            vec![mcp_call(id, &event["invocation"]), Entry::Result(ToolResult { duration: duration(event), ..result })]
+            vec![
+                mcp_call(id, &event["invocation"]),
+                Entry::Result(ToolResult { duration: duration_ns(event), ..result }),
+            ]
         }
         Some("exec_command_end") if !is_poll(event) => {
-            vec![call(id, "exec_command", &json!({ "command": event["command"] })), result(id, event)]
+            vec![call_entry(id, "exec_command", &json!({ "command": event["command"] })), result_entry(id, event)]
         }
         _ => Vec::new(),
     }
@@ -67,24 +77,27 @@ fn started_item(item: &Value) -> Vec<Entry> {
 
 fn completed_item(item: &Value) -> Vec<Entry> {
     if item["type"] == "agent_message" {
-        return vec![Entry::Assistant(content::message_text(item))];
+        return vec![Entry::AssistantMessage(content::message_text(item))];
     }
-    item_call(item).map_or_else(Vec::new, |call| vec![call, result(&item["id"], item)])
+    let Some(call) = item_call(item) else { return Vec::new() };
+    vec![call, result_entry(&item["id"], item)]
 }
 
+/// The tool call in an item, if it has one.
+///
 /// A rollout names its items in camel case (`TurnItem` in Codex's protocol), and the event stream in snake case.
 fn item_call(item: &Value) -> Option<Entry> {
     let id = &item["id"];
     Some(match item["type"].as_str()? {
-        "command_execution" => call(id, "shell", &json!({ "command": item["command"] })),
+        "command_execution" => call_entry(id, "shell", &json!({ "command": item["command"] })),
         "CommandExecution" if is_poll(item) => return None,
-        "CommandExecution" => call(id, "exec_command", &json!({ "command": item["command"] })),
+        "CommandExecution" => call_entry(id, "exec_command", &json!({ "command": item["command"] })),
         "McpToolCall" | "mcp_tool_call" => mcp_call(id, item),
-        "DynamicToolCall" => call(id, &content::id(&item["tool"]), &item["arguments"]),
-        "CollabAgentToolCall" | "collab_tool_call" => call(id, "agent", &Value::Null),
-        "FileChange" => call(id, "apply_patch", &Value::Null),
-        // A call without a name is reported as not read.
-        _ if item.get("arguments").is_some() || item.get("command").is_some() => call(id, "", &Value::Null),
+        "DynamicToolCall" => call_entry(id, &content::identifier(&item["tool"]), &item["arguments"]),
+        "CollabAgentToolCall" | "collab_tool_call" => call_entry(id, "agent", &Value::Null),
+        "FileChange" => call_entry(id, "apply_patch", &Value::Null),
+        // An unknown type that looks like a call gets an empty name, so that the import counts it as unread.
+        _ if item.get("arguments").is_some() || item.get("command").is_some() => call_entry(id, "", &Value::Null),
         _ => return None,
     })
 }
@@ -94,42 +107,45 @@ fn is_poll(command: &Value) -> bool {
     command["source"] == "unified_exec_interaction"
 }
 
-fn call(id: &Value, name: &str, input: &Value) -> Entry {
+fn call_entry(id: &Value, name: &str, input: &Value) -> Entry {
     Entry::Call(ToolCall {
-        id: content::id(id),
+        id: content::identifier(id),
         name: name.to_owned(),
         input: input.clone(),
-        record: CallRecord::Event,
+        logged_as: LoggedAs::HarnessEvent,
     })
 }
 
 fn mcp_call(id: &Value, invocation: &Value) -> Entry {
-    let name = format!("mcp__{}__{}", content::id(&invocation["server"]), content::id(&invocation["tool"]));
-    call(id, &name, &invocation["arguments"])
+    let name =
+        format!("mcp__{}__{}", content::identifier(&invocation["server"]), content::identifier(&invocation["tool"]));
+    call_entry(id, &name, &invocation["arguments"])
 }
 
-fn result(id: &Value, item: &Value) -> Entry {
+fn result_entry(id: &Value, item: &Value) -> Entry {
     let result = if item["command"].is_null() {
         let outputs = [&item["error"], &item["result"], &item["content_items"]];
-        ToolResult::new(id, outputs.into_iter().find(|output| !output.is_null()).unwrap_or(&Value::Null))
+        ToolResult::from_output(id, outputs.into_iter().find(|output| !output.is_null()).unwrap_or(&Value::Null))
     } else {
-        ToolResult::new(id, &json!({ "output": printed(item), "metadata": { "exit_code": item["exit_code"] } }))
+        ToolResult::from_output(
+            id,
+            &json!({ "output": command_output(item), "metadata": { "exit_code": item["exit_code"] } }),
+        )
     };
 
     let was_denied_by_user = item["status"] == "declined";
     let is_error = result.is_error || was_denied_by_user || item["status"] == "failed" || item["success"] == false;
-    Entry::Result(ToolResult { is_error, was_denied_by_user, duration: duration(item), ..result })
+    Entry::Result(ToolResult { is_error, was_denied_by_user, duration: duration_ns(item), ..result })
 }
 
-fn printed(command: &Value) -> String {
+fn command_output(command: &Value) -> String {
     match command["aggregated_output"].as_str() {
         Some(output) => output.to_owned(),
         None => ["stdout", "stderr"].map(|stream| command[stream].as_str().unwrap_or_default()).join("\n"),
     }
 }
 
-/// In nanoseconds.
-fn duration(event: &Value) -> Option<u64> {
+fn duration_ns(event: &Value) -> Option<u64> {
     let duration = &event["duration"];
     duration["secs"].as_u64()?.checked_mul(SECOND_NS)?.checked_add(duration["nanos"].as_u64()?)
 }

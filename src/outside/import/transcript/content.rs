@@ -13,7 +13,7 @@ use crate::import::limit::RESULT_DEPTH_MAX;
 use crate::import::{failure, shell};
 
 /// An id or name. Empty if absent.
-pub(super) fn id(value: &Value) -> String {
+pub(super) fn identifier(value: &Value) -> String {
     if value.is_null() { String::new() } else { plain(value) }
 }
 
@@ -34,26 +34,29 @@ pub(super) fn message_text(content: &Value) -> String {
 
 /// A tool's result without its envelope.
 pub(in crate::import) struct Unwrapped {
-    /// If the envelope flags an error, the text starts with one.
+    /// If the envelope flags an error, the text starts with `Error: `.
     pub text: String,
-    /// Whether it is still in a wrapper, because it had too many.
+    /// Whether `text` still has wrappers, because there were more than `RESULT_DEPTH_MAX`.
     pub is_too_deep: bool,
 }
 
 pub(in crate::import) fn unwrapped_result(output: &Value) -> Unwrapped {
-    let ToolResult { text, is_error, is_too_deep, .. } = ToolResult::new(&Value::Null, output);
+    let ToolResult { text, is_error, is_too_deep, .. } = ToolResult::from_output(&Value::Null, output);
     Unwrapped { text: if is_error { format!("Error: {text}") } else { text }, is_too_deep }
 }
 
 impl ToolResult {
     /// Unwraps an MCP result, a `LangChain` tool message, or the JSON in which Codex reports a command.
-    pub(super) fn new(call_id: &Value, output: &Value) -> Self {
+    pub(super) fn from_output(call_id: &Value, output: &Value) -> Self {
         /// The exit code of `timeout(1)`, which Codex uses too.
         const TIMED_OUT: i64 = 124;
-        let mut result = Self { id: id(call_id), ..Self::default() };
-        let output = result.unwrap(output, RESULT_DEPTH_MAX);
-        let in_field = || ["exit_code", "exitCode", "returncode"].iter().find_map(|name| output[name].as_i64());
-        let exit_code = result.exit_code.or_else(in_field).or_else(|| exit_code_in(&result.text));
+        let mut result = Self { id: identifier(call_id), ..Self::default() };
+        let innermost = result.remove_wrappers(output, RESULT_DEPTH_MAX);
+
+        let exit_code = result
+            .exit_code
+            .or_else(|| ["exit_code", "exitCode", "returncode"].iter().find_map(|name| innermost[name].as_i64()))
+            .or_else(|| exit_code_in(&result.text));
         result.exit_code = exit_code;
         result.is_error |= exit_code.is_some_and(|code| code != 0);
         if exit_code == Some(TIMED_OUT) && !result.text.contains("timed out") {
@@ -62,20 +65,19 @@ impl ToolResult {
         result
     }
 
-    /// Takes the text and what its wrappers say about it. Any wrapper may be JSON in a string. Returns the innermost
-    /// value.
-    fn unwrap(&mut self, output: &Value, wrappers_left: usize) -> Value {
+    /// Sets `text` from the innermost value, and returns that value. Also reads each wrapper's metadata.
+    fn remove_wrappers(&mut self, output: &Value, wrappers_left: usize) -> Value {
+        // A wrapper may itself be in a string, as JSON or as Python prints it.
         let json = output.as_str().filter(|text| text.starts_with(['{', '[']));
-        let parsed = json.and_then(json_size::parse).or_else(|| printed_result(output.as_str()?));
+        let parsed = json.and_then(json_size::parse).or_else(|| parse_python_repr(output.as_str()?));
         let value = parsed.as_ref().unwrap_or(output);
 
-        let inner = payload(value);
-        self.is_too_deep = inner.is_some() && wrappers_left == 0;
-        if let Some(inner) = inner
-            && !self.is_too_deep
-        {
-            self.read_wrapper(value);
-            return self.unwrap(inner, wrappers_left - 1);
+        if let Some(inner) = wrapper_content(value) {
+            if wrappers_left > 0 {
+                self.read_wrapper(value);
+                return self.remove_wrappers(inner, wrappers_left - 1);
+            }
+            self.is_too_deep = true;
         }
 
         let is_block = |block: &Value| block["type"].is_string() || block["text"].is_string();
@@ -105,8 +107,8 @@ impl ToolResult {
 }
 
 /// An MCP result as Python prints it: `meta=None content=[TextContent(type='text', text='...')] isError=True`.
-fn printed_result(text: &str) -> Option<Value> {
-    /// Further in, a block is only quoted.
+fn parse_python_repr(text: &str) -> Option<Value> {
+    /// The block must start within this many bytes. A later one is only a quotation inside some other text.
     const START_BYTES: usize = 60;
     let start = text.get(..START_BYTES).unwrap_or(text);
     let marker =
@@ -116,14 +118,14 @@ fn printed_result(text: &str) -> Option<Value> {
 }
 
 /// The content of a value that is only a wrapper: an envelope, a content block, or a list of one block.
-fn payload(output: &Value) -> Option<&Value> {
+fn wrapper_content(output: &Value) -> Option<&Value> {
     if let Some([block]) = output.as_array().map(Vec::as_slice) {
         return if block["json"].is_object() { Some(&block["json"]) } else { block_text(block) };
     }
     match block_text(output) {
-        // A record that happens to have a type and a text also has an id.
+        // With an id, as in `{"id": 7, "type": "text", "text": "Hi"}`, the object is the tool's own data.
         Some(text) if output.get("id").is_none() => Some(text),
-        _ => envelope_payload(output),
+        _ => envelope_content(output),
     }
 }
 
@@ -132,19 +134,24 @@ fn block_text(block: &Value) -> Option<&Value> {
     block.get("text").filter(|text| is_text && text.is_string())
 }
 
-fn envelope_payload(output: &Value) -> Option<&Value> {
+fn envelope_content(output: &Value) -> Option<&Value> {
     let members = output.as_object()?;
-    // The blocks of an MCP result may be empty, or only a summary.
-    if let Some(structured) = members.get("structuredContent").filter(|structured| structured.is_object())
-        && (output["content"][0].is_null() || failure::of_tool_result(&structured.to_string(), false).is_ambiguous())
-    {
-        return Some(structured);
+
+    // An MCP result has blocks, and may also have `structuredContent`. The blocks are preferred, but they may be
+    // missing, or be a summary that omits an ambiguous outcome such as a timeout.
+    if let Some(structured) = members.get("structuredContent").filter(|structured| structured.is_object()) {
+        let has_no_blocks = output["content"][0].is_null();
+        if has_no_blocks || failure::of_tool_result(&structured.to_string(), false).is_ambiguous() {
+            return Some(structured);
+        }
     }
-    let is_envelope = members.len() == 1
-        || output["metadata"].get("exit_code").is_some()
-        || output["content"].is_array()
-        || ["isError", "tool_call_id"].iter().any(|name| members.contains_key(*name))
-        || (members.len() == 2 && members.contains_key("success"));
+
+    // A tool's own data may have a `content` too, as in `{"id": 7, "content": "Hi"}`, so that field is not enough.
+    let has_no_other_data = members.len() == 1 || (members.len() == 2 && members.contains_key("success"));
+    let is_codex_command = output["metadata"].get("exit_code").is_some();
+    let is_mcp_result = output["content"].is_array() || members.contains_key("isError");
+    let is_tool_message = members.contains_key("tool_call_id");
+    let is_envelope = has_no_other_data || is_codex_command || is_mcp_result || is_tool_message;
     if is_envelope { ["output", "content", "kwargs"].iter().find_map(|name| members.get(*name)) } else { None }
 }
 
@@ -152,8 +159,12 @@ fn envelope_payload(output: &Value) -> Option<&Value> {
 fn exit_code_in(text: &str) -> Option<i64> {
     const PREFIXES: [&str; 5] =
         ["Exit code: ", "Exit code ", "Exit Code: ", "Process exited with code ", "<exit_code>"];
+    const HEADER_LINES: usize = 6;
+    const FOOTER_LINES: usize = 4;
+
     // Tools print it in a header or a footer. The lines in between are the command's own output.
-    let lines = text.lines().filter(|line| !line.is_empty()).take(6).chain(text.lines().rev().take(4));
+    let lines =
+        text.lines().filter(|line| !line.is_empty()).take(HEADER_LINES).chain(text.lines().rev().take(FOOTER_LINES));
     lines
         .filter_map(|line| PREFIXES.iter().find_map(|prefix| line.strip_prefix(prefix)))
         .find_map(|code| code.trim().trim_end_matches("</exit_code>").parse().ok())

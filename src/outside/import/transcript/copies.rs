@@ -12,10 +12,15 @@ pub(super) struct ConversationId {
     pub position: usize,
 }
 
-/// For each call, its *owner*: the longest conversation that has it, with that conversation's number of calls. Only the
-/// owner counts and judges the call.
+/// For each call, its *owner*: the longest conversation that has it. Only the owner counts and judges the call.
 #[derive(Debug, Default)]
-pub(in crate::import) struct Owners(HashMap<Fingerprint, (usize, ConversationId)>);
+pub(in crate::import) struct Owners(HashMap<Fingerprint, Owner>);
+
+#[derive(Clone, Copy, Debug)]
+struct Owner {
+    id: ConversationId,
+    call_count: usize,
+}
 
 impl Owners {
     /// `files` are in the order of the import.
@@ -23,10 +28,11 @@ impl Owners {
         let mut owners = HashMap::new();
         for (file, transcripts) in files.enumerate() {
             for (position, conversation) in transcripts.conversations.iter().enumerate() {
-                let candidate = (conversation.identities.len(), ConversationId { file, position });
-                for identity in conversation.identities.iter().flatten() {
+                let candidate =
+                    Owner { id: ConversationId { file, position }, call_count: conversation.call_identities.len() };
+                for identity in conversation.call_identities.iter().flatten() {
                     let owner = owners.entry(*identity).or_insert(candidate);
-                    if candidate.0 > owner.0 {
+                    if candidate.call_count > owner.call_count {
                         *owner = candidate;
                     }
                 }
@@ -35,8 +41,13 @@ impl Owners {
         Self(owners)
     }
 
-    /// The owner of a call, unless that is `conversation` itself.
-    pub(super) fn other(&self, identity: Option<Fingerprint>, conversation: ConversationId) -> Option<ConversationId> {
-        self.0.get(&identity?).map(|(_, owner)| *owner).filter(|owner| *owner != conversation)
+    /// The owner of a call, unless that is `conversation` itself. A call without an identity has no other owner.
+    pub(super) fn other_owner(
+        &self,
+        identity: Option<Fingerprint>,
+        conversation: ConversationId,
+    ) -> Option<ConversationId> {
+        let owner = self.0.get(&identity?)?;
+        if owner.id == conversation { None } else { Some(owner.id) }
     }
 }

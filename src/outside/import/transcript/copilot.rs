@@ -3,16 +3,16 @@
 use serde_json::Value;
 
 use super::content::message_text;
-use super::{Entry, Parsed};
+use super::{Entry, ParsedRecord};
 use crate::import::format::Format;
 
-pub(super) fn parse(line: &Value) -> Option<Parsed> {
+pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
     let data = line.get("data")?;
     let id = &data["toolCallId"];
     let entry = match line["type"].as_str()? {
         "session.start" => None,
-        "user.message" => Some(Entry::User),
-        "assistant.message" => Some(Entry::Assistant(message_text(&data["content"]))),
+        "user.message" => Some(Entry::UserMessage),
+        "assistant.message" => Some(Entry::AssistantMessage(message_text(&data["content"]))),
         "tool.execution_start" => Some(Entry::call(id, &data["toolName"], &data["arguments"])),
         "tool.execution_complete" => {
             let outputs = [&data["error"]["message"], &data["error"], &data["result"]["content"], &data["result"]];
@@ -21,7 +21,7 @@ pub(super) fn parse(line: &Value) -> Option<Parsed> {
         }
         _ => return None,
     };
-    Some(Parsed { format: Some(Format::Copilot), entries: entry.into_iter().collect() })
+    Some(ParsedRecord { format: Some(Format::Copilot), entries: entry.into_iter().collect() })
 }
 
 /// The session id, on a line that starts a session.

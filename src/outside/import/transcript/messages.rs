@@ -1,9 +1,17 @@
 //! Chat messages: `OpenAI`, Anthropic, Gemini and their relatives, and the log lines of Claude Code that wrap them.
+//!
+//! A message has a role and content, which is text or a list of *blocks*. Each API has its own place for tools:
+//!
+//! | API | Call | Result |
+//! |---|---|---|
+//! | `OpenAI` | An item of the message's `tool_calls` | A message with the role `tool` |
+//! | Anthropic | A `tool_use` block | A `tool_result` block |
+//! | Gemini | A `functionCall` block | A `functionResponse` block |
 
 use serde_json::Value;
 
 use super::content::{self, message_text};
-use super::{CallRecord, Entry, Parsed, ToolCall, ToolResult};
+use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult};
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 
@@ -12,6 +20,12 @@ const CLAUDE_CODE_TYPES: [&str; 3] = ["summary", "file-history-snapshot", "queue
 
 /// Messages of Gemini CLI itself.
 const GEMINI_NOTICES: [&str; 3] = ["info", "warning", "error"];
+
+enum Speaker {
+    User,
+    Assistant,
+    Tool,
+}
 
 /// Claude Code may log a subagent's lines inside `progress` lines. Returns the inner line, or else the record itself.
 pub(super) fn unwrap_progress(mut record: Value) -> Value {
@@ -27,45 +41,48 @@ pub(super) fn unwrap_progress(mut record: Value) -> Value {
 }
 
 /// `None` if the record is not a message.
-pub(super) fn parse(record: &Value) -> Option<Parsed> {
+pub(super) fn parse(record: &Value) -> Option<ParsedRecord> {
     let kind = record["type"].as_str().unwrap_or_default();
+    // Claude Code wraps each message in a line with its own metadata.
     if record["message"]["role"].is_string() {
-        let mut parsed = message(&record["message"])?;
+        let mut parsed = parse_message(&record["message"])?;
         // Reminders and command output are sent in the user's name.
         if record["isMeta"] == true {
-            parsed.entries.retain(|entry| !matches!(entry, Entry::User));
+            parsed.entries.retain(|entry| !matches!(entry, Entry::UserMessage));
         }
-        return Some(Parsed { format: Some(Format::ClaudeCode), ..parsed });
+        return Some(ParsedRecord { format: Some(Format::ClaudeCode), ..parsed });
     }
 
     let is_bookkeeping = CLAUDE_CODE_TYPES.contains(&kind) || record["parentUuid"].is_string();
     if is_bookkeeping {
-        return Some(Parsed { format: Some(Format::ClaudeCode), entries: Vec::new() });
+        return Some(ParsedRecord { format: Some(Format::ClaudeCode), entries: Vec::new() });
     }
     if GEMINI_NOTICES.contains(&kind) && ["id", "timestamp", "content"].iter().all(|name| record[name].is_string()) {
-        return Some(Parsed { format: Some(Format::Gemini), entries: Vec::new() });
+        return Some(ParsedRecord { format: Some(Format::Gemini), entries: Vec::new() });
     }
 
     // LangChain wraps a message in `data` or `kwargs`.
     let wrapped = [&record["data"], &record["kwargs"]].into_iter().find(|inner| inner["type"].is_string());
-    message(wrapped.unwrap_or(record))
+    parse_message(wrapped.unwrap_or(record))
 }
 
-fn message(message: &Value) -> Option<Parsed> {
+fn parse_message(message: &Value) -> Option<ParsedRecord> {
     let role = keyword(message["role"].as_str().or(message["type"].as_str())?).to_lowercase();
     let content = message.get("content").or(message.get("parts")).unwrap_or(&Value::Null);
-    let mut parsed = Parsed { format: None, entries: Vec::new() };
-    // A tool's definition has a `type` too.
+    let mut parsed = ParsedRecord { format: None, entries: Vec::new() };
+
+    // A `type` alone makes no message: `{"type": "function", ...}` may be the definition of a tool.
     if content.is_null() && !["role", "tool_calls", "toolCalls"].iter().any(|name| message.get(*name).is_some()) {
         return None;
     }
 
-    let is_user = match role.as_str() {
-        "user" | "human" => true,
-        "assistant" | "ai" | "model" | "gemini" | "tool" | "function" => false,
+    let speaker = match role.as_str() {
+        "user" | "human" => Speaker::User,
+        "assistant" | "ai" | "model" | "gemini" => Speaker::Assistant,
+        "tool" | "function" => Speaker::Tool,
         "system" | "developer" => return Some(parsed),
         // Frameworks with several agents use their names as roles.
-        _ if message.get("role").is_some() => false,
+        _ if message.get("role").is_some() => Speaker::Assistant,
         _ => return None,
     };
 
@@ -73,37 +90,46 @@ fn message(message: &Value) -> Option<Parsed> {
         add_block(block, &mut parsed);
     }
     let text = message_text(content);
-    if is_user {
-        // A simulated user may call tools too.
-        add_openai_calls(message, &mut parsed);
-        // Anthropic and Gemini send tool results in the user's name.
-        if parsed.entries.is_empty() {
-            parsed.entries.push(result_in_text(&text).unwrap_or(Entry::User));
+    match speaker {
+        Speaker::User => {
+            // A simulated user may call tools too.
+            add_openai_calls(message, &mut parsed);
+            // Anthropic and Gemini send tool results in the user's name. Such a message starts no new turn.
+            if parsed.entries.is_empty() {
+                parsed.entries.push(result_in_text(&text).unwrap_or(Entry::UserMessage));
+            }
         }
-    } else if role == "tool" || role == "function" {
-        if parsed.entries.is_empty() {
-            let id = ["tool_call_id", "id", "name"].iter().find_map(|name| message.get(*name)).unwrap_or(&Value::Null);
-            let is_error = message["error"] == true || message["is_error"] == true || message["status"] == "error";
-            parsed.entries.push(Entry::result(id, content, is_error));
+        Speaker::Tool => {
+            // Unless a block had the result, the whole content is the result.
+            if parsed.entries.is_empty() {
+                let id =
+                    ["tool_call_id", "id", "name"].iter().find_map(|name| message.get(*name)).unwrap_or(&Value::Null);
+                let is_error = message["error"] == true || message["is_error"] == true || message["status"] == "error";
+                parsed.entries.push(Entry::result(id, content, is_error));
+            }
         }
-    } else {
-        if !text.is_empty() {
-            parsed.entries.insert(0, Entry::Assistant(text));
+        Speaker::Assistant => {
+            if !text.is_empty() {
+                parsed.entries.insert(0, Entry::AssistantMessage(text));
+            }
+            add_openai_calls(message, &mut parsed);
+            add_gemini_cli_calls(message, &mut parsed);
         }
-        add_openai_calls(message, &mut parsed);
-        add_gemini_cli_calls(message, &mut parsed);
     }
     Some(parsed)
 }
 
 /// Some agents return a result as the user's text: `[tool_name for 'a.txt'] Result: ...`.
 fn result_in_text(text: &str) -> Option<Entry> {
-    let (_, rest) = text.strip_prefix('[')?.split_once("] Result:")?;
-    let output = rest.split("<environment_details>").next().unwrap_or(rest).trim();
-    Some(Entry::Result(ToolResult { is_for_latest_call: true, ..ToolResult::new(&Value::Null, &output.into()) }))
+    let (_, after_label) = text.strip_prefix('[')?.split_once("] Result:")?;
+    let output = after_label.split("<environment_details>").next().unwrap_or(after_label).trim();
+    Some(Entry::Result(ToolResult {
+        is_for_latest_call: true,
+        ..ToolResult::from_output(&Value::Null, &output.into())
+    }))
 }
 
-fn add_openai_calls(message: &Value, parsed: &mut Parsed) {
+fn add_openai_calls(message: &Value, parsed: &mut ParsedRecord) {
     // The deprecated `function_call` has no id, and its result is matched by name.
     let legacy = Some(&message["function_call"]).filter(|call| call.is_object());
     for call in message["tool_calls"].as_array().into_iter().flatten().chain(legacy) {
@@ -116,25 +142,28 @@ fn add_openai_calls(message: &Value, parsed: &mut Parsed) {
 }
 
 /// Gemini CLI logs each call together with its result.
-fn add_gemini_cli_calls(message: &Value, parsed: &mut Parsed) {
+fn add_gemini_cli_calls(message: &Value, parsed: &mut ParsedRecord) {
     for call in message["toolCalls"].as_array().into_iter().flatten() {
         parsed.format = Some(Format::Gemini);
-        // In a JSON Lines session, a message is written again whenever it changes.
+        // In a JSON Lines session, a message is written again whenever it changes. The two ids together recognise
+        // the same call in each copy.
         let id = Value::from(format!("{}{}", message["id"], call["id"]));
         let logged = ToolCall {
-            id: content::id(&id),
-            name: content::id(&call["name"]),
+            id: content::identifier(&id),
+            name: content::identifier(&call["name"]),
             input: call["args"].clone(),
-            record: if message["id"].is_string() { CallRecord::Copy } else { CallRecord::Request },
+            logged_as: if message["id"].is_string() { LoggedAs::RepeatableRequest } else { LoggedAs::Request },
         };
         parsed.entries.push(Entry::Call(logged));
 
         let mut parts = call["result"].as_array().into_iter().flatten();
         let response = parts.find_map(|part| part.get("functionResponse")).map(|part| &part["response"]);
         let has_failed = call["status"] == "error" || call["status"] == "cancelled";
-        // A call that failed without any output has only its status as a result.
-        if let Some(response) = response.or(call.get("resultDisplay")).or(has_failed.then_some(&call["status"])) {
+        if let Some(response) = response.or(call.get("resultDisplay")) {
             parsed.entries.push(gemini_result(&id, response, has_failed));
+        } else if has_failed {
+            // A call that failed without any output has only its status as a result.
+            parsed.entries.push(gemini_result(&id, &call["status"], has_failed));
         }
     }
 }
@@ -147,21 +176,24 @@ fn gemini_result(id: &Value, response: &Value, has_failed: bool) -> Entry {
 }
 
 /// Reads a content block that is a tool call or a result.
-fn add_block(block: &Value, parsed: &mut Parsed) {
+fn add_block(block: &Value, parsed: &mut ParsedRecord) {
     let kind = block["type"].as_str().unwrap_or_default();
-    let either = |first: &str, second: &str| block.get(first).or(block.get(second));
-    let id_or_name = |part: &Value| part.get("id").unwrap_or(&part["name"]).clone();
     let (format, entry) = if kind.ends_with("tool_use") {
         (Format::Anthropic, Entry::call(&block["id"], &block["name"], &block["input"]))
     } else if kind.ends_with("tool_result") {
         (Format::Anthropic, Entry::result(&block["tool_use_id"], &block["content"], block["is_error"] == true))
-    } else if let Some(call) = either("functionCall", "function_call") {
-        (Format::Gemini, Entry::call(&id_or_name(call), &call["name"], &call["args"]))
-    } else if let Some(result) = either("functionResponse", "function_response") {
-        (Format::Gemini, gemini_result(&id_or_name(result), &result["response"], false))
+    } else if let Some(call) = block.get("functionCall").or(block.get("function_call")) {
+        (Format::Gemini, Entry::call(id_or_name(call), &call["name"], &call["args"]))
+    } else if let Some(result) = block.get("functionResponse").or(block.get("function_response")) {
+        (Format::Gemini, gemini_result(id_or_name(result), &result["response"], false))
     } else {
         return;
     };
     parsed.format = Some(format);
     parsed.entries.push(entry);
+}
+
+/// Gemini's calls may have no id. Their results are then matched by the tool's name.
+fn id_or_name(call_or_result: &Value) -> &Value {
+    call_or_result.get("id").unwrap_or(&call_or_result["name"])
 }

@@ -1,12 +1,8 @@
-//! Finds the tool results whose call is missing from the logs. Such a call may have been repeated unseen.
+//! Finds the call of an *orphan*: a tool result with no call before it in its conversation.
 //!
-//! A result with no call before it in its conversation is an *orphan*. It is no reason for a warning in these cases:
-//!
-//! - Its call comes later, or lacks the same id, and gets no other result. That call already counts as one that may
-//!   have taken effect.
-//! - Another conversation has its call, as after a resumed session. If the result leaves the outcome open, the two must
-//!   be one session with timestamps, because only then is a retry joined to that call.
-//! - It directly follows a summary that replaced the earlier messages, and it does not leave the outcome open.
+//! If the call is in none of the logs, the import warns, because the agent may have repeated it unseen. But if a
+//! session is resumed, one file may end with the call and the next start with its result. [`CallIndex`] finds such a
+//! call in another conversation.
 
 use std::collections::HashMap;
 
@@ -34,25 +30,27 @@ pub(super) fn is_summary(record: &Value) -> bool {
         || TYPES.iter().any(|name| record["type"] == *name)
 }
 
-/// How many conversations of an import have a call with an id, in all and in each session.
+/// For the id of each orphan, how many conversations have a call with that id.
 #[derive(Debug, Default)]
 pub(in crate::import) struct CallIndex(HashMap<Fingerprint, usize>);
 
 impl CallIndex {
-    /// Counts only the ids of orphans.
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts> + Clone) -> Self {
         let conversations = files.flat_map(|file| &file.conversations);
+
+        // Only the ids of orphans get an entry, so other ids take no memory.
         let mut counts = HashMap::new();
         for conversation in conversations.clone() {
-            counts
-                .extend(conversation.orphans.iter().filter_map(|it| lookup_key(conversation, it)).map(|key| (key, 0)));
+            let keys = conversation.orphans.iter().filter_map(|orphan| lookup_key(conversation, orphan));
+            counts.extend(keys.map(|key| (key, 0)));
         }
         if counts.is_empty() {
             return Self(counts);
         }
 
         for conversation in conversations {
-            let keys = conversation.call_ids().flat_map(|id| [key(id, None), key(id, Some(&conversation.id))]);
+            let keys =
+                conversation.call_ids().flat_map(|id| [key_in_any_session(id), key_in_session(id, &conversation.id)]);
             for key in keys {
                 counts.entry(key).and_modify(|count| *count += 1);
             }
@@ -61,23 +59,32 @@ impl CallIndex {
     }
 
     /// Whether a conversation other than the orphan's own has its call.
-    pub(super) fn has_call(&self, conversation: &Conversation, orphan: &Orphan) -> bool {
-        let count = lookup_key(conversation, orphan).and_then(|key| self.0.get(&key));
-        count.is_some_and(|count| *count > usize::from(conversation.has_call(&orphan.id)))
+    pub(super) fn has_call_elsewhere(&self, conversation: &Conversation, orphan: &Orphan) -> bool {
+        let Some(&count) = lookup_key(conversation, orphan).and_then(|key| self.0.get(&key)) else { return false };
+        if conversation.has_call(&orphan.id) { count > 1 } else { count > 0 }
     }
 }
 
-/// Where the call of an orphan may be. `None` if a call in another conversation would not explain it.
+/// The key under which to look for an orphan's call. `None` if a call in another conversation would not explain it.
 fn lookup_key(conversation: &Conversation, orphan: &Orphan) -> Option<Fingerprint> {
-    // A long id is random, so it identifies its call in any session.
-    if !orphan.is_ambiguous && orphan.id.len() >= RANDOM_ID_BYTES_MIN {
-        return Some(key(&orphan.id, None));
+    if orphan.is_ambiguous {
+        // A retry may follow. The import can join it to the first call only within one session, and by timestamps.
+        let can_join_retry = conversation.has_session_id && orphan.has_time;
+        if can_join_retry { Some(key_in_session(&orphan.id, &conversation.id)) } else { None }
+    } else if orphan.id.len() >= RANDOM_ID_BYTES_MIN {
+        // A long id is random, so no other session uses it for a different call.
+        Some(key_in_any_session(&orphan.id))
+    } else if conversation.has_session_id {
+        Some(key_in_session(&orphan.id, &conversation.id))
+    } else {
+        None
     }
-    let can_join_retry = orphan.has_time || !orphan.is_ambiguous;
-    (conversation.is_in_session && can_join_retry).then(|| key(&orphan.id, Some(&conversation.id)))
 }
 
-/// A `session` of `None` stands for all sessions.
-fn key(id: &str, session: Option<&str>) -> Fingerprint {
-    Fingerprint::of((id, session))
+fn key_in_session(call_id: &str, session_id: &str) -> Fingerprint {
+    Fingerprint::of((call_id, Some(session_id)))
+}
+
+fn key_in_any_session(call_id: &str) -> Fingerprint {
+    Fingerprint::of((call_id, None::<&str>))
 }

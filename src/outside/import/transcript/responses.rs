@@ -2,10 +2,10 @@
 
 use serde_json::Value;
 
-use super::{Entry, Parsed};
+use super::{Entry, ParsedRecord};
 use crate::import::format::Format;
 
-pub(super) fn parse(item: &Value) -> Option<Parsed> {
+pub(super) fn parse(item: &Value) -> Option<ParsedRecord> {
     let id = item.get("call_id").unwrap_or(&item["id"]);
     let entries = match item["type"].as_str()? {
         "function_call" => vec![Entry::call(id, &item["name"], &item["arguments"])],
@@ -31,5 +31,5 @@ pub(super) fn parse(item: &Value) -> Option<Parsed> {
         }
         _ => return None,
     };
-    Some(Parsed { format: Some(Format::OpenAiResponses), entries })
+    Some(ParsedRecord { format: Some(Format::OpenAiResponses), entries })
 }

@@ -1,8 +1,11 @@
-//! Langfuse observations and `LangSmith` runs. Each trace is one conversation, ordered by time.
+//! Turns the exports of the tracing tools Langfuse and `LangSmith` into conversations, one for each trace.
 //!
-//! Both are called *runs* here: one step of an agent, with its input and output. A tool's run gives a call and a
-//! result. Some exports do not *mark* their tools with a type, and then the name and the arguments decide. A *patch* is
-//! a second record that completes a run.
+//! Here, a *run* is one traced step of an agent, with its input and output. Langfuse calls it an observation. A tool's
+//! run, such as `{"run_type": "tool", "name": "pay", "inputs": ..., "outputs": ...}`, gives a call and a result. A
+//! model's run gives a message. A *patch* is a second record with the same id, which completes a run.
+//!
+//! Most exports *mark* a tool's run with the type `tool`. Others log it as a general `SPAN`, like the framework's own
+//! steps. So all runs are kept until the end of the file, and then [`Runs::tool_names`] decides which are tools.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -25,11 +28,12 @@ const LANGFUSE_TYPES: [&str; 10] =
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RunKind {
-    Tool,
-    /// A general span that is named like a write. If the export marks its tools, it counts as one only if it fails.
-    UnmarkedTool,
-    /// A general span with arguments. It counts as a tool if a model asked for a tool of that name, or if it fails.
-    Function,
+    /// A run with the type of a tool, or one that `--match` names.
+    MarkedTool,
+    /// A general span that is named like a write, such as `create_order`.
+    WriteSpan,
+    /// Any other general span that could be a tool.
+    FunctionSpan,
     Model,
     Other,
 }
@@ -44,66 +48,24 @@ struct Run {
     trace: Value,
     start: Option<u64>,
     end: Option<u64>,
-    error: Value,
-    /// Whether its level is `ERROR`.
-    has_failed: bool,
+    /// The error in `LangSmith`. Langfuse may also have a message for a success.
+    status_message: Value,
+    has_error_level: bool,
     input: JsonText,
     output: JsonText,
-}
-
-impl RunKind {
-    /// `run_type` is in lower case in `LangSmith`, and in upper case in Langfuse.
-    fn of(run_type: &str, record: &Value, options: &TrackedOptions) -> Self {
-        match run_type {
-            "tool" | "TOOL" => return Self::Tool,
-            "llm" | "GENERATION" => return Self::Model,
-            _ => {}
-        }
-        // `--match` makes any other run a tool.
-        if let Some(name) = record["name"].as_str()
-            && options.names_call(|pattern| pattern.matches_tool(name, &Value::Null))
-        {
-            return Self::Tool;
-        }
-        match run_type {
-            "SPAN" if is_unmarked_tool(record) => Self::UnmarkedTool,
-            // A span that gets the whole conversation is a step of the framework, and no tool.
-            "SPAN" if !named_arguments(record["input"].clone()).contains_key("messages") => Self::Function,
-            _ => Self::Other,
-        }
-    }
-}
-
-/// A value that is kept until the end of the file. As text, it is many times smaller. Empty for null.
-#[derive(Debug, Default)]
-struct JsonText(Box<str>);
-
-impl JsonText {
-    fn of(value: &Value) -> Self {
-        Self(value.to_string().into())
-    }
-
-    fn value(&self) -> Value {
-        serde_json::from_str(&self.0).unwrap_or_default()
-    }
-}
-
-/// Takes a field of a run, by its names in Langfuse and `LangSmith`. `None` if it is absent or null.
-fn take(record: &mut Value, names: &[&str]) -> Option<Value> {
-    names.iter().filter_map(|name| record.get_mut(name).map(Value::take)).find(|value| !value.is_null())
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Runs {
     all: Vec<Run>,
     /// `LangSmith` sends a run in two parts, `post` and `patch`, with the same id.
-    positions: HashMap<String, usize>,
+    index_by_id: HashMap<String, usize>,
     /// The ids of the calls that models asked for, by the tool's name.
     requested: HashMap<String, HashSet<String>>,
 }
 
 impl Runs {
-    /// Adds a run and its children. Returns what they take, or `None` if it is not a run.
+    /// Adds a run and its children. Returns the memory that they take, or `None` if it is not a run.
     pub(super) fn add(&mut self, mut record: Value, line: usize, options: &TrackedOptions) -> Option<Usage> {
         let langfuse_type = record["type"].as_str().map(|kind| keyword(kind).to_uppercase());
         let (format, run_type) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
@@ -116,7 +78,7 @@ impl Runs {
         let kind = run_type.map(|run_type| RunKind::of(run_type, &record, options));
 
         let position = match record["id"].as_str() {
-            Some(id) => *self.positions.entry(id.to_owned()).or_insert(self.all.len()),
+            Some(id) => *self.index_by_id.entry(id.to_owned()).or_insert(self.all.len()),
             None => self.all.len(),
         };
         if position == self.all.len() {
@@ -125,13 +87,14 @@ impl Runs {
         let run = &mut self.all[position];
         run.kind = run.kind.or(kind);
 
-        let output = take(&mut record, &["output", "outputs"]);
+        // Of a model's output, only the requested calls and the text are kept.
+        let output = take_field(&mut record, &["output", "outputs"]);
         match (run.kind, output) {
             (Some(RunKind::Model), Some(output)) => {
                 for (name, id) in unread::requested_calls(&output) {
                     self.requested.entry(name).or_default().insert(id);
                 }
-                run.output = JsonText::of(&reply(&output).into());
+                run.output = JsonText::of(&reply_text(&output).into());
             }
             (Some(RunKind::Other), _) | (_, None) => {}
             (_, Some(output)) => run.output = JsonText::of(&output),
@@ -139,17 +102,18 @@ impl Runs {
         run.update(&mut record);
 
         let names = [&record["id"], &run.name, &run.trace].into_iter().filter_map(Value::as_str);
-        let error_bytes = run.error.to_string().len();
+        let error_bytes = run.status_message.to_string().len();
         let text_bytes = run.input.0.len() + run.output.0.len() + error_bytes + memory::name_bytes(names);
         let mut usage = Usage { records: RUN_WEIGHT, text_bytes };
 
+        // Nested runs belong to their parent's trace. A parent without a trace id lends them its own id.
         let trace = if run.trace.is_null() { record["id"].clone() } else { run.trace.clone() };
         if let Some(Value::Array(children)) = record.get_mut("child_runs").map(Value::take) {
             for mut child in children.into_iter().filter(Value::is_object) {
                 child["trace_id"] = trace.clone();
-                let more = self.add(child, line, options).unwrap_or_default();
-                usage.records += more.records;
-                usage.text_bytes += more.text_bytes;
+                let child_usage = self.add(child, line, options).unwrap_or_default();
+                usage.records += child_usage.records;
+                usage.text_bytes += child_usage.text_bytes;
             }
         }
         Some(usage)
@@ -173,67 +137,103 @@ impl Runs {
 
     /// The line of each patch that ends a run whose start is missing. Nothing shows whether that run was a tool's.
     pub(super) fn results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
-        let has_result = |run: &Run| run.is_error() || !run.output.0.is_empty();
+        let has_result = |run: &Run| run.is_error() || !run.output.is_empty();
         let patches = self.all.iter().filter(|run| run.kind.is_none() && has_result(run));
-        patches.filter(|run| options.selects_trace(&content::id(&run.trace))).map(|run| run.line).collect()
+        patches.filter(|run| options.selects_trace(&content::identifier(&run.trace))).map(|run| run.line).collect()
     }
 
-    /// The names of the runs that count as tool calls.
+    /// The names of the runs that count as tool calls. If one span counts, so do all others with its name.
     fn tool_names(&self) -> HashSet<&str> {
-        let marked = self.all.iter().filter(|run| run.kind == Some(RunKind::Tool));
-        let mut names: HashSet<&str> = marked.map(Run::name).collect();
-        let marks_tools = !names.is_empty();
+        let mut names = self.marked_tool_names();
+        let export_marks_tools = !names.is_empty();
 
-        let untraced = self.requested.keys().filter(|tool| !names.iter().any(|name| is_named_after(name, tool)));
-        let untraced: Vec<&String> = untraced.collect();
-        let is_requested = |run: &Run| untraced.iter().any(|tool| is_named_after(run.name(), tool));
-        let unmarked = self.all.iter().filter(|run| match run.kind {
-            Some(RunKind::UnmarkedTool) => !marks_tools || run.has_failed || is_requested(run),
-            Some(RunKind::Function) => is_requested(run) || (!marks_tools && run.is_failed_function()),
-            _ => false,
-        });
-        names.extend(unmarked.map(Run::name));
+        // If a model asked for a tool that has no marked run, a span with that name is the tool.
+        let missing_tools: Vec<&String> =
+            self.requested.keys().filter(|tool| !names.iter().any(|name| is_named_after(name, tool))).collect();
+        let is_missing_tool = |run: &Run| missing_tools.iter().any(|tool| is_named_after(run.name(), tool));
+
+        for run in &self.all {
+            // In an export that marks its tools, a general span needs stronger evidence.
+            let is_tool = match run.kind {
+                Some(RunKind::WriteSpan) if export_marks_tools => run.has_error_level || is_missing_tool(run),
+                Some(RunKind::WriteSpan) => true,
+                Some(RunKind::FunctionSpan) if export_marks_tools => is_missing_tool(run),
+                Some(RunKind::FunctionSpan) => is_missing_tool(run) || run.is_failed_function(),
+                _ => false,
+            };
+            if is_tool {
+                names.insert(run.name());
+            }
+        }
         names
     }
 
-    pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
-        let marked = self.all.iter().filter(|run| run.kind == Some(RunKind::Tool));
-        let marked: HashSet<&str> = marked.map(Run::name).collect();
-        let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
-        self.all
-            .retain(|run| matches!(run.kind, Some(RunKind::Tool | RunKind::Model)) || unmarked.contains(run.name()));
-
-        let mut traces: BTreeMap<String, Vec<Step>> = BTreeMap::new();
-        for (number, run) in self.all.iter().enumerate() {
-            traces.entry(content::id(&run.trace)).or_default().extend(run.steps(number));
-        }
-        traces.into_iter().map(|(trace, steps)| self.conversation(&trace, steps, options)).collect()
+    fn marked_tool_names(&self) -> HashSet<&str> {
+        self.all.iter().filter(|run| run.kind == Some(RunKind::MarkedTool)).map(Run::name).collect()
     }
 
-    fn conversation(&self, trace: &str, mut steps: Vec<Step>, options: &TrackedOptions) -> Conversation {
-        // Exports list the newest run first.
-        steps.sort_by_key(|step| step.order);
+    pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
+        let marked = self.marked_tool_names();
+        let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
+        self.all.retain(|run| {
+            matches!(run.kind, Some(RunKind::MarkedTool | RunKind::Model)) || unmarked.contains(run.name())
+        });
+
+        let mut traces: BTreeMap<String, Vec<EntrySlot>> = BTreeMap::new();
+        for (index, run) in self.all.iter().enumerate() {
+            traces.entry(content::identifier(&run.trace)).or_default().extend(run.slots(index));
+        }
+        traces.into_iter().map(|(trace, slots)| self.conversation(&trace, slots, options)).collect()
+    }
+
+    fn conversation(&self, trace: &str, mut slots: Vec<EntrySlot>, options: &TrackedOptions) -> Conversation {
+        // Exports list the newest run first, so the order in the file cannot be used.
+        slots.sort_by_key(|slot| (slot.time, slot.run_start));
         let mut conversation = Conversation::new(trace, 0);
-        for step in steps {
-            let run = &self.all[step.run];
-            let time = if step.part == Part::Call { run.start } else { run.end };
+        for slot in slots {
+            let run = &self.all[slot.run_index];
+            let time = if slot.kind == EntryKind::Call { run.start } else { run.end };
             let stamp = Stamp { line: run.line, time, ..Stamp::default() };
-            conversation.add(run.entry(&step), stamp, Some(run.format), options);
+            conversation.add(run.entry(&slot), stamp, Some(run.format), options);
         }
         conversation
     }
 }
 
-/// A run's name may wrap its tool's: `execute_tool pay`, `tool.pay`.
+/// Whether two names mean the same tool. Either may have a prefix: the run `execute_tool pay` matches the tool `pay`,
+/// and the run `pay` matches the tool `shop_pay`.
 fn is_named_after(run: &str, tool: &str) -> bool {
     run.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter)).any(|part| part == tool)
         || run.ends_with(tool)
         || (!run.is_empty() && tool.ends_with(run))
 }
 
+impl RunKind {
+    /// `run_type` is in lower case in `LangSmith`, and in upper case in Langfuse.
+    fn of(run_type: &str, record: &Value, options: &TrackedOptions) -> Self {
+        match run_type {
+            "tool" | "TOOL" => return Self::MarkedTool,
+            "llm" | "GENERATION" => return Self::Model,
+            _ => {}
+        }
+        // `--match` makes any other run a tool.
+        if let Some(name) = record["name"].as_str()
+            && options.names_call(|pattern| pattern.matches_tool(name, &Value::Null))
+        {
+            return Self::MarkedTool;
+        }
+        match run_type {
+            "SPAN" if is_write_span(record) => Self::WriteSpan,
+            // A span that gets the whole conversation is a step of the framework, and no tool.
+            "SPAN" if !named_arguments(record["input"].clone()).contains_key("messages") => Self::FunctionSpan,
+            _ => Self::Other,
+        }
+    }
+}
+
 /// Whether a general span looks like a tool that writes. A framework's own spans, such as `ChannelWrite<...>` or
 /// `agent.update-13`, have no arguments or get the whole conversation, and are not named like a function.
-fn is_unmarked_tool(span: &Value) -> bool {
+fn is_write_span(span: &Value) -> bool {
     let full_name = span["name"].as_str().unwrap_or_default();
     let name = full_name.rsplit(['.', ':']).next().unwrap_or_default();
     if full_name.contains(['<', '>']) || !Access::name_writes(name) {
@@ -243,24 +243,28 @@ fn is_unmarked_tool(span: &Value) -> bool {
     let mut words = words::split(name);
     words.retain(|word| word.starts_with(char::is_alphabetic));
     let arguments = named_arguments(span["input"].clone());
+    if arguments.is_empty() {
+        // The name alone must convince: `send_report` does, and `update-13` does not.
+        return words.len() > 1 && access::starts_with_write(&words);
+    }
     !arguments.contains_key("messages")
-        && (!arguments.is_empty() || (words.len() > 1 && access::starts_with_write(&words)))
 }
 
-/// The entry of a conversation that a part of a run gives.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Part {
+enum EntryKind {
     Call,
     Result,
     Reply,
 }
 
-struct Step {
-    /// Its time, and then its run's start.
-    order: [Option<u64>; 2],
-    /// The index of its run.
-    run: usize,
-    part: Part,
+/// The place of one entry in a conversation. The entry itself is built after sorting.
+struct EntrySlot {
+    /// Never earlier than `run_start`.
+    time: Option<u64>,
+    /// Orders the entries that have the same time.
+    run_start: Option<u64>,
+    run_index: usize,
+    kind: EntryKind,
 }
 
 impl Run {
@@ -273,8 +277,8 @@ impl Run {
             trace: Value::Null,
             start: None,
             end: None,
-            error: Value::Null,
-            has_failed: false,
+            status_message: Value::Null,
+            has_error_level: false,
             input: JsonText::default(),
             output: JsonText::default(),
         }
@@ -282,26 +286,26 @@ impl Run {
 
     /// Takes over the fields that a record has, except for the output.
     fn update(&mut self, record: &mut Value) {
-        if let Some(name) = take(record, &["name"]) {
+        if let Some(name) = take_field(record, &["name"]) {
             self.name = name;
         }
-        if let Some(trace) = take(record, &["traceId", "trace_id"]) {
+        if let Some(trace) = take_field(record, &["traceId", "trace_id"]) {
             self.trace = trace;
         }
-        if let Some(error) = take(record, &["statusMessage", "status_message", "error"]) {
-            self.error = error;
+        if let Some(message) = take_field(record, &["statusMessage", "status_message", "error"]) {
+            self.status_message = message;
         }
-        if let Some(start) = take(record, &["startTime", "start_time"]) {
+        if let Some(start) = take_field(record, &["startTime", "start_time"]) {
             self.start = time::any_timestamp(&start);
         }
-        if let Some(end) = take(record, &["endTime", "end_time"]) {
+        if let Some(end) = take_field(record, &["endTime", "end_time"]) {
             self.end = time::any_timestamp(&end);
         }
-        if let Some(level) = take(record, &["level"]) {
-            self.has_failed = level == "ERROR";
+        if let Some(level) = take_field(record, &["level"]) {
+            self.has_error_level = level == "ERROR";
         }
         if !matches!(self.kind, Some(RunKind::Model | RunKind::Other))
-            && let Some(input) = take(record, &["input", "inputs"])
+            && let Some(input) = take_field(record, &["input", "inputs"])
         {
             self.input = JsonText::of(&input);
         }
@@ -311,57 +315,81 @@ impl Run {
         self.name.as_str().unwrap_or_default()
     }
 
+    /// Whether the run failed, has arguments, and is named like a function, such as `sync_ledger`.
     fn is_failed_function(&self) -> bool {
         let is_snake_case = self.name().contains('_') && !self.name().contains(['<', ' ']);
-        self.has_failed && is_snake_case && !named_arguments(self.input.value()).is_empty()
+        self.has_error_level && is_snake_case && !named_arguments(self.input.value()).is_empty()
     }
 
-    fn has_message(&self) -> bool {
-        self.error.as_str().is_some_and(|message| !message.is_empty())
+    fn has_status_message(&self) -> bool {
+        self.status_message.as_str().is_some_and(|message| !message.is_empty())
     }
 
     /// `LangSmith` has no level, and writes a message only for an error.
     fn is_error(&self) -> bool {
-        self.has_failed || (self.has_message() && self.format == Format::LangSmith)
+        self.has_error_level || (self.has_status_message() && self.format == Format::LangSmith)
     }
 
-    /// `run` is this run's index.
-    fn steps(&self, run: usize) -> Vec<Step> {
-        let step = |time: Option<u64>, part| Step { order: [time.max(self.start), self.start], run, part };
+    fn slots(&self, run_index: usize) -> Vec<EntrySlot> {
+        let slot =
+            |time: Option<u64>, kind| EntrySlot { time: time.max(self.start), run_start: self.start, run_index, kind };
         match self.kind {
-            Some(RunKind::Model) => vec![step(self.end, Part::Reply)],
-            Some(RunKind::Tool | RunKind::UnmarkedTool | RunKind::Function) => {
-                let has_ended = self.end.is_some() || self.is_error() || !self.output.0.is_empty();
-                let call = step(self.start, Part::Call);
-                if has_ended { vec![call, step(self.end, Part::Result)] } else { vec![call] }
+            Some(RunKind::Model) => vec![slot(self.end, EntryKind::Reply)],
+            Some(RunKind::MarkedTool | RunKind::WriteSpan | RunKind::FunctionSpan) => {
+                let has_ended = self.end.is_some() || self.is_error() || !self.output.is_empty();
+                let call = slot(self.start, EntryKind::Call);
+                if has_ended { vec![call, slot(self.end, EntryKind::Result)] } else { vec![call] }
             }
             Some(RunKind::Other) | None => Vec::new(),
         }
     }
 
-    fn entry(&self, step: &Step) -> Entry {
-        let id = step.run.into();
-        match step.part {
-            Part::Reply => Entry::Assistant(message_text(&self.output.value())),
-            Part::Call => {
+    fn entry(&self, slot: &EntrySlot) -> Entry {
+        // The run's index serves as the id that pairs its call with its result.
+        let id = slot.run_index.into();
+        match slot.kind {
+            EntryKind::Reply => Entry::AssistantMessage(message_text(&self.output.value())),
+            EntryKind::Call => {
                 let input = self.input.value();
                 // LangSmith wraps a single input in an object.
                 let is_wrapped =
                     self.format == Format::LangSmith && input.as_object().is_some_and(|input| input.len() == 1);
                 Entry::call(&id, &self.name, if is_wrapped { input.get("input").unwrap_or(&input) } else { &input })
             }
-            Part::Result => {
-                let uses_message = self.has_message() && (self.is_error() || self.output.0.is_empty());
-                let output = if uses_message { self.error.clone() } else { self.output.value() };
+            EntryKind::Result => {
+                let uses_message = self.has_status_message() && (self.is_error() || self.output.is_empty());
+                let output = if uses_message { self.status_message.clone() } else { self.output.value() };
                 Entry::result(&id, &output, self.is_error())
             }
         }
     }
 }
 
-/// The text in a model's output.
-fn reply(output: &Value) -> String {
+fn reply_text(output: &Value) -> String {
     let candidates =
         [&output["content"], &output["choices"][0]["message"]["content"], &output["generations"][0], output];
     candidates.into_iter().map(message_text).find(|text| !text.is_empty()).unwrap_or_default()
+}
+
+/// JSON that is kept as text, which takes far less memory than a `Value`. It is empty if the field was absent or null.
+#[derive(Debug, Default)]
+struct JsonText(Box<str>);
+
+impl JsonText {
+    fn of(value: &Value) -> Self {
+        Self(value.to_string().into())
+    }
+
+    fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    fn value(&self) -> Value {
+        serde_json::from_str(&self.0).unwrap_or_default()
+    }
+}
+
+/// Takes a field of a run, by its names in Langfuse and `LangSmith`. `None` if it is absent or null.
+fn take_field(record: &mut Value, names: &[&str]) -> Option<Value> {
+    names.iter().filter_map(|name| record.get_mut(name).map(Value::take)).find(|value| !value.is_null())
 }

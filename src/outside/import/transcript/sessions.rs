@@ -1,4 +1,7 @@
 //! Joins a retry to an attempt in another conversation of the same session: a subagent's, or one in an earlier file.
+//!
+//! For example, a subagent's `charge` times out, and the main agent sends the same call a minute later. Each
+//! conversation alone has a task with one call. Joined, they are one task with a possible duplicate.
 
 use std::collections::HashMap;
 
@@ -9,13 +12,14 @@ use crate::import::task::{Call, Outcome, Task};
 
 /// Takes the tasks of all transcripts, and returns them in the same order.
 pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
+    // Only a task with a session id has a `conversation`, and only timestamps can order calls across conversations.
     let mut by_time: Vec<usize> =
         (0..tasks.len()).filter(|index| tasks[*index].conversation.is_some() && tasks[*index].is_timed).collect();
     by_time.sort_by_key(|index| tasks[*index].calls[0].sent_at);
 
     // A task that is joined to a later one leaves its slot empty.
     let mut tasks: Vec<Option<Task>> = tasks.into_iter().map(Some).collect();
-    // The tasks whose last call ended ambiguously, by that call's identity.
+    // The index of each task whose last call has an unknown outcome, by that call's identity.
     let mut unresolved: HashMap<Fingerprint, usize> = HashMap::new();
     for index in by_time {
         let Some(mut task) = tasks[index].take() else { continue };
@@ -34,11 +38,13 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
     tasks.into_iter().flatten().collect()
 }
 
+/// A hash of the session, the tool and the arguments, without those that a retry may change, such as a note.
 fn identity(task: &Task, call: &Call) -> Fingerprint {
-    let essence = call.payload_with_any_ids().map(|payload| payload.essential);
-    Fingerprint::of((&task.trace, &task.operation, essence))
+    let essential_arguments = call.payload_with_any_ids().map(|payload| payload.essential);
+    Fingerprint::of((&task.trace, &task.operation, essential_arguments))
 }
 
+/// Whether `later` starts in another conversation, soon enough after the end of `earlier` to be its retry.
 fn may_precede(earlier: &Task, later: &Task) -> bool {
     let last = &earlier.calls[earlier.calls.len() - 1];
     let gap = later.calls[0].sent_at.checked_sub(last.ended_at().unwrap_or(last.sent_at));
@@ -49,6 +55,8 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     later.calls[0].link = Some(Link::Payload);
     earlier.calls.append(&mut later.calls);
     earlier.lookups.append(&mut later.lookups);
+
+    // Calls with the same `part` certainly belong together.
     let part = earlier.calls[0].part;
     for call in &mut earlier.calls {
         call.part = part;
@@ -56,6 +64,7 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
         // infers them again for the joined task.
         call.deliveries.clear();
     }
+
     earlier.last_message = later.last_message;
     earlier.effect_source = None;
     earlier.notes.clear();

@@ -2,20 +2,26 @@
 //!
 //! Each record is searched for objects that look like a tool call. If it has more than the readers found, the others
 //! are *unread*, unless a call with the same id is read from another record.
+//!
+//! An object looks like a call in one of two ways:
+//!
+//! - It is *declared* as one, by a type such as `"type": "tool_use"` or by a parent key such as `tool_calls`.
+//! - It is a *lookalike*, which only has a tool and arguments, such as `{"tool": "pay", "args": {}}`. This is weaker
+//!   evidence, because a benchmark lists its expected calls in the same way.
 
 use std::collections::HashSet;
 
 use serde_json::{Map, Value};
 
-use super::{Entry, Parsed};
+use super::{Entry, ParsedRecord};
 use crate::evidence::{Fingerprint, words};
 
 /// Endings of the `type` of a tool call, without punctuation.
 const CALL_TYPES: [&str; 5] = ["tooluse", "toolcall", "functioncall", "toolinvocation", "dynamictool"];
-/// Members whose value is a tool call or a list of them.
+/// JSON keys whose value is a tool call or a list of them.
 pub(in crate::import) const CALL_KEYS: &str =
     "toolUse toolCall tool_call tool_calls toolCalls functionCall function_call toolInvocations";
-/// Members that hold a call's data, or repeat earlier messages.
+/// JSON keys that are not searched in a record, because they hold a call's data or repeat earlier messages.
 const SKIPPED_KEYS: &str = "input args arguments action output result response toolUseResult tool_use_result tools \
     normalizedMessages replacement_history additional_kwargs attachment";
 const ID_KEYS: [&str; 8] =
@@ -27,67 +33,76 @@ const ARGUMENT_KEYS: &str =
 /// How models write a call as text.
 const CALL_TAGS: [&str; 5] = ["<tool_call>", "<function_calls>", "<function=", "<use_mcp_tool>", "<execute_command>"];
 
-/// How surely an object must be a tool call to count.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Evidence {
-    /// Its type or its place says so.
-    Declared,
-    /// It may also just have a tool and arguments, as an expected call in a benchmark's task does.
-    Resembles,
+/// The rules of one search for calls.
+#[derive(Clone, Copy)]
+struct Search {
+    includes_lookalikes: bool,
+    /// The JSON keys whose values are not searched, with spaces between them.
+    skipped_keys: &'static str,
+}
+
+impl Search {
+    const DECLARED: Self = Self { includes_lookalikes: false, skipped_keys: SKIPPED_KEYS };
+    const WITH_LOOKALIKES: Self = Self { includes_lookalikes: true, skipped_keys: SKIPPED_KEYS };
+    /// Skips only the definitions of tools.
+    const OUTSIDE_RECORDS: Self = Self { includes_lookalikes: true, skipped_keys: "tools" };
 }
 
 #[derive(Debug, Default)]
 pub(super) struct UnreadCalls {
     read_ids: HashSet<Fingerprint>,
-    /// A stream may announce a call before the record that is read.
+    /// The ids of the calls in records that were not fully read. A stream may announce a call before the record that
+    /// is read, so `read_ids` are subtracted at the end.
     unread_ids: HashSet<Fingerprint>,
-    without_id: usize,
-    /// The tags in text, and the objects outside all records, that resemble a call. They count if no call was read.
-    resembling: usize,
+    unread_without_id: usize,
+    /// The `CALL_TAGS` in the model's text, and the lookalikes outside all records. They count if no call was read.
+    possible_calls: usize,
 }
 
 impl UnreadCalls {
     /// Compares a record with what was read from it.
-    pub(super) fn add(&mut self, record: &Value, parsed: Option<&Parsed>) {
+    pub(super) fn add(&mut self, record: &Value, parsed: Option<&ParsedRecord>) {
         let entries = parsed.map_or(&[][..], |parsed| &parsed.entries);
-        let mut read = 0;
+        let mut read_count = 0;
         for entry in entries {
             if let Entry::Call(call) = entry {
                 self.read_ids.insert(Fingerprint::of(call.id.as_str()));
-                read += 1;
-            } else if let Entry::Assistant(text) = entry {
-                self.resembling +=
+                read_count += 1;
+            } else if let Entry::AssistantMessage(text) = entry {
+                self.possible_calls +=
                     text.lines().filter(|line| CALL_TAGS.iter().any(|tag| line.starts_with(tag))).count();
             }
         }
 
-        // A known format also describes its calls in other lines, and a result may hold any data.
-        let is_known = parsed.is_some_and(|parsed| parsed.format.is_some())
-            || entries.iter().any(|entry| matches!(entry, Entry::Result(_)));
-        self.add_calls(&find_calls(record, if is_known { Evidence::Declared } else { Evidence::Resembles }), read);
+        // Lookalikes prove nothing in a known format, which also describes its calls in other lines, or in a tool's
+        // result, which may hold any data.
+        let is_known_format = parsed.is_some_and(|parsed| parsed.format.is_some());
+        let has_result = entries.iter().any(|entry| matches!(entry, Entry::Result(_)));
+        let search = if is_known_format || has_result { Search::DECLARED } else { Search::WITH_LOOKALIKES };
+        self.add_calls(&find_calls(record, search), read_count);
     }
 
-    /// Takes an object with a member in which no record was expected.
+    /// Searches a part of the file that no reader was given. `member` is `{key: value}`.
     pub(super) fn add_skipped(&mut self, member: &Value) {
-        self.add_calls(&find_calls(member, Evidence::Declared), 0);
-        let mut resembling = Vec::new();
-        collect_calls(member, false, Evidence::Resembles, "tools", &mut resembling);
-        self.resembling += resembling.len();
+        self.add_calls(&find_calls(member, Search::DECLARED), 0);
+        self.possible_calls += find_calls(member, Search::OUTSIDE_RECORDS).len();
     }
 
-    /// `found` are the objects in one record that look like calls, and `read` is how many calls a reader took from it.
-    fn add_calls(&mut self, found: &[&Value], read: usize) {
-        if found.len() > read {
-            let ids = found.iter().filter_map(|call| ID_KEYS.iter().find_map(|key| call[key].as_str()));
-            let ids: Vec<Fingerprint> = ids.map(Fingerprint::of).collect();
-            self.without_id += found.len() - ids.len().max(read);
-            self.unread_ids.extend(ids);
+    /// Takes the objects in one record that look like calls, of which a reader has understood `read_count`.
+    fn add_calls(&mut self, calls: &[&Value], read_count: usize) {
+        if calls.len() <= read_count {
+            return;
         }
+        let ids: Vec<Fingerprint> = calls.iter().copied().filter_map(call_id).map(Fingerprint::of).collect();
+        // It is not known which of the calls were read, so assume that those with an id were read first.
+        let read_or_with_id = ids.len().max(read_count);
+        self.unread_without_id += calls.len() - read_or_with_id;
+        self.unread_ids.extend(ids);
     }
 
     pub(super) fn count(&self) -> usize {
-        let count = self.without_id + self.unread_ids.difference(&self.read_ids).count();
-        if self.read_ids.is_empty() { count.max(self.resembling) } else { count }
+        let count = self.unread_without_id + self.unread_ids.difference(&self.read_ids).count();
+        if self.read_ids.is_empty() { count.max(self.possible_calls) } else { count }
     }
 }
 
@@ -109,41 +124,57 @@ pub(super) fn requested_calls(output: &Value) -> Vec<(String, String)> {
     let parsed = output.as_str().and_then(crate::evidence::json_size::parse);
     let output = parsed.as_ref().unwrap_or(output);
     // LangChain keeps the provider's own form of the calls in `additional_kwargs`, which `find_calls` would skip.
-    let found =
-        [output, &output["additional_kwargs"]].into_iter().flat_map(|part| find_calls(part, Evidence::Declared));
-    let describe = |call: &Value| {
-        let name = [&call["function"]["name"], &call["name"], &call["toolName"]].into_iter().find_map(Value::as_str)?;
-        let id = ID_KEYS.iter().find_map(|key| call[key].as_str()).map_or_else(|| call.to_string(), str::to_owned);
-        Some((name.to_owned(), id))
-    };
-    found.filter_map(describe).collect()
+    [output, &output["additional_kwargs"]]
+        .into_iter()
+        .flat_map(|part| find_calls(part, Search::DECLARED))
+        .filter_map(name_and_id)
+        .collect()
 }
 
-fn find_calls(value: &Value, evidence: Evidence) -> Vec<&Value> {
-    let mut found = Vec::new();
-    collect_calls(value, false, evidence, SKIPPED_KEYS, &mut found);
-    found
+/// If the call has no id, its whole JSON text serves as one.
+fn name_and_id(call: &Value) -> Option<(String, String)> {
+    let name = [&call["function"]["name"], &call["name"], &call["toolName"]].into_iter().find_map(Value::as_str)?;
+    let id = call_id(call).map_or_else(|| call.to_string(), str::to_owned);
+    Some((name.to_owned(), id))
 }
 
-/// `is_call` says that the value's place declares it a call. The members that `skipped` lists are not searched.
-fn collect_calls<'a>(value: &'a Value, is_call: bool, evidence: Evidence, skipped: &str, found: &mut Vec<&'a Value>) {
+fn call_id(call: &Value) -> Option<&str> {
+    ID_KEYS.iter().find_map(|key| call[key].as_str())
+}
+
+fn find_calls(value: &Value, search: Search) -> Vec<&Value> {
+    let mut calls = Vec::new();
+    let is_under_call_key = false;
+    collect_calls(value, is_under_call_key, search, &mut calls);
+    calls
+}
+
+fn collect_calls<'a>(value: &'a Value, is_under_call_key: bool, search: Search, calls: &mut Vec<&'a Value>) {
     match value {
-        Value::Array(items) => items.iter().for_each(|item| collect_calls(item, is_call, evidence, skipped, found)),
-        Value::Object(members) if (is_call && !members.is_empty()) || has_call_type(value) => found.push(value),
-        Value::Object(members) if evidence == Evidence::Resembles && resembles_call(members) => found.push(value),
+        Value::Array(items) => {
+            for item in items {
+                collect_calls(item, is_under_call_key, search, calls);
+            }
+        }
         Value::Object(members) => {
-            let nested = members.iter().filter(|(_, member)| member.is_array() || member.is_object());
-            for (key, member) in nested.filter(|(key, _)| !words::lists(skipped, key)) {
-                collect_calls(member, words::lists(CALL_KEYS, key), evidence, skipped, found);
+            let is_declared = (is_under_call_key && !members.is_empty()) || has_call_type(value);
+            if is_declared || (search.includes_lookalikes && is_lookalike(members)) {
+                calls.push(value);
+                return;
+            }
+            for (key, member) in members {
+                if (member.is_array() || member.is_object()) && !words::lists(search.skipped_keys, key) {
+                    collect_calls(member, words::lists(CALL_KEYS, key), search, calls);
+                }
             }
         }
         _ => {}
     }
 }
 
-fn resembles_call(members: &Map<String, Value>) -> bool {
+fn is_lookalike(members: &Map<String, Value>) -> bool {
     let is_string = |key: &str| members.get(key).is_some_and(Value::is_string);
-    // The definition of an MCP prompt has a list of arguments.
+    // If `arguments` is a list, the object is the definition of an MCP prompt, and not a call.
     let is_function = is_string("name") && members.get("arguments").is_some_and(|arguments| !arguments.is_array());
     is_function || (has_call_keys(members.keys()) && TOOL_KEYS.split(' ').any(is_string))
 }

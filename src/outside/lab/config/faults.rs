@@ -1,4 +1,7 @@
 //! The named faults of the lab: the simulator's presets, and five that only matter to real clients and services.
+//!
+//! Those five are `concurrent` and the four `SUBSTITUTES`. If a lost message has no substitute, the option `--lost`
+//! decides what the client sees, such as a timeout or a connection reset.
 
 use std::sync::LazyLock;
 
@@ -70,7 +73,8 @@ pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
     for_reset(fault).map(|fault| Fault { name, ..fault })
 }
 
-/// The same fault under a name of its own, for a run with `--lost reset`. `None` if that would make no difference.
+/// The same fault named as in `lost-ack (reset)`, for a run with `--lost reset`. `None` if that option would make no
+/// difference.
 pub fn for_reset(fault: &Fault) -> Option<Fault> {
     let loses_message = |entry: &CallFault| {
         entry.request == RequestDelivery::Once(MessageDelivery::Lost)
@@ -80,15 +84,16 @@ pub fn for_reset(fault: &Fault) -> Option<Fault> {
     let name = Text::new(&format!("{}{RESET_SUFFIX}", fault.name));
     // A fault with a substitute, such as `gateway-502`, ignores `--lost`.
     let can_reset = fault.plan.calls.iter().any(loses_message) && substitute(fault).is_none();
-    can_reset.then(|| Fault { name, ..fault.clone() })
+    if can_reset { Some(Fault { name, ..fault.clone() }) } else { None }
 }
 
-/// The scenario that a run simulates. A real API takes time to process a request, so under `concurrent` the copies must
-/// find the first one in progress. With the presets' processing time of zero, they would get replays instead.
+/// Gives a real API a processing time of at least 1 ms under the fault `concurrent`, so that the copies find the first
+/// request in progress. With the presets' processing time of zero, they would get replays instead.
 pub(in crate::lab) fn with_overlapping_copies(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
     // Only a contract that describes a real API, such as Stripe's, has a `source`. Any other is simulated as written.
-    if scenario.contract.source.is_some() && named("concurrent").as_ref() == Some(&scenario.fault) {
+    let is_real_api = scenario.contract.source.is_some();
+    if is_real_api && named("concurrent").as_ref() == Some(&scenario.fault) {
         scenario.contract.processing = scenario.contract.processing.max(SimDuration::ms(1));
     }
     scenario

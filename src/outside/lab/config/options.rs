@@ -24,9 +24,10 @@ pub struct Options {
     pub ca_cert: Option<PathBuf>,
     /// Whether the upstream gets the client's own `Host` header (`--keep-host`).
     pub keep_host: bool,
-    /// The response body with which the mock accepts every path (`--any-path`). If empty, the mock makes one up.
+    /// If set, the mock accepts every path, and responds with this body (`--any-path`). If the string is empty, the
+    /// mock makes a body up.
     pub any_path: Option<String>,
-    /// The requests that this mock counts as writes (`--match`). If empty, every POST and PATCH.
+    /// The requests that the mock of `any_path` counts as writes (`--match`). If empty, every POST and PATCH.
     pub any_path_writes: Vec<Pattern>,
     /// Whether a run also fails if it left a task or a retry untested, or the client misreported a success
     /// (`--strict`).
@@ -39,10 +40,10 @@ pub struct Options {
     pub(crate) at_most_once: bool,
     /// The body of injected errors under `--any-path` and `--upstream` (`--error-body`). `{status}` is the status code.
     pub(crate) error_body: Option<String>,
-    /// Whether the user gave no `--match`, so that no message may blame it.
+    /// Whether the user gave no `--match`, so messages must not name that option as the cause of a problem.
     pub(crate) has_default_match: bool,
-    /// Whether the user gave `--match`, so that no message may advise it. This and `has_default_match` are both false
-    /// if the lab is used as a library, without a command line.
+    /// Whether the user gave `--match`, so messages must not suggest adding it. This and `has_default_match` are both
+    /// false if the lab is used as a library, without a command line.
     pub(crate) states_match: bool,
     /// Whether the user gave no contract. Under `--any-path`, `--at-most-once` then makes the mock ignore keys.
     pub(crate) has_default_contract: bool,

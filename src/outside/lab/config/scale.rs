@@ -27,11 +27,11 @@ pub fn scaled(mut scenario: Scenario, factor: f64) -> Scenario {
         repeat: _,
         recorded: _,
     } = &mut scenario.contract;
-    for span in [&mut scenario.network.latency, processing, lag] {
-        *span = times(*span, factor);
+    for duration in [&mut scenario.network.latency, processing, lag] {
+        *duration = scaled_duration(*duration, factor);
     }
-    if let Retention::For(span) = lock {
-        *span = times(*span, factor);
+    if let Retention::For(duration) = lock {
+        *duration = scaled_duration(*duration, factor);
     }
     scenario.fault = fault(scenario.fault, factor);
     scenario
@@ -43,13 +43,13 @@ pub fn fault(mut fault: Fault, factor: f64) -> Fault {
     for call in &mut plan.calls {
         match &mut call.request {
             RequestDelivery::Once(delivery) => scale_delivery(delivery, factor),
-            RequestDelivery::Copied { apart, .. } => *apart = times(*apart, factor),
-            RequestDelivery::Leased { lease, .. } => *lease = times(*lease, factor).max(NONZERO_MIN),
+            RequestDelivery::Copied { apart, .. } => *apart = scaled_duration(*apart, factor),
+            RequestDelivery::Leased { lease, .. } => *lease = scaled_duration(*lease, factor).max(NONZERO_MIN),
             RequestDelivery::Refused => {}
         }
         scale_delivery(&mut call.response, factor);
         if let ServiceOutcome::RateLimited { retry_after } = &mut call.service {
-            *retry_after = times(*retry_after, factor);
+            *retry_after = scaled_duration(*retry_after, factor);
         }
     }
 
@@ -57,23 +57,23 @@ pub fn fault(mut fault: Fault, factor: f64) -> Fault {
         scale_delivery(&mut lookup.request, factor);
         scale_delivery(&mut lookup.response, factor);
         if let LookupOutcome::Lag(lag) = &mut lookup.service {
-            *lag = times(*lag, factor);
+            *lag = scaled_duration(*lag, factor);
         }
     }
 
     for outage in &mut plan.outages {
-        outage.from = times(outage.from, factor);
-        outage.until = times(outage.until, factor);
+        outage.from = scaled_duration(outage.from, factor);
+        outage.until = scaled_duration(outage.until, factor);
     }
     fault
 }
 
 fn scale_delivery(delivery: &mut MessageDelivery, factor: f64) {
     match delivery {
-        MessageDelivery::Delayed(delay) => *delay = times(*delay, factor),
+        MessageDelivery::Delayed(delay) => *delay = scaled_duration(*delay, factor),
         MessageDelivery::Drawn { from, to } => {
-            *from = times(*from, factor).max(NONZERO_MIN);
-            *to = times(*to, factor).max(NONZERO_MIN);
+            *from = scaled_duration(*from, factor).max(NONZERO_MIN);
+            *to = scaled_duration(*to, factor).max(NONZERO_MIN);
         }
         MessageDelivery::Delivered | MessageDelivery::Lost | MessageDelivery::Reset => {}
     }
@@ -84,8 +84,8 @@ fn scale_delivery(delivery: &mut MessageDelivery, factor: f64) {
     clippy::cast_precision_loss,
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
-    reason = "spans are far below 2^53 ms, factors are positive, and the cast saturates"
+    reason = "durations are far below 2^53 ms, factors are positive, and the cast saturates"
 )]
-fn times(span: SimDuration, factor: f64) -> SimDuration {
-    SimDuration::ms((span.as_ms() as f64 * factor).round() as u64).min(SimDuration::MAX)
+fn scaled_duration(duration: SimDuration, factor: f64) -> SimDuration {
+    SimDuration::ms((duration.as_ms() as f64 * factor).round() as u64).min(SimDuration::MAX)
 }

@@ -23,9 +23,12 @@ pub enum LossMode {
 #[derive(Clone, Debug)]
 pub struct Setup {
     pub scenario: Scenario,
+    /// Which requests get the fault.
     pub when: FaultSchedule,
     pub lost: LossMode,
+    /// Whether the MCP mock describes its tools accurately.
     pub annotations: Annotations,
+    /// How an MCP client is told that a tool call failed.
     pub errors: Errors,
     /// The factor for the delays of faults that are added while the lab runs. The scenario's delays are already scaled.
     pub time_scale: f64,

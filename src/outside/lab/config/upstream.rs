@@ -15,8 +15,10 @@ pub use crate::http::{Header, header};
 /// Selects requests by method, path and optionally body text, as in `POST /rpc create_order`. `*` is a wildcard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pattern {
+    /// `None` matches every method.
     method: Option<Method>,
     path: String,
+    /// The text between two wildcards, such as `*create_order*`. Without a text, it is `**`.
     body: String,
 }
 
@@ -34,8 +36,14 @@ pub struct Upstream {
 
 /// The wording for an upstream's effects, such as "charge" or "execution".
 pub fn effect(noun: &str) -> Effect {
-    let [noun, plural, verb, done] = [noun, &format!("{noun}s"), "makes", "made"].map(Text::new);
-    Effect { noun, plural, verb, done, alike: Vec::new(), shows: ["tool", "body", "arguments"].map(Text::new).into() }
+    Effect {
+        noun: Text::new(noun),
+        plural: Text::new(&format!("{noun}s")),
+        verb: Text::new("makes"),
+        done: Text::new("made"),
+        alike: Vec::new(),
+        shows: ["tool", "body", "arguments"].map(Text::new).into(),
+    }
 }
 
 /// Parses a base URL. Its path is prepended to every request's path.
@@ -61,7 +69,7 @@ impl FromStr for Pattern {
 
 impl Pattern {
     pub fn matches_route(&self, method: &Method, path: &str) -> bool {
-        fits(&self.path, path) && self.method.as_ref().is_none_or(|own| own == method)
+        fits(&self.path, path) && self.method.as_ref().is_none_or(|expected| expected == method)
     }
 
     /// Whether it selects every request of its method, and so says nothing about any route.

@@ -1,4 +1,10 @@
-//! The commands of the control API. They block until in-flight requests have *landed*: the service has handled them.
+//! The commands of the control API, through which a test suite drives one lab.
+//!
+//! Each test calls [`reset`], which starts a new run, then sends its requests and reads the [`result`]. A command may
+//! block until the service has handled all requests in flight.
+//!
+//! The lab has only one ledger, so tests must not run at the same time. The commands report to `overlap`, which detects
+//! such tests, so that their results fail.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -24,20 +30,26 @@ pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expect: Option<NonZer
 
 /// Starts an empty ledger, with `fault` or else the fault from the command line.
 fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
-    let mut setup = Setup::clone(&original_setup(engine));
+    let mut setup = Setup::clone(&remember_original_setup(engine));
+
     if is_unread(engine) {
         // No test has read the previous run's result, so judge that run here. `settle` waits for its requests, which
         // also keeps a real service's late effects out of the next test's count.
         let failure = unread_failure(engine, &engine.settle());
         let mut suite = engine.suite();
-        suite.unread_failure = suite.unread_failure.take().or(failure);
+        if suite.unread_failure.is_none() {
+            suite.unread_failure = failure;
+        }
         suite.has_tested = true;
     }
+
     if let Some(fault) = fault {
         setup.scenario.fault = scale::fault(fault, setup.time_scale);
         setup.when = FaultSchedule::AsPlanned;
     }
     let response = json!({ "fault": setup.scenario.fault.name });
+
+    // Drop any fault that was injected but not used.
     engine.disarm();
     engine.reset(Some(setup));
     let expect = engine.suite().expect;
@@ -46,34 +58,41 @@ fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
 }
 
 /// Injects `fault`, counting the next request as call 1. The ledger is kept.
-pub(super) fn arm(engine: &Engine, fault: Fault) -> Result<Value, ControlError> {
+pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, ControlError> {
     if Position::of(engine).calls == 0 {
         return Ok(start_run(engine, Some(fault)));
     }
-    // An armed fault applies to one call, so any further entry of the plan would be ignored.
-    if fault.plan.len() > usize::from(fault.plan.call(1).is_some()) {
+
+    // In the middle of a run, the engine applies only the plan's entry for call 1, and would ignore any other.
+    let has_other_entries = if fault.plan.call(1).is_some() { fault.plan.len() > 1 } else { !fault.plan.is_empty() };
+    if has_other_entries {
         let message = "fault: after the first request, a plan can only cover call 1; reset first";
         return Err(ControlError { status: StatusCode::CONFLICT, ..ControlError::invalid("fault", message) });
     }
-    original_setup(engine);
+
+    remember_original_setup(engine);
     engine.suite().overlap.note_arm();
     engine.arm(&fault);
     Ok(json!({ "fault": fault.name }))
 }
 
-/// The run's result once in-flight requests have landed, with `passed` and `failure`.
+/// The run's result once no request is in flight, with the extra fields `passed` and `failure`.
 pub(super) fn result(engine: &Engine) -> Value {
-    original_setup(engine);
-    let run = engine.run();
+    remember_original_setup(engine);
+    let run_number = engine.run();
     let traffic = traffic(engine);
     let is_overlapping = engine.suite().overlap.note_result(traffic);
+
     let mut summary = engine.settle();
     summary.suite = None;
-    let was_reset = engine.run() != run;
+    // Another test may have reset the lab while `settle` was waiting.
+    let was_reset = engine.run() != run_number;
     let failure = if is_overlapping || was_reset { Some(OVERLAP.to_owned()) } else { run_failure(engine, &summary) };
+
     let mut suite = engine.suite();
-    suite.read_at = Some(Position { run, calls: summary.result.attempts });
+    suite.read_at = Some(Position { run: run_number, calls: summary.result.attempts });
     suite.has_tested = true;
+
     let mut body = json!(summary);
     body["passed"] = failure.is_none().into();
     body["failure"] = failure.into();
@@ -84,8 +103,9 @@ fn traffic(engine: &Engine) -> Traffic {
     engine.inspect(|live, _| Traffic::of(live))
 }
 
-/// Marks the API as used, and returns the setup from before that.
-fn original_setup(engine: &Engine) -> Arc<Setup> {
+/// Saves the setup from the command line on the first call, and returns it. A saved setup also tells the lab that a
+/// test suite is using it.
+fn remember_original_setup(engine: &Engine) -> Arc<Setup> {
     let current = engine.setup();
     Arc::clone(engine.suite().original.get_or_insert(current))
 }

@@ -18,21 +18,21 @@ impl Write {
         if result.was_denied_by_user {
             return Outcome::REJECTED;
         }
-        if let Some(step) = &self.command {
+        if let Some(place_in_command) = &self.place_in_command {
             // The first result sets `end`. A later one answers a poll, and lacks what the command printed before.
             let is_first_result = self.call.end.is_none();
-            return step.outcome(Output { is_whole: is_first_result, ..result.output() });
+            return place_in_command.outcome(Output { is_whole: is_first_result, ..result.as_command_output() });
         }
 
-        let read = |text: &str, arguments: Option<&Value>| {
+        let classify = |text: &str, arguments: Option<&Value>| {
             let call = Call { tool: Some(&self.operation), arguments };
             reader::read(Input::Logged { text, is_error: result.is_error }, call)
         };
 
         // First read the text alone. If it shows a success, the arguments need not be converted and compared with it.
-        match read(&result.text, None).kind {
+        match classify(&result.text, None).kind {
             Kind::Success => return Outcome::SUCCESS,
-            // "Running" is the answer that the tool was asked for.
+            // For a tool such as `deployment_status`, "running" is a complete answer.
             Kind::Pending if access::reports_status(&self.operation) => return Outcome::SUCCESS,
             _ => {}
         }
@@ -40,13 +40,14 @@ impl Write {
         // Otherwise read it again, ignoring words that it quotes from the arguments. The error words may be the call's
         // own, such as the title of a bug report.
         let arguments = self.call.arguments.as_ref().map(|arguments| Value::from(arguments.to_map()));
-        let reading = read(&result.text, arguments.as_ref());
+        let reading = classify(&result.text, arguments.as_ref());
         let first_sentence = result.text.split(". ").next().unwrap_or_default();
         match reading.rule {
-            // A statement fails as a whole, whatever words its error quotes from the data.
-            Rule::OtherError | Rule::PartialFailure if self.kind == ToolKind::Sql => Outcome::Declined,
-            // What follows a refusal is advice to the model, which may mention the server or its response.
-            Rule::OtherError if read(first_sentence, arguments.as_ref()).rule == Rule::WordedRefusal => {
+            // An SQL statement fails as a whole, whatever words its error quotes from the data.
+            Rule::OtherError | Rule::PartialFailure if self.tool_kind == ToolKind::Sql => Outcome::Declined,
+            // If the first sentence is a refusal, the rest is only advice to the model. That advice may mention the
+            // server or its response, which makes the whole text look like another kind of error.
+            Rule::OtherError if classify(first_sentence, arguments.as_ref()).rule == Rule::WordedRefusal => {
                 Outcome::Declined
             }
             _ => failure::to_outcome(reading),

@@ -1,9 +1,12 @@
 //! Groups the writes of a finished conversation into tasks.
 //!
-//! One write can be in the logs twice, and must be reported once:
+//! A *finding* is a task that needs attention, such as a possible duplicate. Each must be reported once, although it
+//! can appear several times:
 //!
-//! - A resumed session copies earlier calls. The longest conversation that has a call *owns* it.
-//! - A script's write is *guessed* from its source, and the harness may also log it as an *event*.
+//! - A resumed session copies earlier calls. The longest conversation that has a call *owns* it, and reports it.
+//! - Repeating `curl -d a=1 URL; curl -d b=2 URL` gives two tasks from the same two tool calls. The first is reported.
+//! - A script's write is *guessed* from its source, and the harness may also log it as an *event*. The guess is
+//!   reported only if it has a finding and the script's events have none.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -34,56 +37,63 @@ impl Conversation {
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
         self.revise_outcomes(&mut writes);
-        let memberships = group(&writes);
+        let memberships = assign_to_tasks(&writes);
 
-        let other_owner = |write: &Write| owners.other(self.identities[write.number], id);
-        let mut counted_calls = HashSet::new();
-        let mut incidents = HashSet::new();
-        let mut guessed_tasks = Vec::new();
-        let mut scripts_with_finding = HashSet::new();
+        let mut counted_tool_calls = HashSet::new();
+        let mut seen_tasks = HashSet::new();
+        let mut guessed_findings = Vec::new();
+        let mut scripts_with_event_finding = HashSet::new();
         for mut writes in split_into_tasks(writes, &memberships, |write| &mut write.call) {
+            // Skip the task if one other conversation owns all of it.
+            let other_owner = |write: &Write| owners.other_owner(self.call_identities[write.tool_call_index], id);
             if let Some(owner) = other_owner(&writes[0])
                 && writes.iter().all(|write| other_owner(write) == Some(owner))
             {
                 continue;
             }
-            // The summary counts a tool call once, however many writes it has.
+
+            // The import's summary counts a tool call once, however many writes it has.
             for write in &mut writes {
-                let counts_here = other_owner(write).is_none() && counted_calls.insert(write.number);
+                let counts_here = other_owner(write).is_none() && counted_tool_calls.insert(write.tool_call_index);
                 write.call.is_counted_elsewhere = !counts_here;
             }
 
-            let numbers: Vec<usize> = writes.iter().map(|write| write.number).collect();
-            let scripts: Vec<usize> = writes.iter().filter_map(|write| write.script).collect();
-            let has_events = writes.iter().all(|write| write.has_events);
-            let task = Task { conversation: self.is_in_session.then(|| Fingerprint::of(id)), ..self.task(writes) };
-
+            let tool_calls: Vec<usize> = writes.iter().map(|write| write.tool_call_index).collect();
+            let parent_scripts: Vec<usize> = writes.iter().filter_map(|write| write.parent_script).collect();
+            let is_guess_with_events = writes.iter().all(|write| write.is_covered_by_events);
+            let mut task = self.build_task(writes);
+            if self.has_session_id {
+                task.conversation = Some(Fingerprint::of(id));
+            }
             let has_finding = FindingKind::of(&task).is_some();
             if has_finding {
-                scripts_with_finding.extend(scripts);
+                scripts_with_event_finding.extend(parent_scripts);
             }
-            // A line with several writes that is repeated as a whole is one incident.
-            let is_new_incident = incidents.insert((numbers.clone(), has_finding));
-            if !is_new_incident {
+
+            // Of the tasks from the same tool calls, keep the first with a finding and the first without one.
+            let is_first = seen_tasks.insert((tool_calls.clone(), has_finding));
+            if !is_first {
                 continue;
             }
-            if !has_events {
+            if !is_guess_with_events {
                 emit(task);
             } else if has_finding {
-                guessed_tasks.push((numbers, task));
+                guessed_findings.push((tool_calls, task));
             }
         }
 
-        // A script's events replace the writes that were guessed from its source, unless only those show a repeat.
-        for (scripts, task) in guessed_tasks {
-            if !scripts.iter().any(|script| scripts_with_finding.contains(script)) {
+        // The tool calls of a guessed task are the scripts themselves.
+        for (scripts, task) in guessed_findings {
+            let is_reported_by_events = scripts.iter().any(|script| scripts_with_event_finding.contains(script));
+            if !is_reported_by_events {
                 emit(task);
             }
         }
-        self.identities.iter().filter(|identity| owners.other(**identity, id).is_none()).count()
+
+        self.call_identities.iter().filter(|identity| owners.other_owner(**identity, id).is_none()).count()
     }
 
-    fn task(&self, mut writes: Vec<Write>) -> Task {
+    fn build_task(&self, mut writes: Vec<Write>) -> Task {
         let first = &writes[0];
         let last = &writes[writes.len() - 1];
         let mut task = Task {
@@ -91,21 +101,21 @@ impl Conversation {
             access: first.access,
             last_message: self.last_messages.get(&last.turn).cloned(),
             is_tool: true,
-            tool_kind: first.kind,
+            tool_kind: first.tool_kind,
             ..Task::new(first.format, Arc::clone(&first.operation), Vec::new())
         };
 
         let reads = self.reads_between(first, last);
 
         // So far, all times are positions in the conversation. Timestamps replace them only if none is missing.
-        task.is_timed = has_timestamps(&writes) && reads.iter().all(|read| read.started_at.is_some());
+        task.is_timed = has_timestamps(&writes) && reads.iter().all(|read| read.start_timestamp.is_some());
         let time = |timestamp: Option<u64>, step: u64| if task.is_timed { timestamp.unwrap_or(step) } else { step };
         let lookups =
-            reads.iter().map(|read| Lookup { at: time(read.started_at, read.lookup.at), ..read.lookup.clone() });
+            reads.iter().map(|read| Lookup { at: time(read.start_timestamp, read.lookup.at), ..read.lookup.clone() });
         task.lookups = lookups.collect();
         for write in &mut writes {
-            write.call.sent_at = time(write.started_at, write.call.sent_at);
-            write.call.end = write.call.end.map(|end| End { at: time(write.ended_at, end.at), ..end });
+            write.call.sent_at = time(write.start_timestamp, write.call.sent_at);
+            write.call.end = write.call.end.map(|end| End { at: time(write.end_timestamp, end.at), ..end });
         }
 
         task.calls = writes.into_iter().map(|write| write.call).collect();
@@ -120,20 +130,24 @@ impl Conversation {
     }
 }
 
-fn group(writes: &[Write]) -> Vec<Membership> {
-    // A call without arguments resembles every other. If it was refused, its arguments were really missing.
+fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     let empty = Arguments::from_payload(Map::new());
     let mut calls = Vec::with_capacity(writes.len());
     for write in writes {
         let mut call =
             LoggedCall { name: write.task_name, turn: None, ..write.call.logged(Fingerprint::of(&write.operation)) };
+
+        // Missing arguments count as unknown, so any later call could be the retry. But if such a call was declined,
+        // its arguments were really empty.
         if write.call.outcome() == Some(Outcome::Declined) {
             call.arguments.get_or_insert(&empty);
         }
-        // `turn` lets an equal call after a success count as a repeat. Only tools that create get one, because agents
-        // repeat others on purpose. It changes when the user speaks or the agent undoes something.
+
+        // After a success, an equal call joins the same task only if both have a `turn`, and it is the same. Only tools
+        // that create get a `turn`, because agents repeat other tools on purpose. A message from the user changes the
+        // value, and so does an undo: "charge, refund, charge" is not a duplicate.
         if write.access == Access::Create {
-            call.turn = Some(Fingerprint::of((write.turn, write.undo_count)));
+            call.turn = Some(Fingerprint::of((write.turn, write.earlier_undo_count)));
         }
         calls.push(call);
     }
@@ -142,7 +156,8 @@ fn group(writes: &[Write]) -> Vec<Membership> {
 
 /// Whether the timestamps give each call a duration and keep the calls in order.
 fn has_timestamps(writes: &[Write]) -> bool {
-    let has_duration =
-        |write: &Write| write.started_at.is_some() && (write.call.end.is_none() || write.ended_at > write.started_at);
-    writes.iter().all(has_duration) && writes.is_sorted_by_key(|write| write.started_at)
+    let has_duration = |write: &Write| {
+        write.start_timestamp.is_some() && (write.call.end.is_none() || write.end_timestamp > write.start_timestamp)
+    };
+    writes.iter().all(has_duration) && writes.is_sorted_by_key(|write| write.start_timestamp)
 }

@@ -1,0 +1,110 @@
+//! Guesses from a tool's name and arguments whether it writes, and how it reaches its service.
+//!
+//! Harnesses prefix the tools of an MCP server, as in `mcp__shop__pay`, whose *base name* is `pay`. A tool without a
+//! prefix is taken to be *built in*.
+
+use serde_json::{Map, Value};
+
+use super::{first_text, named_arguments};
+use crate::evidence::words;
+use crate::import::access::{self, Access};
+use crate::import::query;
+use crate::import::spans::sql::{self, Statement};
+use crate::import::tool_kind::ToolKind;
+use crate::import::write_kind::WriteKind;
+
+/// The built-in tools of coding agents that only change the workspace or the agent's own state.
+const LOCAL_TOOLS: &str = "write edit multiedit notebookedit todowrite task agent skill bashoutput killshell killbash \
+    taskoutput taskstop taskcreate taskupdate tasklist enterplanmode exitplanmode applypatch applydiff updateplan \
+    writestdin writefile editfile createfile createdirectory replace strreplace strreplaceeditor strreplacebasededittool writetodos \
+    savememory reportintent attemptcompletion askuser askuserquestion askfollowupquestion";
+/// Tools of widely used MCP servers that only read, although their names have no verb that says so.
+const KNOWN_READS: &str = "gitstatus gitlog gitdiff gitdiffstaged gitdiffunstaged browsersnapshot takesnapshot \
+    browserconsolemessages browsernetworkrequests browserwaitfor directorytree conversationshistory resolvelibraryid \
+    sequentialthinking whoami";
+/// The words of a tool that edits local files, such as `write_to_file`.
+const FILE_TOOL_WORDS: &str = "write edit replace create insert append patch delete move search find to in and into new text \
+    string content multi file files directory";
+const HTTP_WORDS: &str = "http fetch request api curl";
+
+pub(super) fn classify_tool(tool: &str, input: &Map<String, Value>) -> (Access, ToolKind) {
+    let base_name = access::base_name(tool);
+    let name_words = words::split(base_name);
+    // The lists spell both `TodoWrite` and `todo_write` as `todowrite`.
+    let joined_name = name_words.concat();
+    let is_built_in = base_name == tool;
+    let kind = if name_words.iter().any(|word| word == "sql") {
+        ToolKind::Sql
+    } else if is_built_in {
+        ToolKind::Other
+    } else {
+        ToolKind::Mcp
+    };
+
+    // `task_create` is not Claude Code's `TaskCreate`, although their joined names are equal.
+    let has_local_name = words::lists(LOCAL_TOOLS, &joined_name) && !base_name.starts_with("task_");
+    let is_local = if is_built_in {
+        has_local_name || edits_file(&name_words, input)
+    } else {
+        // An MCP server's `write_file` is local, but its `edit` or `write` may well be remote.
+        has_local_name && joined_name.contains("file")
+    };
+    if is_local {
+        return (Access::Idempotent, kind);
+    }
+    if words::lists(KNOWN_READS, &joined_name) {
+        return (Access::Read, kind);
+    }
+
+    // A general tool, such as `http_request` or `run_sql`, is judged by what it is asked to do.
+    if let Some(access) = http_request_access(&name_words, input) {
+        return (access, ToolKind::Http);
+    }
+    if let Some(classified) = classify_query(base_name, &name_words, input) {
+        return classified;
+    }
+    (Access::of_name(base_name).unwrap_or(Access::MayWrite), kind)
+}
+
+/// Whether a tool is named like `write_to_file`, and is given a path.
+fn edits_file(name_words: &[String], input: &Map<String, Value>) -> bool {
+    name_words.iter().all(|word| words::lists(FILE_TOOL_WORDS, word))
+        && input.keys().any(|field| field.to_lowercase().contains("path") || field.ends_with("file"))
+}
+
+/// `None` unless the arguments describe an HTTP request.
+fn http_request_access(name_words: &[String], input: &Map<String, Value>) -> Option<Access> {
+    let url = first_text(input, &["url"]);
+    let method = match first_text(input, &["method"]) {
+        Some(method) => method,
+        // The method may be nested, as in `fetch(url, options)`.
+        None if url.is_some() => input.values().find_map(|options| options["method"].as_str())?,
+        None => return None,
+    };
+    // A `method` alone could be anything, such as a method of payment.
+    if !input.contains_key("url") && !words::lists_any(HTTP_WORDS, name_words) {
+        return None;
+    }
+
+    let body = ["body", "json", "data"].iter().find_map(|name| input.get(*name)).cloned().unwrap_or_default();
+    Some(query::of_request(method, url.unwrap_or_default(), &named_arguments(body).into()))
+}
+
+/// `None` unless the arguments have a GraphQL query or an SQL statement.
+fn classify_query(tool: &str, name_words: &[String], input: &Map<String, Value>) -> Option<(Access, ToolKind)> {
+    let query = first_text(input, &["sql", "query", "statement", "stmt", "q", "text"])?;
+    if words::lists_any("graphql", name_words) || query.trim_start().starts_with("mutation") {
+        return Some((Access::of_payload(&Value::Object(input.clone()))?, ToolKind::Other));
+    }
+
+    if !input.contains_key("sql") && !words::lists_any("sql query db database postgres mysql sqlite", name_words) {
+        return None;
+    }
+    let access = match sql::classify(query) {
+        Some(Statement::Write(WriteKind::Insert)) => Access::Create,
+        Some(Statement::Read | Statement::Transaction(_)) if sql::is_understood(query) => Access::Read,
+        Some(_) => Access::MayWrite,
+        None => Access::of_name(tool).unwrap_or(Access::MayWrite),
+    };
+    Some((access, ToolKind::Sql))
+}
